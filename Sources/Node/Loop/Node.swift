@@ -56,8 +56,7 @@ final class Node: Group {
     private var writes: [StoreWrite] = []
     /// It is written last in its batch, which may include the entries up to it.
     private var commitToRemember: LogIndex?
-    private var timer: Scheduled<Void>?
-    private var timerDue: Instant?
+    private lazy var timer = WakeTimer(on: eventLoop) { [weak self] in self?.timerFired() }
 
     init(eventLoop: any EventLoop, settings: NodeSettings, replica: Replica, store: StoreThread, logger: Logger) {
         id = settings.raft.id
@@ -92,7 +91,7 @@ final class Node: Group {
         links?.flush()
         if !writes.isEmpty { store.write(writes) }
         writes = []
-        scheduleWake()
+        startTimer()
         observer?.stepEnded()
     }
 
@@ -188,17 +187,7 @@ final class Node: Group {
     /// Call this at the start, and then once a second.
     func readWallClock() { replicaBox.replica.setWallClock(aheadBy: Clock.wallOffset()) }
 
-    func startTimer() { scheduleWake() }
+    func startTimer() { timer.wake(by: replica.nextWake) }
 
-    /// Keeps one timer, which fires no later than the core needs. If it fires early, it is set again.
-    private func scheduleWake() {
-        let wake = replica.nextWake
-        if let timerDue, timerDue <= wake { return }
-        timer?.cancel()
-        timerDue = wake
-        timer = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(max(wake - Clock.now(), .zero))) { [self] in
-            timerDue = nil
-            if Clock.now() >= replica.nextWake { handle(.tick) } else { scheduleWake() }
-        }
-    }
+    private func timerFired() { if Clock.now() >= replica.nextWake { handle(.tick) } else { startTimer() } }
 }

@@ -16,9 +16,8 @@ final class MessageService {
             id: group.id, hasHook: !group.settings.atStart.onChange.isEmpty, seed: group.settings.session)
     }
 
-    func judge(_ facts: Facts, at now: Instant) {
+    func judge(_ assessment: Assessment, at now: Instant) {
         guard !group.replica.isShuttingDown else { return }
-        let assessment = Assessment(facts)
         let changes = findings.update(assessment, at: now.sinceOrigin)
         for finding in changes.begun {
             group.logger.notice("check \(finding.check.name) fails: \(finding.sentence); \(finding.remedy)")

@@ -22,6 +22,7 @@ final class NodeosAttachment {
     private(set) var nodeosGuard: NodeosGuard
     let http: HTTPClient
     let client: LocalNodeos
+    let poller: NodeosPoller
     private(set) var signing: SigningServer?
     private(set) var p2p: P2PGateHandle?
     let proofWaiters = ProofWaiters()
@@ -30,7 +31,7 @@ final class NodeosAttachment {
     private let feed: BlockFeedSession
     private let lock: NodeosLock
     private let actions = EventQueue<[NodeosGuard.Action]>()
-    private var timer: (due: Instant, task: Scheduled<Void>)?
+    private lazy var timer = WakeTimer(on: group.eventLoop) { [weak self] in self?.timerFired() }
     private var drainWaiters: [(purpose: Drain.Purpose, promise: EventLoopPromise<Void>)] = []
     private let stopWaiters = Waiters<Void>()
 
@@ -47,6 +48,7 @@ final class NodeosAttachment {
             wallClock: Clock.unixMilliseconds)
         client = LocalNodeos(
             url: settings.http, producerURL: settings.producerHTTP, client: http, feed: feed)
+        poller = NodeosPoller(settings, client: client.api, workers: group.workers)
         if let signer = settings.signer {
             let port = SigningPort(
                 eventLoop: group.eventLoop, signers: signer.keys.map { KeySigner($0, client: http) },
@@ -90,7 +92,7 @@ final class NodeosAttachment {
     func handle(_ event: NodeosGuard.Event) {
         group.eventLoop.preconditionInEventLoop()
         let new = nodeosGuard.step(event, facts)
-        if actions.process(new, { $0.forEach(carryOut) }) { setTimer() }
+        if actions.process(new, { $0.forEach(carryOut) }) { timer.wake(by: nodeosGuard.nextWake) }
     }
 
     func judge(incoming block: SignedBlockView) -> P2PIncomingVerdict {
@@ -106,16 +108,12 @@ final class NodeosAttachment {
         return promise.futureResult
     }
 
-    /// Keeps one timer, which fires no later than the guard needs.
-    private func setTimer() {
-        guard let due = nodeosGuard.nextWake, timer.map({ due < $0.due }) ?? true else { return }
-        timer?.task.cancel()
-        let delay = TimeAmount(max(due - Clock.now(), .zero))
-        let task = group.eventLoop.assumeIsolated().scheduleTask(in: delay) { [weak self] in
-            self?.timer = nil
-            self?.handle(.tick)
+    private func timerFired() {
+        handle(.tick)
+        guard !nodeosGuard.hasStopped else { return }
+        poller.pollIfDue(status, node: p2p?.localNode, at: Clock.now()) { [weak self] in
+            self?.observer?.nodeosWasPolled()
         }
-        timer = (due, task)
     }
 
     // MARK: - Actions

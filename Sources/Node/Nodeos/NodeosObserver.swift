@@ -19,6 +19,8 @@ protocol NodeosObserver: AnyObject {
     func activationEnded(_ id: Activation.ID, _ outcome: Activation.Outcome)
     func nodeosChanged(to status: NodeosStatus)
 
+    /// A round of `NodeosPoller` has ended.
+    func nodeosWasPolled()
     /// Another producer's block came through the p2p gate for the first time. Nobody has verified it yet.
     func arrived(_ block: SignedBlockView)
     /// Sends a transaction of prodha's own, and completes when it is committed or has failed.

@@ -29,6 +29,8 @@ extension RunningPeer: NodeosObserver {
         problems.nodeosChanged(to: status)
     }
 
+    func nodeosWasPolled() { readiness.probe(Clock.now()) }
+
     func arrived(_ block: SignedBlockView) { transactions.arrived(block) }
 
     func submit(transaction: [UInt8], timeout: Duration) -> EventLoopFuture<TransactionTracker.Answer> {

@@ -70,7 +70,8 @@ final class RunningPeer {
         attachment?.observer = self
         slots.onTurn = { [messages] in messages.settled($0, isSoleProducer: attachment?.isAmongOthers != true) }
         readiness.onRound = { [weak self] in
-            if let self { messages.judge(snapshot().facts, at: Clock.now()) }
+            guard let self else { return }
+            readiness.assess(snapshot().facts).assumeIsolated().whenSuccess { self.messages.judge($0, at: Clock.now()) }
         }
     }
 

@@ -7,15 +7,13 @@ import HTTP
 import Logging
 import NIOCore
 import NIOPosix
+import Pacing
 import Raft
 
 /// Gathers the facts of the checks that take time: files, the disk, a test signature, nodeos's tables, and the other
-/// peers' statuses. All of that happens on threads of its own, and the event loop only copies the results. Nothing here
+/// peers' statuses. All of that happens on a thread of its own, and the event loop only copies the results. Nothing here
 /// decides whether the group produces.
 final class Readiness {
-    /// A problem that has to be seen twice is then known within seven seconds.
-    static let interval = Duration.seconds(3)
-
     /// Goes to the thread for one round, and comes back with the results.
     struct Probes: Sendable {
         var files: FileProbe
@@ -54,10 +52,12 @@ final class Readiness {
         probes = Probes(
             files: FileProbe(origin),
             nodeos: attachment.map {
-                let http = HTTPClient(eventLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next())
-                return NodeosProbe($0.settings, client: $0.client.api.using(http))
+                NodeosProbe(
+                    producers: $0.settings.producers, finalizerKey: $0.settings.finalizer?.finalizerKey,
+                    gatePort: $0.settings.p2p?.localListen?.port, keosd: HTTPClient(eventLoop: group.eventLoop))
             })
         thread.start()
+        thread.submit { _ in giveUpRaisedPriority() }
     }
 
     /// Call this once a second.
@@ -72,8 +72,18 @@ final class Readiness {
             attachment.reviewProductionTests(
                 areOn: live.configuration.nodeos.testsProduction, hasLinksPastGate: probes.nodeos?.hasLinksPastGate)
         }
-        guard probedAt.map({ now - $0 > Self.interval - .milliseconds(500) }) ?? true else { return }
+        guard probedAt.map({ now - $0 > longestPause }) ?? true else { return }
         probe(now)
+    }
+
+    /// While nodeos answers, each of its polls begins a round. Otherwise the nearest periodic call does.
+    private var longestPause: Duration {
+        NodeosPoller.interval + (attachment?.status.isReachable == true ? .seconds(1) : .milliseconds(-500))
+    }
+
+    /// Runs all checks for all peers on the thread, so that no block waits for them. Call this at most once a round.
+    func assess(_ facts: Facts) -> EventLoopFuture<Assessment> {
+        thread.runIfActive(eventLoop: group.eventLoop) { Assessment(facts) }
     }
 
     /// The peer has read its file, its tokens and its certificates again.
@@ -99,15 +109,15 @@ final class Readiness {
             running: live.configuration, hasChangedMembers: group.replica.state.members != nil, reloads: reloads)
     }
 
-    private func probe(_ now: Instant) {
+    /// Begins a round, unless one is in progress.
+    func probe(_ now: Instant) {
         guard !isProbing else { return }
         (isProbing, probedAt) = (true, now)
-        let files = fileInput
+        let (files, polls) = (fileInput, attachment?.poller.endedRounds)
         let nodeos = attachment.map { attachment in
             let status = attachment.status
             return NodeosProbe.Input(
-                keys: keys, status: status, schedule: attachment.turns.active,
-                node: attachment.p2p?.localNode,
+                keys: keys, status: status, schedule: attachment.turns.active, readings: attachment.poller.readings,
                 gatedNodes: Set(attachment.p2p?.outsideNodes.all ?? []),
                 isSigning: group.isLeader && head.appliedAt.map { Clock.unixMilliseconds() - $0 < 1000 } ?? false)
         }
@@ -122,6 +132,7 @@ final class Readiness {
             (probes, isProbing) = (results, false)
             // A reload during the round has made its result old.
             if fileInput != files { probe(Clock.now()) } else { onRound() }
+            if attachment?.poller.endedRounds != polls { probe(Clock.now()) }
         }
     }
 }

@@ -41,7 +41,7 @@ final class QueueService {
     /// Set while the queue should be consumed but is not.
     private var failure: Failure?
     private var nextAttempt: Instant?
-    private var timer: Scheduled<Void>?
+    private lazy var timer = WakeTimer(on: group.eventLoop) { [weak self] in self?.follow() }
     private var rejections = OnceAMinute()
     private var lossWarnings = OnceAMinute()
     private(set) var lostReplies: UInt64 = 0
@@ -99,7 +99,7 @@ final class QueueService {
 
     private func open(_ now: Instant) {
         guard session == nil else { return }
-        if let nextAttempt, now < nextAttempt { return wake(in: nextAttempt - now) }
+        if let nextAttempt, now < nextAttempt { return timer.wake(by: nextAttempt) }
         let consumer = AMQPConsumer(brokerSettings, eventLoop: group.eventLoop, logger: group.logger, handler: received)
         queue = OrderedQueue(mode: queue.mode, limit: queue.limit, counters: queue.counters)
         session = Session(consumer: consumer, counters: queue.counters)
@@ -112,19 +112,11 @@ final class QueueService {
         session?.consumer.close()
     }
 
-    private func wake(in pause: Duration) {
-        guard timer == nil else { return }
-        timer = group.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(pause.inNanoseconds)) { [weak self] in
-            self?.timer = nil
-            self?.follow()
-        }
-    }
-
     /// Returns unfinished messages, so that the next leader gets them at once. Completes when the broker has confirmed
     /// that, or after a second.
     func stop() -> EventLoopFuture<Void> {
         isStopped = true
-        timer?.cancel()
+        timer.cancel()
         guard session != nil else { return group.eventLoop.makeSucceededVoidFuture() }
         let promise = group.eventLoop.makePromise(of: Void.self)
         stopped = promise

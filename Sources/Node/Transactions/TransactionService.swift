@@ -48,7 +48,7 @@ final class TransactionService {
     private var breaks: UInt64 = 0
     /// Transactions for which the parser had no room.
     private(set) var unparsedCount: UInt64 = 0
-    private var timer: (due: Instant, task: Scheduled<Void>)?
+    private lazy var timer = WakeTimer(on: group.eventLoop) { [weak self] in self?.handle(.tick) }
     private(set) var isStopped = false
     /// The index is being read from the log.
     var isLoading = false
@@ -88,7 +88,7 @@ final class TransactionService {
     func stop() -> EventLoopFuture<Void> {
         handle(.shutDown)
         isStopped = true
-        timer?.task.cancel()
+        timer.cancel()
         follower?.stop()
         giveUpWaitingForCommit()
         let queue = queue?.stop() ?? group.eventLoop.makeSucceededVoidFuture()
@@ -242,7 +242,7 @@ final class TransactionService {
         let isDone = events.process(event) { event in
             for action in tracker.step(event, at: Clock.now()) { carryOut(action) }
         }
-        if isDone { setTimer() }
+        if isDone { timer.wake(by: tracker.nextWake) }
     }
 
     private func carryOut(_ action: TransactionTracker.Action) {
@@ -274,18 +274,6 @@ final class TransactionService {
         guard isCrowded || bytes > tracker.bounds.bytes / 2, overloads.isDue(Clock.now()) else { return }
         group.logger.warning(
             "refused transactions: \(waiting) with \(bytes) bytes are waiting already; check that blocks are committed")
-    }
-
-    private func setTimer() {
-        guard let wake = tracker.nextWake else { return }
-        if let timer, timer.due <= wake { return }
-        timer?.task.cancel()
-        let delay = max((wake - Clock.now()).inNanoseconds, 0)
-        let task = group.eventLoop.assumeIsolated().scheduleTask(in: .nanoseconds(delay)) { [weak self] in
-            self?.timer = nil
-            self?.handle(.tick)
-        }
-        timer = (wake, task)
     }
 
     // MARK: - Calls to nodeos

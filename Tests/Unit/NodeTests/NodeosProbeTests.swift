@@ -1,0 +1,41 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import HTTP
+import NIOEmbedded
+import Testing
+
+@testable import Guard
+@testable import Node
+@testable import NodeosAPI
+
+@Suite struct NodeosProbeTests {
+    private var probe = NodeosProbe(
+        producers: .all, finalizerKey: nil, gatePort: 9875, keosd: HTTPClient(eventLoop: NIOAsyncTestingEventLoop()))
+    private var input = NodeosProbe.Input(
+        keys: [], status: NodeosStatus(condition: .well), readings: NodeosReadings(), gatedNodes: [], isSigning: false)
+
+    /// A reload begins a round of the checks without a new poll.
+    @Test mutating func aLinkPastTheGateCountsWhenTwoPollsHaveSeenIt() {
+        input.readings.connections = [NodeosConnection(peer: "other:9876", nodeID: "", p2pAddress: "", agent: "")]
+        let rounds: [(poll: UInt64?, links: [String]?, isSuspected: Bool?)] = [
+            (nil, nil, nil), (1, [], true), (1, [], true), (2, ["other:9876"], true), (nil, ["other:9876"], nil),
+        ]
+        for round in rounds {
+            input.readings.connectionsRound = round.poll
+            probe.run(input)
+            #expect(probe.chain.linksPastGate == round.links && probe.hasLinksPastGate == round.isSuspected)
+        }
+    }
+
+    @Test mutating func aProducerIsUnregisteredOnlyIfTheContractAndTheScheduleLackIt() throws {
+        let (scheduled, absent) = (try Name("alpha"), try Name("beta"))
+        input.schedule = ActiveSchedule(turns: ProducerSchedule([scheduled]), keys: [:])
+        probe.run(input)
+        #expect(probe.chain.unregistered == nil)
+        input.readings.registered = [scheduled: nil, absent: nil]
+        probe.run(input)
+        #expect(probe.chain.unregistered == ["beta"])
+    }
+}
