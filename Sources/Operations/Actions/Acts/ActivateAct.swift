@@ -78,7 +78,9 @@ public struct ActivateAct: Act {
 extension RegionView {
     /// - Parameter old: its machine joins the group later, so it may be missing.
     func faultsBeforeActivation(takingOver old: HostPort?) -> [String] {
-        obstaclesToActivation(excusing: old == nil ? [] : [.spareQuorum, .p2pLinks])
+        // The request names the epoch from before the wait, so it would be refused when the old producer has ended.
+        if old != nil, epoch == 0 { return ["the group has not begun yet"] }
+        return obstaclesToActivation(excusing: old == nil ? [] : [.spareQuorum, .p2pLinks])
             .map { "\($0.sentence) (\($0.remedy))" }
     }
 }
