@@ -57,7 +57,11 @@ struct RunningOwnPeer: OwnPeer {
         if region.isActive != false, case .stops(let reason) = region.survival(ofLosing: [id]) {
             facts.indispensability = reason
         }
-        let faults = region.findings.filter { $0.peer == id && $0.severity >= .fault && $0.check != .maintenance }
+        // A failed production test can be repeated only after the maintenance.
+        let excused = [Check.maintenance.name, "production_test"]
+        let faults = region.findings.filter {
+            $0.peer == id && $0.severity >= .fault && !excused.contains($0.check.name)
+        }
         facts.fault = faults.first?.sentence ?? (status.nodeos?.condition == .well ? nil : "nodeos is not at the head")
         return facts
     }
