@@ -9,7 +9,6 @@ which have no tests, are the control. Prints a Markdown table. PRODHA_CONTRACTS 
 Exit codes: 0 no turn of the guarded producer lacks a block or a vote, and no test has failed; 1 otherwise; 2 usage.
 """
 import argparse
-import os
 import signal
 import sys
 from dataclasses import astuple, dataclass
