@@ -24,6 +24,8 @@ public protocol Act: Sendable {
     var waitsOutFindings: Bool { get }
     /// - Parameter region: the name of the region that is to be changed, ready to be printed.
     func question(about region: String) -> ActQuestion
+    /// Whether to wait for the region's first epoch, which would make an earlier request outdated.
+    var needsBootstrap: Bool { get }
     /// If this peer leads, another one takes over first.
     var peerThatMustNotLead: PeerName? { get }
     /// Ends the act before that hand-over, because the group would refuse it afterwards.
@@ -45,6 +47,7 @@ extension Act {
     public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? { nil }
     public func findings(in region: RegionView, of view: ClusterView) -> [String] { [] }
     public var waitsOutFindings: Bool { false }
+    public var needsBootstrap: Bool { false }
     public var peerThatMustNotLead: PeerName? { nil }
     public func objectionToHandOver(in region: RegionView, _ run: ActRun) -> ActOutcome? { nil }
     public func waitUntilDue(_ run: inout ActRun, runner: ActRunner) -> ActOutcome? { nil }

@@ -94,6 +94,10 @@ public final class ActRunner: Sendable {
             run.obstacle = ("no_leader", region.synopsis)
             return nil
         }
+        if act.needsBootstrap, region.epoch == 0 {
+            run.obstacle = (ErrorKind.busy.name, "the group has not begun yet: \(region.synopsis)")
+            return nil
+        }
         if let peer = act.peerThatMustNotLead, region.peer(named: peer) == leader.id {
             return act.objectionToHandOver(in: region, run) ?? handOver(region, &run)
         }

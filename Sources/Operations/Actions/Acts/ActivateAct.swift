@@ -17,6 +17,7 @@ public struct ActivateAct: Act {
     public var endpoint: RegionEndpoint { Endpoints.activate }
     /// Peers that have just started are well within seconds.
     public var waitsOutFindings: Bool { true }
+    public var needsBootstrap: Bool { true }
     public var extraAnswerMS: Int64 { Self.searchMS }
 
     public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? { run.settled(region, toBeActive: true) }
