@@ -13,7 +13,7 @@ extension Session {
         let target = try peer(named: name)
         // A certificate may have been renewed.
         state.withLockedValue { $0.inspectors = [] }
-        let found = try inspector(options.source.with([target])).inspectAndWait()
+        let found = try inspector(options.source.with([target])).inspectAndWait(.looking)
         guard let report = found.reports.first, let status = report.answer?.status else {
             let why = found.reports.first?.failure?.message ?? "stopped waiting"
             throw CommandError(
@@ -99,7 +99,7 @@ extension Session {
     }
 
     func listPeers() throws(CommandError) {
-        let found = try inspector().inspectAndWait()
+        let found = try inspector().inspectAndWait(.looking)
         if isStopped { throw .silent(exitCode: 1) }
         let connected = state.withLockedValue { $0.connected }
         let peers = ClusterView(found).regions.flatMap(\.peers)

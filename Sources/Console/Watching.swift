@@ -125,7 +125,7 @@ extension Session {
         if isInteractive { Invocation.current.sink.show("-- following; ^C ends it\n") }
         while !isStopped {
             let next = ContinuousClock.now + Watcher.period
-            let found = inspector.inspectAndWait()
+            let found = inspector.inspectAndWait(.looking)
             if isStopped { return }
             let time = UTCInstant.now
             for event in observe(found).events {

@@ -151,7 +151,8 @@ struct ValidateCommand: Command, SessionCommand {
                 continue
             }
             let inspector = try Invocation.current.inspector(
-                .directory(directory), timeout: timeout.duration, credentials.choice)
+                .directory(directory, result.configuration, environment: environment), timeout: timeout.duration,
+                credentials.choice)
             checks.append(LiveCheck(directory, result.configuration, inspector.inspectAndWait()))
         }
         return checks

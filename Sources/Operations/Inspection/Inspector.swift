@@ -42,11 +42,24 @@ public final class Inspector: Sendable {
         discovered = .makeBoxSendingValue([], eventLoop: eventLoop)
     }
 
+    /// What a command does with the peers that give a status.
+    public enum Purpose: Sendable {
+        /// It sends them further requests, so only a status from an API counts.
+        case calling
+        /// It only shows them, so a status from a peer port counts, too.
+        case looking
+    }
+
     /// Blocks like `wait(for:)`. The result is empty if the command is stopped.
-    public func inspectAndWait() -> Inspection { (try? wait(for: inspect())) ?? Inspection(reports: []) }
+    public func inspectAndWait(_ purpose: Purpose = .calling) -> Inspection {
+        (try? wait(for: inspect(purpose))) ?? Inspection(reports: [])
+    }
 
     /// Runs one round of status requests and evaluates it. Blocks like `inspectAndWait`.
     public func clusterView() -> ClusterView { ClusterView(inspectAndWait()) }
+
+    /// Like `clusterView`, for commands that only look.
+    public func survey() -> ClusterView { ClusterView(inspectAndWait(.looking)) }
 
     /// The operator has stopped the command.
     struct Stopped: Error, CustomStringConvertible {
@@ -69,9 +82,14 @@ public final class Inspector: Sendable {
     }
 
     /// Runs one round of status requests. It never fails: errors are in the reports. It takes at most one timeout, and
-    /// another one each if it discovers peers or finds rivals.
-    public func inspect() -> EventLoopFuture<Inspection> {
-        guard eventLoop.inEventLoop else { return eventLoop.flatSubmit { self.inspect() } }
+    /// another one each if it discovers peers, finds rivals or tries the peers' ports.
+    public func inspect(_ purpose: Purpose = .calling) -> EventLoopFuture<Inspection> {
+        guard eventLoop.inEventLoop else { return eventLoop.flatSubmit { self.inspect(purpose) } }
+        let inspection = askAPIs()
+        return source.ports?.complete(inspection, for: purpose, timeoutMS: timeoutMS) ?? inspection
+    }
+
+    private func askAPIs() -> EventLoopFuture<Inspection> {
         probeLocalAPI()
         let unlisted = discovered.value.filter { !source.targets.contains(where: $0.isSamePeer) }
         let reports = source.isSeed ? askGroup(of: source.targets[0]) : ask(source.targets + unlisted)

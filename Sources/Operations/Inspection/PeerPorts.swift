@@ -65,22 +65,29 @@ struct PeerPorts: Hashable, Sendable {
         return address.withSockAddr { bind(descriptor, $0, socklen_t($1)) } == 0
     }
 
+    private func hasHiddenAPI(_ peer: Peer) -> Bool {
+        configuration.apiListen.isLoopback && !peer.api.endpoint.isLoopback
+    }
+
     /// The peer, if its API has refused the connection only because it listens on the loopback of another machine.
     private func hiddenPeer(of report: StatusReply, local: LocalPeer?) -> Peer? {
-        guard report.target.region == region, report.failure == .refused, configuration.apiListen.isLoopback else {
-            return nil
-        }
+        guard report.target.region == region, report.failure == .refused else { return nil }
         return configuration.peers.first {
-            $0.id == report.target.id && $0.id != local?.id && !$0.api.endpoint.isLoopback
+            $0.id == report.target.id && $0.id != local?.id && hasHiddenAPI($0)
         }
     }
 
     /// Replaces the refusals of such APIs by what the peers' ports show. A status from there is not used: its peer has no
     /// link to those that answered, and may belong to another group by now. The exception is a peer that has seen a copy,
     /// because this machine may be that copy, and has no other way to find out.
-    func examineRefusals(_ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
+    private func examineRefusals(
+        _ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop
+    )
         -> EventLoopFuture<[StatusReply]>
     {
+        guard reports.contains(where: { hiddenPeer(of: $0, local: local) != nil }) else {
+            return eventLoop.makeSucceededFuture(reports)
+        }
         let identity = configuration.tls.flatMap { try? TLSIdentity($0) }
         let answers: [EventLoopFuture<StatusReply>] = reports.map { report in
             guard let peer = hiddenPeer(of: report, local: local) else { return eventLoop.makeSucceededFuture(report) }
@@ -118,7 +125,7 @@ struct PeerPorts: Hashable, Sendable {
     }
 
     /// Asks the peers of the file's region whose APIs refused the connection, or were silent.
-    func ask(_ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
+    private func askAll(_ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
         -> EventLoopFuture<[StatusReply]>
     {
         let identity = Result { try configuration.tls.map { try TLSIdentity($0) } }
@@ -128,10 +135,7 @@ struct PeerPorts: Hashable, Sendable {
             else { return eventLoop.makeSucceededFuture(report) }
             /// Only an API on the loopback of another machine refuses although its peer may run.
             @Sendable func unasked(_ why: String) -> StatusReply {
-                guard let local, peer.id != local.id, configuration.apiListen.isLoopback, !peer.api.endpoint.isLoopback
-                else { return report }
-                let text = "its API listens on loopback only, and \(why); run this on another machine of the group"
-                return StatusReply(target: report.target, outcome: .failure(.cannotBeCalled(text)))
+                local != nil && peer.id != local?.id && hasHiddenAPI(peer) ? Self.uncallable(report, why) : report
             }
             guard case .success(let identity) = identity else {
                 return eventLoop.makeSucceededFuture(unasked("this user cannot read the peers' certificate"))
@@ -151,24 +155,40 @@ struct PeerPorts: Hashable, Sendable {
     }
 }
 
-extension Inspector {
-    /// Like `clusterView`, for commands that only look. It also finds out whether this machine's peer is down, and asks
-    /// the other peers without it. Such peers cannot be sent any other request.
-    public func survey() -> ClusterView {
-        guard let ports = source.ports else { return ClusterView(inspectAndWait()) }
-        // Beside the inspection, so that a name that does not resolve adds no second timeout.
-        let addresses = ports.candidateAddresses(timeoutMS: timeoutMS, on: eventLoop)
-        var inspection = inspectAndWait()
-        let own = inspection.reports.filter { $0.target.region == ports.region }
-        guard own.contains(where: { $0.failure != nil }) else { return ClusterView(inspection) }
-        let local = ports.localPeer(candidateAddresses: (try? wait(for: addresses)) ?? [])
-        // If the APIs were silent, the machines probably are, and a second timeout would only delay the answer.
-        let isWorthAsking = own.allSatisfy { $0.failure?.isSilence == true } && own.contains { $0.failure == .refused }
-        let ask = isWorthAsking ? ports.ask : ports.examineRefusals
-        if let reports = try? wait(for: ask(inspection.reports, local, timeoutMS, eventLoop)) {
-            inspection.reports = reports
+extension PeerPorts {
+    /// Adds what the ports show about the peers whose APIs gave no status, and whether this machine's peer is among them.
+    func complete(_ round: EventLoopFuture<Inspection>, for purpose: Inspector.Purpose, timeoutMS: Int64)
+        -> EventLoopFuture<Inspection>
+    {
+        guard purpose == .looking || configuration.peers.contains(where: hasHiddenAPI) else { return round }
+        let eventLoop = round.eventLoop
+        // Beside the round, so that a name that does not resolve adds no second timeout.
+        let addresses = candidateAddresses(timeoutMS: timeoutMS, on: eventLoop)
+        return round.flatMap { inspection in
+            let own = inspection.reports.filter { $0.target.region == region }
+            guard own.contains(where: { $0.failure == .refused }) else { return round }
+            let isAllSilent = own.allSatisfy { $0.failure?.isSilence == true }
+            return addresses.map(localPeer).flatMap { local in
+                let ask = isAllSilent ? askAll : examineRefusals
+                return ask(inspection.reports, local, timeoutMS, eventLoop).map { reports in
+                    var result = inspection
+                    result.reports =
+                        purpose == .looking
+                        ? reports
+                        : zip(inspection.reports, reports).map { ofAPI, ofPort in
+                            guard hiddenPeer(of: ofAPI, local: local) != nil else { return ofAPI }
+                            return ofPort.answer == nil
+                                ? ofPort : Self.uncallable(ofAPI, "no peer here passes requests on")
+                        }
+                    result.localPeer = local
+                    return result
+                }
+            }
         }
-        inspection.localPeer = local
-        return ClusterView(inspection)
+    }
+
+    private static func uncallable(_ report: StatusReply, _ why: String) -> StatusReply {
+        let text = "its API listens on loopback only, and \(why); run this on another machine of the group"
+        return StatusReply(target: report.target, outcome: .failure(.cannotBeCalled(text)))
     }
 }

@@ -59,13 +59,23 @@ public struct PeerSource: Hashable, Sendable {
             tokenFile: UsualFile.isUsual(directory.file) ? directory.apiTokenFile : nil)
     }
 
+    /// The same, with the peers' own ports as a second way to a status.
+    /// - Parameter configuration: nil if the file does not say which peer it is for.
+    public static func directory(
+        _ directory: PeerDirectory, _ configuration: Configuration?, environment: [String: String]
+    ) -> PeerSource {
+        var source = Self.directory(directory)
+        source.ports = PeerPorts(directory, configuration, environment: environment)
+        return source
+    }
+
     public static func api(_ url: ServiceURL) -> PeerSource {
         PeerSource(targets: [PeerTarget(region: nil, id: nil, api: url, origin: .given)], isSeed: true)
     }
 
     /// The same settings for a fixed list of peers.
     public func with(_ targets: [PeerTarget]) -> PeerSource {
-        PeerSource(targets: targets, quorum: quorum, authorityFile: authorityFile, tokenFile: tokenFile)
+        PeerSource(targets: targets, quorum: quorum, authorityFile: authorityFile, tokenFile: tokenFile, ports: ports)
     }
 }
 

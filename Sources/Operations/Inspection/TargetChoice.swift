@@ -77,9 +77,7 @@ public struct TargetChoice: Hashable, Sendable {
             throw .badConfiguration(
                 "\(file) cannot be used: \(errors); see prodha validate", findings: result.diagnostics)
         }
-        var source = PeerSource.directory(directory)
-        source.ports = PeerPorts(directory, result.configuration, environment: environment)
-        return source
+        return .directory(directory, result.configuration, environment: environment)
     }
 
     static func url(_ text: String, from origin: String) throws(CommandError) -> ServiceURL {

@@ -40,7 +40,7 @@ extension Acceptance {
             }
         }
 
-        @Test func statusAsksOverThePeersPortWhenThisMachinesPeerIsDown() async throws {
+        @Test func commandsAskOverThePeersPortWhenThisMachinesPeerIsDown() async throws {
             let certificates = try await TestCertificates()
             try await withCluster { cluster in
                 try await cluster.secure(with: certificates)
@@ -54,7 +54,9 @@ extension Acceptance {
                     document["peers"] = .array(
                         zip(document["peers"]?.array ?? [], closed).map { entry, port in
                             var entry = entry
-                            entry["api"] = .string("127.0.0.1:\(port)")
+                            // Linux takes 0.0.0.0 for this machine, and prodha for another one.
+                            let host = entry["id"]?.int == local.id ? "127.0.0.1" : "0.0.0.0"
+                            entry["api"] = .string("\(host):\(port)")
                             return entry
                         })
                 }
@@ -62,6 +64,16 @@ extension Acceptance {
                     let status = try await run("status", with: local.configurationFile)
                     guard status.output.contains("leads, 2 of 3 up") else { throw TimedOut(description: status.output) }
                     return status.ending == .exit(2) && status.output.contains("systemctl start prodha@1")
+                }
+                try await eventually("the console shows them, too") {
+                    try await run("console", "-c", "status", with: local.configurationFile).output.contains("2 of 3 up")
+                }
+                try await eventually("a command that needs their APIs does not call them dead") {
+                    let history = try await run("history", with: local.configurationFile)
+                    guard history.everything.contains(/peers 2 and 3 not asked .*run this on another machine/) else {
+                        throw TimedOut(description: history.everything)
+                    }
+                    return history.ending == .exit(69)
                 }
                 // A certificate of the authority is not enough: the peers must allow its subject.
                 try await certificates.make("visitor", names: "DNS:localhost")
