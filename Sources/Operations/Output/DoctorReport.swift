@@ -165,8 +165,8 @@ extension Finding.ID: TreeValue {
 extension RegionView.Loss: TreeValue {
     var document: Tree {
         [
-            "peers": peers, "site": site, "survives": survival.isSurvived, "obstacle": survival.obstacle,
-            "stops": survival.stopped,
+            "peers": peers, "site": site, "survives": survival == .survives, "obstacle": survival.obstacle,
+            "stops": survival.stopped, "certain": survival.isSurvived != nil,
         ]
     }
 }

@@ -41,6 +41,14 @@ import Testing
         #expect(outcomes(.init(.keosd, at: "wallet.example:8900")) == ["unknown", "unknown", "unknown"])
     }
 
+    @Test func anUnknownOutcomeIsFalseAndUncertainInJSON() {
+        let unknown = Group { $0.everywhere { $0.evidence?.services = [.init(.keosd, at: "wallet.example:8900")] } }
+        for (group, value) in [(unknown, false), (Group(), true)] {
+            let json = group.view.regions[0].losses[0].document.json()
+            #expect(json.contains("\"survives\": \(value)") && json.contains("\"certain\": \(value)"))
+        }
+    }
+
     @Test func votesStopUnlessTheOthersCanActivateAKey() {
         #expect(losses(Group())[1] == "survives")
         #expect(
