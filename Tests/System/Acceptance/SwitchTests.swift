@@ -16,6 +16,14 @@ extension Acceptance {
                 ["failover", "--region", region, "--config", file] + more, in: regions.east.directory)
         }
 
+        private func isReady(_ region: String, in regions: Regions) async throws {
+            try await eventually("\(region) is ready") {
+                let dry = try await failover(regions, to: region, "--dry-run")
+                guard dry.ending == .exit(0) else { throw TimedOut(description: "\(dry)") }
+                return true
+            }
+        }
+
         /// Checks that the acknowledged blocks form one unbroken chain.
         private func checkChain(_ load: RegionLoad) throws {
             let blocks = load.acknowledged.withLock { $0 }
@@ -31,12 +39,12 @@ extension Acceptance {
                 try await regions.start()
                 try await regions.underLoad { load in
                     // A dry run changes nothing.
-                    let dry = try await failover(regions, to: "west", "--dry-run")
-                    try #require(dry.ending == .exit(0), "\(dry)")
+                    try await isReady("west", in: regions)
                     try await load.advances(by: 2)
                     try #require(try await failover(regions, to: "west").ending == .exit(64))
                     for round in 0..<rounds {
                         for region in ["west", "east"] {
+                            try await isReady(region, in: regions)
                             let done = try await failover(regions, to: region, "--confirm", region)
                             try #require(done.ending == .exit(0), "round \(round): \(done)")
                             try await load.advances(by: 2)

@@ -14,10 +14,19 @@ extension Acceptance {
                 in: cluster.directory)
         }
 
+        /// A planned switch refuses until the region is ready.
+        private func switchWhenReady(to name: String, from cluster: Cluster) async throws -> Finished {
+            try await eventually("\(name) is ready") {
+                let dry = try await run(cluster, "failover", "--region", name, "--dry-run")
+                guard dry.ending == .exit(0) else { throw TimedOut(description: "\(dry)") }
+                return true
+            }
+            return try await run(cluster, "failover", "--region", name, "--confirm", name)
+        }
+
         private func become(_ region: Int, _ regions: Regions, _ load: RegionLoad, from source: Int) async throws {
             let name = regions.names[region]
-            let done = try await run(
-                regions.clusters[source], "failover", "--region", name, "--confirm", name)
+            let done = try await switchWhenReady(to: name, from: regions.clusters[source])
             try #require(done.ending == .exit(0), "to \(name): \(done)")
             try await load.advances(by: 2)
             try await onlyProduces(region, regions)

@@ -10,9 +10,9 @@ extension Guarded {
     @Suite struct SwitchTests {
         @Test func aPlannedSwitchCausesNoFork() async throws {
             try await withGuardedRegions { chain in
-                try await chain.isReady("west")
                 for round in 0..<rounds {
                     for region in ["west", "east"] {
+                        try await chain.isReady(region)
                         let start = ContinuousClock.now
                         let done = try await chain.failover(to: region)
                         try #require(done.ending == .exit(0), "round \(round): \(done)")
@@ -49,6 +49,7 @@ extension Guarded {
                 try await chain.isStandby("east")
                 try await chain.settles()
                 try #require(try await chain.producers() == ["west"])
+                try await chain.isReady("east")
                 let back = try await chain.failover(to: "east")
                 try #require(back.ending == .exit(0), "\(back)")
                 try await chain.settles()
