@@ -247,7 +247,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: no vote"
           description: "prodha doctor has the finding. Expected: the peer's vote counts."
-          action: "wait: it gets its vote a few seconds after it has caught up. Under a leader of version 0.1.0: prodha transfer"
+          action: "wait: it gets its vote a few seconds after it has caught up; if not: prodha transfer"
       - alert: ProdhaPeerCutOff
         expr: prodha_check_failed{check="in_quorum"} == 1
         for: 1m
@@ -422,7 +422,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: disk nearly full"
-          description: "prodha doctor has the finding. Expected: the disks of data_dir and nodeos.data_dirs are more than 5 % from the share at which nodeos stops."
+          description: "prodha doctor has the finding. Expected: the disks of data_dir and nodeos.data_dirs are more than five percentage points below the share at which nodeos stops."
           action: "free some space on that disk"
       - alert: ProdhaStateNearlyFull
         expr: prodha_check_failed{check="state_space"} == 1

@@ -46,7 +46,11 @@ public struct Assessment: Hashable, Sendable {
     /// The group's, then each peer's.
     public private(set) var results: [CheckResult]
 
+    /// They are the view of a peer that reaches no quorum.
+    let isCutOff: Bool
+
     public init(_ facts: Facts) {
+        isCutOff = facts.survey == nil && facts.lacksQuorum
         results =
             facts.groupResults
             + facts.ofEachPeer.sorted { $0.status.peer.id < $1.status.peer.id }.flatMap(\.peerResults)

@@ -24,6 +24,8 @@ public struct Symptom: Hashable, Sendable {
 
     var grammar: Grammar
     var text: String
+    /// For several peers, where "each of them" would read badly: "do not answer".
+    var plural: String?
     /// Nil for that of the check, as is `severity`.
     var remedy: String?
     var severity: Check.Severity?
@@ -35,12 +37,14 @@ public struct Symptom: Hashable, Sendable {
     var isExpected: Bool
 
     public init(
-        _ grammar: Grammar, _ text: String, remedy: String? = nil, severity: Check.Severity? = nil,
+        _ grammar: Grammar, _ text: String, plural: String? = nil, remedy: String? = nil,
+        severity: Check.Severity? = nil,
         involving involved: [Int] = [],
         relation: Relation = .usual, isExpected: Bool = false
     ) {
         self.grammar = grammar
         self.text = printable(text, limit: Finding.longest)
+        self.plural = plural.map { printable($0, limit: Finding.longest) }
         self.remedy = remedy
         self.severity = severity
         self.involved = involved
@@ -128,6 +132,7 @@ public struct Finding: Hashable, Sendable {
     public func sentence(about peers: [Int]) -> String {
         guard !peers.isEmpty else { return text }
         let names = peerNames(peers)
+        if peers.count > 1, let plural = symptom.plural { return "\(names) \(plural)" }
         return switch symptom.grammar {
         case .sentence: "\(names): \(predicate)"
         case .it: "\(peers.count == 1 ? names : "each of \(names)") \(predicate)"
@@ -153,6 +158,8 @@ public struct Whereabouts: Hashable, Sendable {
     let peer: String
     /// `{host}`
     var host: String?
+    /// `{address}`: that of its peer port.
+    var address: String?
     /// `{service}`: its systemd unit.
     var service: String?
     /// `{file}`: its configuration file.
@@ -169,6 +176,7 @@ public struct Whereabouts: Hashable, Sendable {
     private var values: KeyValuePairs<String, String> {
         [
             "{peer}": peer, "{host}": host.map { printable($0) } ?? "its machine",
+            "{address}": address.map { printable($0) } ?? "its peer port",
             "{service}": service.map { shell("\($0.prefix(200))") } ?? "prodha@\(peer)",
             "{region}": region.map { shell(" --region \($0.prefix(200))") } ?? "",
             "{file}": file.map { shell("\($0.prefix(1000))") } ?? "its file",

@@ -51,6 +51,8 @@ extension Assessment {
     /// Whether that finding no longer holds. It has not ended if it has only become the consequence of another, or if a
     /// fault, such as the death of its peer, may be the reason why its check cannot be made.
     public func showsEnd(of id: Finding.ID) -> Bool {
+        // A peer always hears itself, which does not show that the others hear it again.
+        if isCutOff, id.check == Check.peersAnswer.name { return false }
         let findings = results.flatMap(\.findings)
         guard !findings.contains(where: { $0.id == id && $0.severity >= .warning }) else { return false }
         switch results.first(where: { $0.check.name == id.check && ($0.peer == nil || $0.peer == id.peer) })?.outcome {

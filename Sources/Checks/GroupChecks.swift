@@ -71,14 +71,20 @@ extension Check {
     public static let safety = Check(
         "safety", .critical, label: "alarm", promise: "one peer at most may produce, and nobody else has the key",
         remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's", alert: nil
-    ) { $0.withSurvey(\.alarms) }
+    ) { facts in
+        let remedy =
+            "stop that nodeos, often the old producer or a forgotten spare, and leave the group's running; the alarm ends ten minutes after its last block"
+        let stranger = facts.all.keyUsedElsewhere.map { [Symptom($0, remedy: remedy)] }
+        return Outcome((facts.survey?.alarms ?? []) + (stranger ?? []))
+    }
 
     /// Its symptom involves the peers that could be to blame.
     public static let production = Check(
         "production", .critical, label: "cannot produce", promise: "the leader may produce, or the region is standby",
         remedy: "look again; if it stays, the reason is on {host}, in: journalctl -u {service}", alert: nil,
         explainedBy: [
-            .split, .anywhere("safety", "quorum", "timings", "abandoned_block"),
+            .split, .anywhere("safety").when { $0.survey?.alarms.isEmpty == false },
+            .anywhere("quorum", "timings", "abandoned_block"),
             Cause(scope: .leader, checks: Cause.obstacles),
             .oneInvolved("disk_writes", "peers_answer", "peer_links", "file_allows"),
         ]
@@ -208,13 +214,13 @@ extension Check {
         Check(
             "last_turn", .critical, label: "turn missed", promise: "the chain has kept blocks of the last turn",
             remedy: "prodha history says why", alert: Alert("ProdhaLastTurnEmpty", after: "0s"),
-            explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances")]
+            explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances", "safety")]
         ) { $0.lastTurnOutcome },
         Check(
             "short_turns", .critical, label: "short turns", promise: "the turns do not lose blocks repeatedly",
             remedy: "prodha history says why; if the leader's machine is slow or badly linked: prodha transfer",
             alert: Alert("ProdhaTurnsShort", "critical", after: "0s"),
-            explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances")]
+            explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances", "safety")]
         ) { $0.shortTurnsOutcome },
         blocksMade,
         Check(
@@ -288,6 +294,15 @@ extension Check {
             }
         },
     ]
+}
+
+extension [StatusDocument] {
+    /// The one alarm that a peer can raise by itself.
+    public var keyUsedElsewhere: String? {
+        compactMap(\.nodeos?.signedElsewhere?.blockNum).max().map {
+            "a nodeos outside the group has the producer's key and made block \($0): find it and stop it"
+        }
+    }
 }
 
 extension Facts {

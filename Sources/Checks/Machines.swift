@@ -48,6 +48,7 @@ extension Facts {
         let groupsUnit = status.evidence.flatMap { $0.service == "prodha@\(status.peer.id)" ? nil : $0.service }
         var whereabouts = Whereabouts(
             peer: "\(peer)", host: address(of: peer).map(host), service: evidence?.service ?? groupsUnit)
+        whereabouts.address = address(of: peer)
         whereabouts.file = evidence?.file
         if survey?.hasOtherRegions == true || status.regions?.isEmpty == false {
             whereabouts.region = status.peer.region

@@ -28,7 +28,7 @@ extension Check {
         alert: Alert("ProdhaNoP2PLinks"),
         explainedBy: [
             .own("group_current"), Cause(scope: .own, checks: ofLostLinks),
-            Cause(scope: .eachInvolved, checks: ofLostLinks),
+            Cause(scope: .eachInvolved, checks: ofLostLinks), .anywhere("peers_answer").when { $0.isIsolated },
         ]
     ) { facts in
         facts.withGate { p2p, chain in
@@ -39,8 +39,16 @@ extension Check {
             let isAlone = chain.linkedNodes.isEmpty && (chain.expectsLinks || chain.amongOthers)
             guard isAlone || hasOutside && !leadsOutside(chain) else { return .passed }
             let text = "nodeos has no p2p link" + (isAlone ? "" : " to a node outside the group")
-            let down = p2p.peers.filter { !$0.linked && $0.failures > 0 }
-            guard !down.isEmpty else { return .its(text) }
+            // A link that has died silently has no failed attempt yet.
+            let down = p2p.peers.filter { isAlone || !$0.linked && $0.failures > 0 }
+            // Without any way out, the other producers get none of the leader's blocks.
+            let losesBlocks =
+                chain.amongOthers && facts.isInService && facts.status.raft.role == .leader
+                && facts.status.nodeos?.scheduled != false
+                && facts.all.count == facts.members.count
+                && !facts.all.compactMap(\.liveChain).contains(where: leadsOutside)
+            let severity: Severity? = losesBlocks ? .critical : nil
+            guard !down.isEmpty else { return .failed(Symptom(.its, text, severity: severity)) }
             let machines = down.map { facts.otherPeers(at: $0.address) }
             return .failed(
                 Symptom(
@@ -48,7 +56,7 @@ extension Check {
                     remedy: chain.areOfOtherChains(down)
                         ? otherChainRemedy
                         : "start the listed nodes, or repair the network to them; or on {host}, add others to nodeos.p2p.peers in {file}, then: systemctl reload {service}",
-                    involving: machines.contains([]) ? [] : Array(machines.joined())))
+                    severity: severity, involving: machines.contains([]) ? [] : Array(machines.joined())))
         }
     }
 

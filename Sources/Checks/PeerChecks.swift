@@ -29,7 +29,7 @@ extension Check {
         Check(
             "vote", .fault, label: "no vote", promise: "the peer's vote counts",
             remedy:
-                "wait: it gets its vote a few seconds after it has caught up. Under a leader of version 0.1.0: prodha transfer",
+                "wait: it gets its vote a few seconds after it has caught up; if not: prodha transfer",
             alert: Alert("ProdhaNoVote", after: "10m"), explainedBy: [.own("one_process", "in_quorum", "disk_writes")]
         ) { facts in
             facts.withEvidence {
@@ -102,7 +102,7 @@ extension Check {
         remedy: "prodha maintenance off {peer}{region}", alert: Alert("ProdhaMaintenance", "info", after: "12h")
     ) { facts in
         facts.isInMaintenance(facts.status.peer.id)
-            ? .failed(Symptom(.it, "is in maintenance", isExpected: true)) : .passed
+            ? .failed(Symptom(.it, "is in maintenance", plural: "are in maintenance", isExpected: true)) : .passed
     }
 
     public static let spareQuorum = Check(
@@ -190,6 +190,7 @@ extension Check {
             alert: Alert("ProdhaNodeosDiverged"),
             explainedBy: [
                 .split, .anywhere("abandoned_block"), .own("nodeos_fits", "clock", "disk_writes", "log", "p2p_node"),
+                .anywhere("safety"),
             ]
         ) { facts in
             facts.withChain { nodeos, chain in
@@ -233,7 +234,10 @@ extension Check {
                 return .failed(empty.symptom)
             }
             guard let test = facts.status.evidence?.chain?.signerTest else { return .skipped("not tested yet") }
-            return test.problem.map { .its("signer fails: \($0)") } ?? .passed
+            let remote = (facts.status.evidence?.services ?? []).filter { $0.kind == .keosd }.map(\.address)
+            let remedy =
+                "start the keosd at \(enumeration(remote)) and unlock its wallet; or on {host}, correct nodeos.signer in {file}, then: systemctl reload {service}"
+            return test.problem.map { .its("signer fails: \($0)", remedy: remote.isEmpty ? nil : remedy) } ?? .passed
         },
         Check(
             "producer_key", .fault, label: "wrong key",

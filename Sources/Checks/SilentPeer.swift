@@ -4,9 +4,13 @@ import API
 
 /// A member that gave no status.
 public struct SilentPeer: Sendable {
-    public enum Kind: Sendable {
+    public enum Kind: Hashable, Sendable {
         /// Nothing shows that it runs.
         case absent
+        /// Its machine refuses the connection.
+        case stopped
+        /// Its machine answers, but not at the peer port.
+        case portSilent
         /// Its peer port answers, and no peer has a link to it.
         case unlinked
         /// Only this command cannot ask it.
@@ -51,7 +55,10 @@ extension Facts {
     func symptom(of peer: SilentPeer) -> Symptom {
         let isJoining = entries(of: peer.id).contains { $0.joining == true }
         switch peer.kind {
-        case .unasked(let remedy): return Symptom(.it, "gives no status here (\(peer.seen))", remedy: remedy)
+        case .unasked(let remedy):
+            return Symptom(
+                .it, "gives no status here (\(peer.seen))", plural: "give no status here (\(peer.seen))", remedy: remedy
+            )
         // A peer that returns to a survivor has no link until it rejoins.
         case .unlinked where !isJoining:
             // Only the peers with a higher id dial it.
@@ -60,7 +67,7 @@ extension Facts {
             return Symptom(
                 .it, "listens on its peer port, but has no link to the peers that answer\(problem)",
                 remedy: linkRemedy(to: [status.peer.id, peer.id]))
-        case .absent, .unlinked: break
+        case .absent, .stopped, .portSilent, .unlinked: break
         }
         let isUnheard = entries(of: peer.id).allSatisfy { $0.lastContactMS == nil }
         if isJoining || isNew && isUnheard {
@@ -70,20 +77,45 @@ extension Facts {
                 ? "when its step of the setup comes, \(start)"
                 : "one machine at a time, \(start); if it returns to a survivor, then there: prodha rejoin"
             return Symptom(
-                .it, "has not joined yet",
-                remedy: "\(next); if it runs already, let the others reach \(address(of: peer.id) ?? "its peer port")",
+                .it, "has not joined yet", plural: "have not joined yet",
+                remedy: "\(next); if it runs already, let the others reach {address}",
                 isExpected: true)
         }
         let isContinuedElsewhere = all.contains {
             $0.production.reason == .groupSuperseded || $0.evidence?.peersOfOtherGroups?.isEmpty == false
         }
-        var remedy = Check.restartRemedy
+        var remedy = remedy(forSilent: peer)
         if lacksQuorum, !isContinuedElsewhere {
-            remedy += "; if the missing machines are certainly off, and not only cut off: prodha survive"
+            let condition =
+                if case .stopped = peer.kind { "peers cannot be started, and certainly do not run" } else {
+                    "machines are certainly off, and not only cut off"
+                }
+            remedy += "; if the missing \(condition): prodha survive"
         } else if members.count.isMultiple(of: 2), status.raft.membersIndex ?? 0 > 0 {
             // A replacement adds the new machine first, which makes the number even.
             remedy += "; if it was replaced: prodha member remove {peer}{region}"
         }
-        return Symptom(.it, "does not answer (\(peer.seen))", remedy: remedy, isExpected: isInMaintenance(peer.id))
+        return Symptom(
+            .it, "does not answer (\(peer.seen))", plural: "do not answer (\(peer.seen))", remedy: remedy,
+            isExpected: isInMaintenance(peer.id))
+    }
+
+    private func remedy(forSilent peer: SilentPeer) -> String {
+        switch peer.kind {
+        case .stopped:
+            "on {host}: systemctl restart {service}; if it ends again, the reason is in: journalctl -u {service}"
+        case .portSilent:
+            "its machine runs, so let the firewalls pass {address}; if they do, it hangs: on {host}: systemctl restart {service}"
+        case .absent where isIsolated:
+            "peer \(status.peer.id) reaches no p2p node either, so check the network of \(host(of: status.peer.address)) first; otherwise "
+                + Check.restartRemedy
+        case .absent, .unlinked, .unasked: Check.restartRemedy
+        }
+    }
+
+    /// The only peer that answers has also lost the nodes outside the group.
+    var isIsolated: Bool {
+        others.isEmpty && silentPeers.allSatisfy { $0.kind == .absent } && status.liveChain?.linkedNodes.isEmpty == true
+            && status.nodeos?.p2p?.peers.contains { peers(at: $0.address).isEmpty } == true
     }
 }

@@ -7,7 +7,8 @@ import API
 extension Check {
     static let diskSpace = Check(
         "disk_space", .warning, label: "disk nearly full",
-        promise: "the disks of data_dir and nodeos.data_dirs are more than 5 % from the share at which nodeos stops",
+        promise:
+            "the disks of data_dir and nodeos.data_dirs are more than five percentage points below the share at which nodeos stops",
         remedy: "free some space on that disk", alert: Alert("ProdhaDiskNearlyFull")
     ) { facts in
         facts.withEvidence { evidence in

@@ -88,7 +88,8 @@ public struct CanProduceReason: Word {
         "The local nodeos has not resumed yet; if this lasts, read its log.")
     public static let nodeosSignerFailed = Self(
         "nodeos_signer_failed", .trouble, clause: "but no signature can be made",
-        "The local nodeos asks for an unknown key, or keosd does not sign; see the status.")
+        "The local nodeos asks for an unknown key, or keosd does not sign; unlock the wallet, or correct nodeos.signer."
+    )
     public static let nodeosUnsupported = Self(
         "nodeos_unsupported", .trouble, clause: "but its nodeos cannot be guarded",
         "This version of nodeos is not supported; use Spring 1.x, or Leap 4 or 5.")

@@ -14,7 +14,9 @@ struct CheckMessage: DocumentPart {
     var remedy: String
 
     var subject: Finding.ID { Finding.ID(check: name, peer: peer) }
-    var isCritical: Bool { severity == Check.Severity.critical.rawValue }
+    /// One that only a later version knows counts as a fault.
+    var gravity: Check.Severity { Check.Severity(rawValue: severity) ?? .fault }
+    var isCritical: Bool { gravity == .critical }
 
     /// Short enough for `GroupMessages.mostOpen` of them to fit into a report, even if JSON escapes every character.
     var abridged: CheckMessage {

@@ -105,7 +105,7 @@ struct GroupMessages {
         return (messages, report(as: own))
     }
 
-    /// After a split, or after it has become critical, a finding has several episodes. They end with one message.
+    /// After a split, or after it has become graver, a finding has several episodes. They end with one message.
     private mutating func takeEndings() -> [GroupMessage] {
         var messages: [GroupMessage] = []
         while let over = open.last(where: { judgement?.over.contains($0.id) == true }) {
@@ -115,12 +115,12 @@ struct GroupMessages {
         return messages
     }
 
-    /// A finding begins a second time only if it has become critical, because its consequences get no messages.
+    /// A finding begins again only if it has become graver, because its consequences get no messages.
     private mutating func takeBeginnings() -> [GroupMessage] {
         var messages: [GroupMessage] = []
         for cause in judgement?.causes ?? [] {
             let wasSent = open.contains {
-                $0.check.subject == cause.subject && ($0.check.isCritical || !cause.isCritical)
+                $0.check.subject == cause.subject && $0.check.gravity >= cause.gravity
             }
             let hasRoom = open.count < Self.mostOpen - (cause.isCritical ? 0 : Self.reservedForCritical)
             guard !wasSent, hasRoom else { continue }

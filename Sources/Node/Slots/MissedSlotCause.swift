@@ -33,6 +33,8 @@ struct LeadershipChanges {
 
     /// A new leader that can produce has done so within this many slots.
     static let startingSlots = 6
+    /// The most slots from the start of a hand-over until the next leader begins.
+    private static let handOverSlots = 2
     private static let mostChanges = 8
 
     /// The log does not show a hand-over that the leader began by itself.
@@ -78,7 +80,9 @@ struct LeadershipChanges {
             let began = min(change.slot ?? horizon, horizon)
             let isHandOver = change.wasRequested || departures[change.endedTerm]?.isHandOver == true
             if !isHandOver, isCovered(slot, by: began) { return .failover }
-            if isHandOver, began <= gap.upperBound, isCovered(gap.lowerBound, by: began) { handOvers += 1 }
+            // A leader whose nodeos hangs leaves slots empty before it hands over.
+            let isEffect = !change.wasRequested && Int(change.slot ?? 0) - Int(gap.lowerBound) > Self.handOverSlots
+            if isHandOver, !isEffect, began <= gap.upperBound, isCovered(gap.lowerBound, by: began) { handOvers += 1 }
         }
         // Leadership goes round while no peer can produce.
         if handOvers == 1, gap.count <= Self.startingSlots { return .transfer }

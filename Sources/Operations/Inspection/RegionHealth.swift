@@ -11,6 +11,11 @@ extension RegionView {
 
     /// Safety violations.
     public var alarms: [String] {
+        contradictions + [answers.map(\.status).keyUsedElsewhere].compactMap(\.self)
+    }
+
+    /// The violations that show when the peers' answers are compared.
+    var contradictions: [String] {
         var alarms: [String] = []
         func named(_ ids: [Int]) -> String {
             enumeration(answers.filter { ids.contains($0.id) }.map { "peer \($0.id) (term \($0.term))" })
@@ -43,11 +48,6 @@ extension RegionView {
         where Set(holders.map(\.1.blockID)).count > 1 {
             let ids = holders.map { "peer \($0.0) has \(printable(String($0.1.blockID.prefix(16))))" }
             alarms.append("block \(number) is committed with different ids: \(enumeration(ids))")
-        }
-        if let block = answers.compactMap(\.status.nodeos?.signedElsewhere).max(by: { $0.blockNum < $1.blockNum }) {
-            alarms.append(
-                "a nodeos outside the group has the producer's key and made block \(block.blockNum): find it and stop it"
-            )
         }
         return alarms
     }

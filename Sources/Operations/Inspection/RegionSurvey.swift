@@ -7,7 +7,7 @@ import Checks
 extension RegionView {
     var survey: Facts.Survey {
         var survey = Facts.Survey()
-        survey.alarms = alarms.map { Symptom($0) }
+        survey.alarms = contradictions.map { Symptom($0) }
         survey.production = [standstill].compactMap(\.self)
         survey.localPeer = [stoppedLocalPeer?.symptom].compactMap(\.self)
         if !hasQuorum, let quorum {
@@ -46,7 +46,8 @@ extension RegionView {
         case .stopped(let reason), .waiting(let reason, _):
             let isBetweenRegions = [.regionUnconfirmed, .regionsInConflict].contains(reason)
             return Symptom(
-                clause.text, remedy: reason.message, involving: reason.isOfNodeos ? [] : ids,
+                clause.text, remedy: (reason.isOfNodeos ? "on {host}: " : "") + reason.message,
+                involving: reason.isOfNodeos ? [] : ids,
                 relation: isBetweenRegions ? .unrelated : .usual)
         case .standby, .producing: return Symptom("no leader of \(label) is confirmed by a quorum here", involving: ids)
         case .severalMayProduce, .unknown, .unreachable: return Symptom(clause.text, involving: ids)
@@ -94,6 +95,18 @@ extension PeerPorts.LocalPeer {
     var symptom: Symptom { Symptom(.it, "does not run on this machine").about(id) }
 }
 
+extension PeerFailure {
+    /// What it shows of a peer that no other peer hears.
+    fileprivate var silence: SilentPeer.Kind {
+        switch self {
+        case .refused: .stopped
+        case .portUnreachable: .portSilent
+        case .unlinked: .unlinked
+        default: .absent
+        }
+    }
+}
+
 extension PeerView {
     /// Nil if the peer gave a status.
     fileprivate var silence: SilentPeer? {
@@ -112,7 +125,7 @@ extension PeerView {
         case .unlinked, .portUnreachable, .notListed:
             return isRunning
                 ? unasked(elsewhere, seen: failure.message)
-                : SilentPeer(id, failure == .unlinked ? .unlinked : .absent, seen: failure.message)
+                : SilentPeer(id, failure.silence, seen: failure.message)
         case _ where !failure.isSilence:
             return unasked(
                 "correct its api address, \(apiText), in this machine's file, or use a prodha of its version",
@@ -120,7 +133,7 @@ extension PeerView {
         default:
             return isRunning
                 ? unasked(elsewhere, seen: "\(ofAPI), though other peers hear it")
-                : SilentPeer(id, .absent, seen: ofAPI)
+                : SilentPeer(id, failure.silence, seen: ofAPI)
         }
     }
 }

@@ -18,7 +18,8 @@ extension RegionView {
     /// How long ago the last known turn began, if a later one must have ended by now: the region is paused or standby, the
     /// producer is voted out, or no peer can tell.
     private var ageOfOutdatedTurns: Double? {
-        guard let last = lastTurns.last, let now = answers.map(\.at).max(), let round = chainWitness?.liveChain?.roundMS
+        guard let last = lastTurns.last, let now = answers.map(\.at).max(),
+            let round = (chainWitness ?? answers.map(\.status).first { $0.nodeos != nil })?.evidence?.chain?.roundMS
         else { return nil }
         let age = Double(now.unixMilliseconds) - Double(last.at.unixMilliseconds)
         return age > round.value + Self.longestTurnReport.value ? age : nil
@@ -28,11 +29,11 @@ extension RegionView {
     private static let longestTurnReport = Milliseconds(20_000)
 
     /// "chain: in the schedule, next turn in 14 s; last turns: 12, 12 and 12 blocks made, 12, 12 and 11 kept;
-    /// irreversible block 1032". Nil without a nodeos that answers.
+    /// irreversible block 1032". Nil if none of that is known.
     var chainSummary: String? {
-        guard let nodeos = chainWitness?.nodeos else { return nil }
+        let nodeos = chainWitness?.nodeos
         var parts: [String] = []
-        switch (nodeos.scheduled, nextTurnIn) {
+        switch (nodeos?.scheduled, nextTurnIn) {
         case (false?, _): parts.append("not in the schedule")
         case (_, let wait?):
             parts.append("in the schedule, " + (wait > 0 ? "next turn in \(wholeSeconds(wait))" : "its turn is now"))
@@ -50,7 +51,7 @@ extension RegionView {
             let subject = ageOfOutdatedTurns.map { "\(noun) until \(span($0)) ago" } ?? "last \(noun)"
             parts.append("\(subject): \(enumeration(made)) blocks made, \(enumeration(kept)) kept")
         }
-        if let block = nodeos.lastIrreversibleBlockNum { parts.append("irreversible block \(block)") }
+        if let block = nodeos?.lastIrreversibleBlockNum { parts.append("irreversible block \(block)") }
         return parts.isEmpty ? nil : "chain: " + parts.joined(separator: "; ")
     }
 

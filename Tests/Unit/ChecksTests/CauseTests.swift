@@ -124,6 +124,66 @@ import Testing
         #expect(group.status.contains("likewise for peer 3: 10.0.0.3, prodha@3"), "\(group.status)")
     }
 
+    @Test(
+        arguments: [
+            (.refused, "journalctl -u prodha@1"), (.noAnswer(withinMS: 9), "machine is off"),
+            (.portUnreachable("no answer"), "firewalls pass 10.0.0.1:8988"),
+        ] as [(PeerFailure, String)])
+    func theRemedyForSilentPeersFitsWhatWasSeen(_ silence: PeerFailure, _ advice: String) throws {
+        let group = Group { group in
+            for id in [1, 3] { group.kill(id) }
+            group.silence = silence
+        }
+        let remedy = try #require(group.findings.first).remedy
+        #expect(remedy.contains(advice) && remedy.contains("machine is off") == (silence == .noAnswer(withinMS: 9)))
+        #expect(group.status.contains("! peers 1 and 3 do not answer"), "\(group.status)")
+    }
+
+    @Test func aPeerThatReachesNobodyIsSentToItsOwnNetwork() {
+        var group = Group { $0.silence = .noAnswer(withinMS: 9) }
+        for id in [2, 3] { group.kill(id) }
+        group.unlink(1, from: "relay:9876")
+        #expect(!group.doctor(width: 999).contains("check the network of"))
+        group.chain.linkedNodes = []
+        #expect(group.doctor(width: 999).contains("check the network of 10.0.0.1 first"))
+        #expect(group.findings.complaints.allSatisfy { $0.check == .peersAnswer }, "\(group.status)")
+    }
+
+    @Test func aCorrectListOfP2PPeersIsNotBlamedForSilentLinks() {
+        var group = Group { $0.chain.linkedNodes = [] }
+        group.peers[0].nodeos?.p2p?.peers = [.init(address: "relay:9876")]
+        #expect(group.findings.first?.remedy.contains("repair the network") == true)
+    }
+
+    @Test func aKeyInUseElsewhereExplainsForksButNoLostQuorum() {
+        var group = Group { group in
+            group.peers[0].nodeos?.signedElsewhere = BlockReference(blockNum: 7, blockID: "07")
+            group.peers[0].nodeos?.condition = .diverged
+            (group.chain.steady, group.chain.turns) = (false, Group.turns(kept: 12, 0))
+        }
+        let ofPeer = Facts(group.peers[0], others: Array(group.peers[1...]), now: Group.inDays(0)).findings
+        for findings in [group.findings, ofPeer] {
+            #expect(findings.complaints.map(\.check) == [.safety] && findings.count == 3)
+            #expect(findings.first?.remedy.contains("leave the group's running") == true)
+        }
+        for id in [2, 3] { group.kill(id) }
+        group.loseLeader(1)
+        #expect(group.findings.first { $0.check == .production }?.cause?.check == "peers_answer")
+    }
+
+    @Test func aLockedKeosdIsLookedForWhereItRuns() {
+        var group = Group { $0.chain.signerTest = .init(problem: "locked") }
+        group.peers[0].evidence?.services = [.init(.keosd, at: "10.0.0.9:8900")]
+        #expect(group.findings.first?.remedy.hasPrefix("start the keosd at 10.0.0.9:8900") == true)
+    }
+
+    @Test func theLossOfTheLastWayOutIsCritical() {
+        var group = Group { $0.everywhere { $0.evidence?.chain?.linkedNodes = ["node1", "node2"] } }
+        #expect(group.findings.first?.severity == .critical)
+        group.chain.linkedNodes.append("outside")
+        #expect(group.findings.first?.severity == .fault)
+    }
+
     @Test func theStepsOfATakeOverAreNoComplaints() {
         var group = CheckTests.standby
         group.kill(1)

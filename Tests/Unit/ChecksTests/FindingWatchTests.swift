@@ -33,6 +33,18 @@ import Testing
         #expect(lines == ["10 +nodeos_answers", "30 +peers_answer", "50 -peers_answer", "70 -nodeos_answers"])
     }
 
+    @Test func aPeerThatIsCutOffDoesNotAnnounceItsOwnReturn() {
+        func showsReturn(_ group: Group) -> Bool {
+            Assessment(Facts(group.peers[0], others: [], now: Group.inDays(0))).showsEnd(
+                of: .init(check: "peers_answer", peer: 1))
+        }
+        var group = Group { $0.cut(1, 3) }
+        #expect(showsReturn(group))
+        group.cut(1, 2)
+        group.loseLeader(1)
+        #expect(!showsReturn(group))
+    }
+
     @Test func consequencesOnlyRaiseTheImpactOfTheirCause() throws {
         let withoutQuorum = Group { $0.silent = [1, 3] }
         #expect(try changes((withoutQuorum, 20)) == ["10 +peers_answer", "10 +peers_answer"])

@@ -13,6 +13,7 @@ struct Group: Sendable {
     /// The statuses of peers 1 to 3, in that order.
     var peers: [StatusDocument] = [PeerFixture.follower(1), .leader(), .follower(3)].map(Self.healthy)
     var silent: Set<Int> = []
+    var silence = PeerFailure.refused
 
     init(_ change: (inout Group) -> Void = { _ in }) { change(&self) }
 
@@ -114,6 +115,7 @@ struct Group: Sendable {
         StatusFixtures.view(
             peers.map { status in
                 var report = missing(status.peer.id)
+                report.outcome = .failure(silence)
                 guard !silent.contains(status.peer.id) else { return report }
                 report.outcome = .success(PeerAnswer(status: status, at: Self.inDays(0), roundTrip: 1))
                 return report

@@ -23,6 +23,17 @@ import Testing
         #expect(findings(Group.turns(kept: 8, 8, 0)) == ["last_turn"])
     }
 
+    @Test func anOutageThatEndsWithinATurnIsNoRepetition() {
+        #expect(findings(Group.turns(kept: 0, 0, 10)).isEmpty)
+        #expect(findings(Group.turns(kept: 0, 10, 10)) == ["short_turns"])
+    }
+
+    @Test func lostTurnsAreShownWhileNoNodeosAnswers() {
+        var group = Group { $0.everywhere { $0.nodeos?.reachable = false } }
+        group.chain.turns = Group.turns(kept: 12, 0)
+        #expect(group.view.chainSummary == "chain: last turns: 12 and 12 blocks made, 12 and 0 kept")
+    }
+
     @Test func oneOutageOfASoleProducerIsNoRepetition() {
         #expect(findings(Group.turns(kept: 5, 0, 7), isAmongOthers: false).isEmpty)
         #expect(findings(Group.turns(kept: 8, 8, 8), isAmongOthers: false) == ["short_turns"])

@@ -190,7 +190,7 @@ private struct Network {
         #expect(group.run() == [])
     }
 
-    @Test func aFindingIsSentAgainOnlyWhenItBecomesCritical() {
+    @Test func aFindingIsSentAgainOnlyWhenItBecomesGraver() {
         var group = Network(seed: 2)
         var sent: [GroupMessage] = []
         for severity in [Check.Severity.warning, .fault, .critical, .fault, .critical] {
@@ -200,7 +200,11 @@ private struct Network {
             sent += group.run(seconds: 6)
         }
         sent += group.run()
-        #expect(sent == [.began(cause(2, .warning)), .began(cause(2, .critical)), .ended(cause(2, .critical))])
+        #expect(
+            sent == [
+                .began(cause(2, .warning)), .began(cause(2, .fault)), .began(cause(2, .critical)),
+                .ended(cause(2, .critical)),
+            ])
     }
 
     @Test func aSoleProducersTurnsAreSentWhenTheirOutcomeChanges() {

@@ -155,6 +155,17 @@ import Testing
 
     // MARK: - Causes
 
+    @Test func aHandOverIsNotBlamedForTheSlotsThatMadeTheLeaderGo() throws {
+        var rig = Rig(round: nil)
+        try rig.commit(1...10)
+        var departures = Departures()
+        departures.add(.init(term: rig.term, isHandOver: true, reason: ""))
+        rig.ledger.note(departures)
+        rig.changeLeader(at: 15)
+        try rig.commit([16])
+        #expect(rig.gaps == ["5 production"])
+    }
+
     @Test func aChangeOfLeaderExplainsTheSlotsAroundIt() throws {
         var rig = Rig(round: nil)
         try rig.commit(1...10)

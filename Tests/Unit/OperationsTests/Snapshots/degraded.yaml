@@ -407,7 +407,7 @@ regions:
         severity: fault
         peer: 1
         text: "it does not answer (API: connection refused)"
-        remedy: "on 10.0.0.1: systemctl restart prodha@1; if that machine is off or cut off, bring it back"
+        remedy: "on 10.0.0.1: systemctl restart prodha@1; if it ends again, the reason is in: journalctl -u prodha@1"
         cause: null
         expected: false
       - check: peers_answer

@@ -388,7 +388,7 @@ regions:
         severity: critical
         peer: null
         text: "east cannot produce: peer 2 leads but no signature can be made"
-        remedy: "The local nodeos asks for an unknown key, or keosd does not sign; see the status."
+        remedy: "on 10.0.0.2: The local nodeos asks for an unknown key, or keosd does not sign; unlock the wallet, or correct nodeos.signer."
         cause: null
         expected: false
       - check: nodeos_answers
