@@ -73,7 +73,8 @@ extension Check {
         remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's", alert: nil
     ) { facts in
         let remedy =
-            "stop that nodeos, often the old producer or a forgotten spare, and leave the group's running; the alarm ends ten minutes after its last block"
+            "stop that nodeos, and leave the group's running: it is often the old producer or a forgotten spare, and its log says Produced block. "
+            + "If none of yours does, the key is stolen: register a new one. The alarm ends ten minutes after its last block"
         let stranger = facts.all.keyUsedElsewhere.map { [Symptom($0, remedy: remedy)] }
         return Outcome((facts.survey?.alarms ?? []) + (stranger ?? []))
     }
@@ -245,6 +246,8 @@ extension Check {
             guard let active = facts.all.lazy.compactMap(\.liveChain?.activeFinalizers).first, !active.isEmpty else {
                 return .skipped("the producer is no finalizer")
             }
+            // The old producer votes until it joins, and blocks need not record its votes.
+            if facts.isNew, !facts.silentPeers.isEmpty { return .skipped("a peer has not joined yet") }
             return Outcome(finding: active.lazy.compactMap(facts.problem).first)
         },
     ]

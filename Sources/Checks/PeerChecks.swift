@@ -243,8 +243,8 @@ extension Check {
             "producer_key", .fault, label: "wrong key",
             promise: "the signer's keys satisfy the producer's active, pending and registered authority",
             remedy:
-                "on {host}, add that key to nodeos.signer.keys in {file}, then: systemctl reload {service}; give nodeos a "
-                + "signature-provider for it, and restart nodeos",
+                "on {host}, add that key to nodeos.signer.keys in {file} (public_key, and a key_file with the private block signing key), "
+                + "then: systemctl reload {service}; if nodeos has no signature-provider for it, copy its KEOSD line with that key, and restart nodeos",
             alert: Alert("ProdhaWrongKey", "critical", after: "30s"),
             explainedBy: [.own("nodeos_fits")]
         ) { facts in

@@ -87,7 +87,9 @@ extension Facts {
         var remedy = remedy(forSilent: peer)
         if lacksQuorum, !isContinuedElsewhere {
             let condition =
-                if case .stopped = peer.kind { "peers cannot be started, and certainly do not run" } else {
+                if case .stopped = peer.kind {
+                    "peers cannot be started, and certainly do not run, on \(host(of: status.peer.address))"
+                } else {
                     "machines are certainly off, and not only cut off"
                 }
             remedy += "; if the missing \(condition): prodha survive"
@@ -105,9 +107,9 @@ extension Facts {
         case .stopped:
             "on {host}: systemctl restart {service}; if it ends again, the reason is in: journalctl -u {service}"
         case .portSilent:
-            "its machine runs, so let the firewalls pass {address}; if they do, it hangs: on {host}: systemctl restart {service}"
+            "its machine runs, so let the firewalls pass {address}, its peer port; if they do, it hangs: on {host}: systemctl restart {service}"
         case .absent where isIsolated:
-            "peer \(status.peer.id) reaches no p2p node either, so check the network of \(host(of: status.peer.address)) first; otherwise "
+            "peer \(status.peer.id) reaches no p2p node either, so check the network of \(host(of: status.peer.address)) first, and run prodha status on another machine; otherwise "
                 + Check.restartRemedy
         case .absent, .unlinked, .unasked: Check.restartRemedy
         }

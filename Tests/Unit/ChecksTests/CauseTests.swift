@@ -194,6 +194,14 @@ import Testing
         #expect(group.findings.complaints.map(\.check.name) == ["region_active", "peers_answer"])
     }
 
+    @Test func theOldProducerMayHaveTheFinalizerKeyUntilItJoins() {
+        var group = CheckTests.standby
+        group.everywhere { ($0.production.activatedEpoch, $0.nodeos!.finalizers) = (0, []) }
+        #expect(group.findings.contains { $0.check.name == "finalizer_active" })
+        group.kill(1)
+        #expect(!group.findings.contains { $0.check.name == "finalizer_active" })
+    }
+
     @Test func aPeerInMaintenanceMayBeDownWhileNoBlockIsLost() {
         let act = OperatorAct(operation: "x", who: "alice", from: "", reason: "", at: 0)
         var group = Group { $0.everywhere { $0.maintenance = [.init(peer: 1, act: act)] } }
