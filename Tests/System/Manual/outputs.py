@@ -10,10 +10,12 @@ import re
 PROJECT = pathlib.Path(__file__).resolve().parents[3]
 PAGES = [PROJECT / 'README.md', *sorted(PROJECT.glob('Documentation/*.md'))]
 BLOCK = re.compile(r'^<!-- output: ([\w-]+) -->\n```\w+\n(.*?)^```$', re.M | re.S)
+# The pages leave it out, because the commit of a recording need not stay in the history.
+COMMIT = r'((?<=\d\+)|(?<=\(commit ))([0-9a-f]{7}\b|unknown|\.\.\.)'
 # What differs from run to run, and is removed in this order: commits, versions of nodeos, ids, times, numbers, plurals, what
 # depends on the leader or on the layout of the history, and the titles of the columns that give way to longer values.
 VARYING = [
-    r'\+[0-9a-f]{7}\b', r'(?<=\(commit )\w+', r'\bv\d+\.\d+\.\d+\S*', r'\b[0-9a-f]{16,}\b', r'\b\d[\d.]* (ms|s|min|h|d)\b',
+    COMMIT, r'\bv\d+\.\d+\.\d+\S*', r'\b[0-9a-f]{16,}\b', r'\b\d[\d.]* (ms|s|min|h|d)\b',
     r'\d+([.,:]\d+)*', r'(?<!\S)[-?](?!\S)', r'((?<=slot)|(?<=block)|(?<=transaction))s\b',
     r' by way of( peer)?|\b(result|who|reason):|;',
     r'\b(lease|commit|links|uptime)\b(?=( (commit|lag|head|links|version|uptime|nodeos|age|release))* state\b)',
@@ -46,7 +48,7 @@ def first_missing(shown, printed):
 
 def excerpt(text, keep, cut):
     """The lines that match `keep` and are in no match of `cut`, with `...` in the place of the others."""
-    text = BY_CHANCE.sub('', text)
+    text = re.sub(COMMIT, '...', BY_CHANCE.sub('', text))
     for pattern in cut:
         text = re.sub(pattern, '...\n', text, flags=re.M)
     lines = []
