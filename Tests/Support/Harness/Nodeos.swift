@@ -66,6 +66,15 @@ package final class Nodeos: Sendable {
         try (text + line + "\n").write(to: configurationFile, atomically: true, encoding: .utf8)
     }
 
+    /// Replaces all lines of that option. Nil removes them.
+    func set(_ option: String, to value: String?) throws {
+        let others = try String(contentsOf: configurationFile, encoding: .utf8).split(separator: "\n").filter {
+            !$0.hasPrefix(option + " ")
+        }
+        try others.map { $0 + "\n" }.joined().write(to: configurationFile, atomically: true, encoding: .utf8)
+        if let value { try configure("\(option) = \(value)") }
+    }
+
     func wipe() throws { try FileManager.default.removeItem(at: dataDirectory) }
 
     // MARK: Processes

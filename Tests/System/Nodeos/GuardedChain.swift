@@ -34,8 +34,15 @@ final class Machine: Sendable {
     }
 
     func write(key: String, mode: Int = 0o600) throws {
-        try (key + "\n").write(to: keyFile, atomically: true, encoding: .utf8)
-        try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: keyFile.path)
+        try writePrivateFile(keyFile.lastPathComponent, key, mode: mode)
+    }
+
+    /// Returns its path.
+    @discardableResult func writePrivateFile(_ name: String, _ line: String, mode: Int = 0o600) throws -> String {
+        let file = peer.directory.appending(path: name)
+        try (line + "\n").write(to: file, atomically: true, encoding: .utf8)
+        try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: file.path)
+        return file.path
     }
 
     /// Writes the nodeos and the gates around it into the peer's file. The gate dials those of `others`.

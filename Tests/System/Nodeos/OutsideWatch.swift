@@ -19,6 +19,7 @@ final class OutsideWatch: Sendable {
         var sights: [Sight] = []
         var violation: Violation?
         var stops = false
+        var pause = Duration.milliseconds(10)
     }
 
     let node: Nodeos
@@ -27,6 +28,9 @@ final class OutsideWatch: Sendable {
     init(_ node: Nodeos) {
         self.node = node
     }
+
+    /// For a test that measures no gaps.
+    func slowDown(to pause: Duration) { state.withLock { $0.pause = pause } }
 
     func stop() {
         state.withLock { $0.stops = true }
@@ -43,7 +47,7 @@ final class OutsideWatch: Sendable {
             {
                 saw(number, id)
             }
-            try? await Task.sleep(for: .milliseconds(10))
+            try? await Task.sleep(for: state.withLock { $0.pause })
         }
     }
 

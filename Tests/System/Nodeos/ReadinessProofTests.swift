@@ -13,7 +13,7 @@ private enum Proof {
     static let seed = environment["PRODHA_PROOF_SEED"].flatMap(UInt64.init) ?? 1
     /// The limits of ten seconds and one slot hold on a machine with a free core. Without this they are only printed.
     static let isTimed = environment["PRODHA_PROOF_TIMED"] == "1"
-    /// A pattern for the names of the spoils whose remedies are tried; by default all.
+    /// A pattern for the names of the spoils whose remedies are tried, and of the hidden ones; by default all.
     static let spoils = environment["PRODHA_PROOF_SPOILS"] ?? "."
     static let healthyMinutes = environment["PRODHA_HEALTHY_MINUTES"].flatMap(Int.init)
 }
@@ -28,27 +28,42 @@ private struct Dice {
         value = (value ^ value >> 27) &* 0x94D0_49BB_1331_11EB
         return elements[Int((value ^ value >> 31) % UInt64(elements.count))]
     }
+
+    /// Takes each element once before it takes any again.
+    mutating func deal<Element>(from deck: inout [Element], refilledWith all: [Element]) -> Element {
+        if deck.isEmpty { deck = all }
+        return deck.remove(at: pick(Array(deck.indices)))
+    }
 }
 
 /// Not below `Guarded`, whose time limit a long run would exceed.
 @Suite(
     .serialized, .enabled("needs PRODHA_SYSTEM_TESTS=1 and a nodeos: see Tests/README.md") { await Nodeos.isWanted() })
 struct ReadinessProofTests {
-    /// Each round injects one or two faults. Either `status` names each cause, or it is green and the group survives
-    /// the loss of a machine.
+    /// Each round injects one or two faults, and `status` must name each cause that it can know. Then a machine whose loss
+    /// `doctor` says that the group survives is killed, and the outside node must get final blocks.
     @Test(.enabled(if: FakeClock.library != nil, "there is no libfaketime: install the Debian package faketime"))
     func greenMeansReady() async throws {
         try #require(Spoil.harmful.count >= 25)
         var dice = Dice(state: Proof.seed)
+        let pattern = try Regex(Proof.spoils)
+        let hidden = Spoil.hidden.filter { $0.name.contains(pattern) }
+        var (hiddenLeft, harmfulLeft): ([Spoil], [Spoil]) = ([], [])
         try await Scene.run { scene in
             try await scene.verdict("a new group is ready", until: \.isGreen)
             for round in 1...Proof.rounds {
-                // Every third round is harmless, so that machines are killed often enough.
-                let pool = round % 3 == 0 ? Spoil.harmless : Spoil.harmful
-                var spoils = [dice.pick(pool)]
-                if dice.pick([false, true]) { spoils.append(dice.pick(pool.filter(spoils[0].goesWith))) }
                 let places = [dice.pick([0, 1, 2]), dice.pick([0, 1]), dice.pick([0, 1, 2])]
-                let outcome = try await play(spoils, places: places, in: scene)
+                let outcome: String
+                if round % 2 == 1, !hidden.isEmpty {
+                    let spoil = dice.deal(from: &hiddenLeft, refilledWith: hidden)
+                    outcome = try await play(hidden: spoil, dice.pick(spoil.exposures), follower: places[1], in: scene)
+                } else {
+                    let isHarmless = round % 8 == 4
+                    let pool = isHarmless ? Spoil.harmless : Spoil.harmful
+                    var spoils = [isHarmless ? dice.pick(pool) : dice.deal(from: &harmfulLeft, refilledWith: pool)]
+                    if dice.pick([false, true]) { spoils.append(dice.pick(pool.filter(spoils[0].goesWith))) }
+                    outcome = try await play(spoils, places: places, in: scene)
+                }
                 print("round \(round) of \(Proof.rounds), seed \(Proof.seed): \(outcome)")
                 fflush(nil)
                 try await scene.mend()
@@ -59,7 +74,7 @@ struct ReadinessProofTests {
     @Test(.enabled(if: FakeClock.library != nil, "there is no libfaketime: install the Debian package faketime"))
     func eachSpoilIsTheOnlyCauseAndItsRemedyHealsTheGroup() async throws {
         let pattern = try Regex(Proof.spoils)
-        let spoils = Spoil.harmful.filter { $0.name.contains(pattern) }
+        let spoils = (Spoil.harmful + Spoil.failingTheTest).filter { $0.name.contains(pattern) }
         try await Scene.run { scene in
             try await scene.verdict("a new group is ready", until: \.isGreen)
             for spoil in spoils {
@@ -82,7 +97,9 @@ struct ReadinessProofTests {
         print("\(spoil.name):\n\(try await scene.prodha(["status"]).output)")
         fflush(nil)
         for step in spoil.remedy { try await step.act(scene, victim) }
-        try await scene.verdict("its remedy heals the group", until: \.isGreen)
+        try await scene.verdict("its remedy heals the group") {
+            $0.isGreen && ($0.hasTested(victim) || !spoil.checks.contains("production_test"))
+        }
     }
 
     /// - Parameter places: which machine a single spoil gets, which follower the first one gets otherwise, and which
@@ -103,7 +120,7 @@ struct ReadinessProofTests {
             .joined(separator: " and ")
         guard spoils.contains(where: { !$0.checks.isEmpty }) else {
             try await scene.verdict("\(what): status is green", until: \.isGreen)
-            return "\(what): green; " + (try await killMachine(at: places[2], in: scene, after: what))
+            return "\(what): green; " + (try await killMachine(at: places[2], in: scene, mustSurvive: true))
         }
         let start = ContinuousClock.now
         try await scene.verdict("\(what): status names the cause") { verdict in
@@ -116,22 +133,88 @@ struct ReadinessProofTests {
         }
         let time = ContinuousClock.now - start
         if Proof.isTimed { #expect(time <= .seconds(10), "\(what)") }
-        return "\(what): named after \(Int(time / .milliseconds(1))) ms"
+        let named = "\(what): named after \(Int(time / .milliseconds(1))) ms"
+        // A paused group makes no blocks to judge by.
+        if spoils.contains(where: { $0.reach == .group }) { return named }
+        return "\(named); " + (try await killMachine(at: places[2], in: scene, mustSurvive: false))
     }
 
-    private func killMachine(at place: Int, in scene: Scene, after what: String) async throws -> String {
+    private func play(hidden spoil: Spoil, _ exposure: Exposure, follower: Int, in scene: Scene) async throws -> String
+    {
+        let followers = scene.chain.others(than: try await scene.chain.producer())
+        let victims = exposure == .onBothSpares ? followers : [followers[follower]]
+        var story = "\(spoil.name) (\(victims.map { "peer \($0.peer.id)" }.joined(separator: " and ")))"
+        func isNamed(in verdict: Scene.Verdict) -> Bool {
+            !verdict.isGreen
+                && victims.allSatisfy { victim in
+                    verdict.causes.contains {
+                        $0.peer == victim.peer.id && (spoil.checks.isEmpty || spoil.checks.contains($0.check))
+                    }
+                }
+        }
+        for victim in victims { try await spoil.apply(scene, victim) }
+        if exposure == .leading {
+            let victim = victims[0].peer
+            let height = try await scene.chain.outside.head().number
+            let hasLed = try await value("\(story): it leads, or is known to be unfit", within: .seconds(90)) {
+                () -> Bool? in
+                if try await victim.status()["raft.role"]?.string == "leader" { return true }
+                let leader = try await scene.chain.producer().peer
+                if try await leader.post("/v1/prodha/transfer", ["to": .int(victim.id)]).status == 200 { return true }
+                // Right after a restart, a nodeos is unfit for a moment.
+                try await scene.chain.advances(by: 2)
+                guard try await scene.chain.outside.head().number > height + 12 else { return nil }
+                return isNamed(in: try await scene.verdict()) ? false : nil
+            }
+            let lost = try await slotsLost(since: height, in: scene, "\(story): after its try")
+            story += hasLed ? ": its try cost \(lost) slots" : ": it was not allowed to lead"
+        }
+        var causes: [String] = []
+        try await scene.verdict("\(story): status names the peer, or has tested it") { verdict in
+            causes = verdict.causes.map(\.check)
+            return isNamed(in: verdict)
+                || spoil.checks.isEmpty && verdict.isGreen && victims.allSatisfy(verdict.hasTested)
+        }
+        if !spoil.checks.isEmpty {
+            try await eventually("\(story): another peer leads", within: .seconds(90)) {
+                let leader = try await scene.leader()
+                return !victims.contains { $0 === leader }
+            }
+        }
+        story += "; status: \(causes.isEmpty ? "green" : causes.joined(separator: ", ")); "
+        return story + (try await killMachine(at: 0, in: scene, mustSurvive: exposure != .onBothSpares))
+    }
+
+    /// Tries the promise of `doctor`, if it makes one. `Scene.mend` starts the machine again.
+    private func killMachine(at place: Int, in scene: Scene, mustSurvive: Bool) async throws -> String {
         let chain = scene.chain
-        try await chain.advances(by: 2)
-        try await scene.verdict("\(what): status stays green", until: \.isGreen)
-        let leader = try await chain.producer()
-        let machine = ([leader] + chain.others(than: leader))[place]
+        let (machine, survives) = try await value("doctor says that the group survives", within: .seconds(90)) {
+            () -> (Machine, Bool)? in
+            try await chain.advances(by: 1)
+            let leader = try await scene.leader()
+            let machine = ([leader] + chain.others(than: leader))[place]
+            let survives = try await scene.survives(lossOf: machine)
+            return survives || !mustSurvive ? (machine, survives) : nil
+        }
+        let name = "peer \(machine.peer.id)\(place == 0 ? ", the leader," : "")"
+        guard survives else { return "without \(name) nothing is promised" }
         let height = try await chain.outside.head().number
-        try await machine.kill(.both)
-        try await chain.advances(by: 6)
-        let lost = try await Heights.missedSlots(chain.outside, height...(try await chain.outside.head().number))
-        if Proof.isTimed { #expect(lost <= 1, "\(what)") }
-        try await machine.restart(.both)
-        return "the death of \(machine === leader ? "the leader" : "a follower") cost \(lost) slots"
+        // All links and signatures of its nodeos end with it. Killing that, too, would only add a replay.
+        if machine.peer.runs { try await machine.kill(.prodha) }
+        let lost = try await slotsLost(since: height, in: scene, "without \(name) as doctor promised")
+        if Proof.isTimed { #expect(lost <= 1) }
+        return "the death of \(name) cost \(lost) slots"
+    }
+
+    /// Waits until blocks that were made from now on are final at the outside node.
+    private func slotsLost(since height: Int, in scene: Scene, _ when: String) async throws -> Int {
+        let outside = scene.chain.outside
+        // Two blocks may be under way.
+        let goal = try await outside.head().number + 4
+        try await eventually("\(when), block \(goal) becomes final", within: .seconds(60)) {
+            try await outside.info()["last_irreversible_block_num"]?.int ?? 0 >= goal
+        }
+        return try await Heights.missedSlots(outside, height...goal)
     }
 
     /// Half of the time in the schedule, and half outside.
@@ -172,7 +255,18 @@ struct ReadinessProofTests {
     }
 }
 
+/// How a hidden spoil gets the chance to do harm.
+private enum Exposure {
+    case onOneSpare, onBothSpares
+    /// Its peer is made the leader without waiting for a production test.
+    case leading
+}
+
 extension Spoil {
+    fileprivate var exposures: [Exposure] {
+        checks.isEmpty ? [.leading] : reach == .group ? [.onOneSpare] : [.onOneSpare, .onBothSpares, .leading]
+    }
+
     /// A broken link has two ends.
     fileprivate func isAt(_ victim: Machine, peer: Int?) -> Bool {
         peer ?? victim.peer.id == victim.peer.id || checks == ["peer_links"]

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Foundation
+import Keys
 import Testing
 
 @testable import Harness
@@ -20,6 +21,14 @@ final class Scene: Sendable {
     /// Peers that have read spoiled files.
     private let toRestart = Harness.Guarded<Set<Int>>([])
 
+    private let nodeosToRestart = Harness.Guarded<Set<Int>>([])
+    private static let secret = SigningSecret()
+
+    /// The value of `signature-provider` with which a nodeos reaches its gate.
+    static func provider(of key: String = Nodeos.developmentKey, port: Int, secret: SigningSecret = secret) -> String {
+        "\(key)=KEOSD:http://127.0.0.1:\(port)\(secret.path)"
+    }
+
     static func run(_ test: (Scene) async throws -> Void) async throws {
         let relay = try Relay()
         defer { relay.stop() }
@@ -30,13 +39,19 @@ final class Scene: Sendable {
             try await chain.cluster.secure(with: certificates)
             for machine in chain.machines {
                 let port = try relay.open(from: machine.peer.id, to: 0, target: chain.outside.p2p)
+                let secretFile = try machine.writePrivateFile("secret", secret.text)
+                try machine.nodeos.set("signature-provider", to: provider(port: machine.signerPort))
                 try machine.peer.edit { document in
+                    document["nodeos.signer.secret_file"] = .string(secretFile)
                     let gates = document["nodeos.p2p.peers"]?.array ?? []
                     document["nodeos.p2p.peers"] = .array(gates + [.string("127.0.0.1:\(port)")])
                 }
             }
         }
         try await withGuardedChain(prepare: prepare) { chain in
+            // Still a transaction in each block of each nodeos, and a look at each block.
+            chain.traffic.slowDown(to: .milliseconds(450))
+            chain.watch.slowDown(to: .milliseconds(200))
             // The outside node must dial nobody, so that the relay has its only links.
             for machine in chain.machines {
                 try await chain.outside.ask("/v1/net/disconnect", .string("127.0.0.1:\(machine.gatePort)"))
@@ -51,7 +66,7 @@ final class Scene: Sendable {
         operatorsFile = chain.cluster.directory.appending(path: "operator.json")
         try FileManager.default.copyItem(at: chain.machines[0].peer.configurationFile, to: operatorsFile)
         let files = chain.machines.flatMap { machine in
-            [machine.peer.configurationFile, machine.keyFile]
+            [machine.peer.configurationFile, machine.keyFile, machine.nodeos.configurationFile]
                 + ["pem", "key"].map { URL(fileURLWithPath: certificates.file("bp\(machine.peer.id).\($0)")) }
         }
         originals = Dictionary(uniqueKeysWithValues: try files.map { ($0, try Data(contentsOf: $0)) })
@@ -81,6 +96,31 @@ final class Scene: Sendable {
         var findings: [(check: String, peer: Int?)]
         /// The findings that follow from no other, without the notes.
         var causes: [(check: String, peer: Int?, remedy: String)]
+
+        /// Its nodeos does not wait for a production test.
+        func hasTested(_ machine: Machine) -> Bool {
+            !findings.contains { $0.check == "spare_tested" && $0.peer == machine.peer.id }
+        }
+    }
+
+    /// Unlike `GuardedChain.producer`, this does not wait for a peer that is frozen.
+    func leader() async throws -> Machine {
+        try await value("a peer may produce") {
+            for machine in chain.machines where machine.peer.runs {
+                let answer = try? await machine.peer.get("/health/leader", within: .seconds(1))
+                if answer?.status == 200 { return machine }
+            }
+            return nil
+        }
+    }
+
+    /// Whether `prodha doctor` promises that.
+    func survives(lossOf machine: Machine) async throws -> Bool {
+        let document = try JSON(
+            parsing: Array(try await prodha(["doctor", "-o", "json", "--timeout", "1s"]).output.utf8))
+        let losses = document["regions"]?.array?.first?["losses"]?.array ?? []
+        return try #require(
+            losses.first { $0["peers"]?.array?.first?.int == machine.peer.id }?["survives"]?.bool as Bool?)
     }
 
     func verdict() async throws -> Verdict {
@@ -95,13 +135,13 @@ final class Scene: Sendable {
             })
     }
 
-    /// Looks a few times a second, because each look starts a process.
+    /// Looks about once a second, because each look starts a process.
     func verdict(_ promise: String, until condition: (Verdict) -> Bool) async throws {
         try await eventually(promise, within: .seconds(90)) {
             let verdict = try await verdict()
             if condition(verdict) { return true }
-            try await Task.sleep(for: .milliseconds(300))
-            throw TimedOut(description: "\(verdict.headline): \(verdict.causes)")
+            try await Task.sleep(for: .milliseconds(700))
+            throw TimedOut(description: "\(verdict.headline): \(verdict.causes), of \(verdict.findings)")
         }
     }
 
@@ -125,6 +165,15 @@ final class Scene: Sendable {
         if again { restartLater(machine) }
         _ = try await machine.peer.terminate()
         try await machine.peer.startAndServe(environment: environment)
+    }
+
+    func restartNodeosLater(_ machine: Machine) { _ = nodeosToRestart.withLock { $0.insert(machine.peer.id) } }
+
+    /// `mend` restarts it again.
+    func restartNodeos(_ machine: Machine, environment: [String: String] = [:]) async throws {
+        restartNodeosLater(machine)
+        try await machine.nodeos.terminate()
+        try await machine.nodeos.startAndServe(environment: environment)
     }
 
     func reload(_ machine: Machine, _ change: (inout JSON) -> Void) async throws {
@@ -166,6 +215,9 @@ final class Scene: Sendable {
         try await repairSurroundings()
         let spoiled = toRestart.withLock { exchange(&$0, with: []) }
         for machine in chain.machines {
+            if nodeosToRestart.withLock({ $0.remove(machine.peer.id) }) != nil, machine.nodeos.runs {
+                try await machine.nodeos.terminate()
+            }
             if !machine.nodeos.runs { try await machine.nodeos.startAndServe() }
             if spoiled.contains(machine.peer.id), machine.peer.runs { _ = try await machine.peer.terminate() }
             if !machine.peer.runs {

@@ -11,7 +11,7 @@ struct Spoil: Sendable {
     enum Reach { case machine, vote, group }
 
     let name: String
-    /// At least one of these checks must fail. Empty if the change is harmless.
+    /// At least one of these checks must fail. Empty if none has to.
     let checks: Set<String>
     var reach = Reach.machine
     var needsFollower = false

@@ -92,10 +92,9 @@ enum NewAccount {
 
 /// Sends a steady flow of different transactions to each nodeos, so that no two of them produce the same block.
 final class Traffic: Sendable {
-    /// Between two transactions for one nodeos.
-    static let pause = Duration.milliseconds(150)
-
     private struct State {
+        /// Between two transactions for one nodeos.
+        var pause = Duration.milliseconds(150)
         var accepted = 0
         var refusal: String?
         var stops = false
@@ -111,6 +110,8 @@ final class Traffic: Sendable {
     var accepted: Int { state.withLock { $0.accepted } }
     /// The error of the last transaction that was not accepted.
     var refusal: String? { state.withLock { $0.refusal } }
+
+    func slowDown(to pause: Duration) { state.withLock { $0.pause = pause } }
 
     func stop() {
         state.withLock { $0.stops = true }
@@ -142,7 +143,7 @@ final class Traffic: Sendable {
                 info = nil
                 state.withLock { $0.refusal = "\(error)" }
             }
-            try? await Task.sleep(for: Self.pause)
+            try? await Task.sleep(for: state.withLock { $0.pause })
         }
     }
 }

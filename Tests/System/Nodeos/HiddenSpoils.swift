@@ -1,0 +1,135 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Foundation
+import Keys
+import Testing
+
+import struct Lab.HostCallContract
+
+@testable import Harness
+
+// Mistakes that leave a nodeos answering and at the head, and show only when it is to produce.
+
+extension Spoil {
+    static let hidden = failingTheTest + clocks + unforeseen
+
+    /// No check reads these settings, so only an attempt to produce finds them.
+    static let failingTheTest: [Spoil] = [
+        failing("producer-name is missing", "producer-name") { _, _ in nil },
+        failing("producer-name is misspelt", "producer-name") { _, _ in "eosi" },
+        failing("signature-provider is missing", "signature-provider") { _, machine in
+            // Without any provider, nodeos takes the development key, which is this chain's.
+            Scene.provider(of: RivalChain.key, port: machine.signerPort)
+        },
+        failing("signature-provider has a closed port", "signature-provider") { scene, _ in
+            Scene.provider(port: scene.closedPort)
+        },
+        failing("signature-provider has a wrong secret", "signature-provider") { _, machine in
+            Scene.provider(port: machine.signerPort, secret: SigningSecret())
+        },
+        failing("max-irreversible-block-age is 0", "max-irreversible-block-age") { _, _ in "0" },
+        failing("keosd-provider-timeout is 0", "keosd-provider-timeout") { _, _ in "0" },
+        Spoil("a key is added without a restart", ofProducing, .group, remedy: [.restartNodeos("restart nodeos")]) {
+            scene, victim in
+            for machine in scene.chain.machines {
+                let file = try machine.writePrivateFile("new-key", RivalChain.privateKey)
+                try await scene.reload(machine) {
+                    $0["nodeos.signer.keys"] = [["public_key": .string(RivalChain.key), "key_file": .string(file)]]
+                }
+                try machine.nodeos.configure(
+                    "signature-provider = " + Scene.provider(of: RivalChain.key, port: machine.signerPort))
+                if machine === victim {
+                    scene.restartNodeosLater(machine)
+                } else {
+                    try await scene.restartNodeos(machine)
+                }
+            }
+            scene.later { try await scene.chain.changeKey(to: Nodeos.developmentKey) }
+            try await scene.chain.changeKey(to: RivalChain.key)
+        },
+    ]
+
+    private static let ofProducing: Set = ["production_test", "nodeos_obeys"]
+
+    private static func failing(
+        _ name: String, _ option: String, value: @escaping @Sendable (Scene, Machine) -> String?
+    ) -> Spoil {
+        Spoil(name, ofProducing, remedy: [.edit(option), .restartNodeos("restart nodeos")]) { scene, machine in
+            try machine.nodeos.set(option, to: value(scene, machine))
+            try await scene.restartNodeos(machine)
+        }
+    }
+
+    private static let clocks: [Spoil] = [-3, 3].map { (seconds: Int) in
+        Spoil("the clock becomes 3 s \(seconds < 0 ? "slow" : "fast") while it leads", ["clock"], .group) {
+            scene, machine in
+            let clock = try FakeClock(machine.peer.directory.appending(path: "clock"))
+            try await scene.restartNodeos(machine, environment: clock.environment)
+            try await scene.restart(machine, environment: clock.environment) { _ in }
+            try await scene.act("transfer", "--to", "\(machine.peer.id)")
+            try clock.set(secondsAhead: seconds)
+        }
+    }
+
+    /// Chosen without regard to the checks. No finding is demanded, but the chain must go on.
+    private static let unforeseen: [Spoil] = [
+        setting("p2p-accept-transactions", "false"),
+        setting("max-block-cpu-usage-threshold-us", "400000"),
+        calling("an account is whitelisted by mistake", "set_whitelist_blacklist", ["actor_whitelist": ["spammer"]]),
+        calling("transactions get no time", "update_runtime_options", ["max_transaction_time": 0]),
+        Spoil("nodeos has no file descriptor left") { scene, machine in
+            let pid = try #require(machine.nodeos.pid)
+
+            scene.restartNodeosLater(machine)
+            scene.later { if machine.nodeos.pid == pid { try await limitFiles(of: pid, to: 1024) } }
+            try await limitFiles(of: pid, to: 3)
+        },
+        Spoil("enable-stale-production is off, and nodeos restarts during a pause") { scene, machine in
+            try await scene.act("pause")
+            try machine.nodeos.set("enable-stale-production", to: "false")
+            try await scene.restartNodeos(machine)
+            try await scene.act("transfer", "--to", "\(machine.peer.id)")
+            // It fails if the leader makes no block, and ends the pause all the same.
+            _ = try await scene.prodha(["resume"])
+        },
+    ]
+
+    private static func limitFiles(of pid: pid_t, to count: Int) async throws {
+        let set = try await Finished.running(
+            ["/usr/bin/prlimit", "--pid", "\(pid)", "--nofile=\(count):"], in: FileManager.default.temporaryDirectory)
+        try #require(set.ending == .exit(0), "\(set)")
+    }
+
+    private static func setting(_ option: String, _ value: String) -> Spoil {
+        Spoil("\(option) is \(value)") { scene, machine in
+            try machine.nodeos.set(option, to: value)
+            try await scene.restartNodeos(machine)
+        }
+    }
+
+    private static func calling(_ name: String, _ call: String, _ body: JSON) -> Spoil {
+        Spoil(name) { scene, machine in
+            scene.restartNodeosLater(machine)
+            try await machine.nodeos.ask("/v1/producer/\(call)", body)
+        }
+    }
+}
+
+extension GuardedChain {
+    /// Repeats the transactions, because a change of leader can lose them.
+    fileprivate func changeKey(to key: String) async throws {
+        try await eventually("the producer's key is \(key)", within: .seconds(90)) {
+            if try await outside.ask("/v1/chain/get_producer_schedule")["active"]?.text.contains(key) == true {
+                return true
+            }
+            let leader = try await producer().nodeos
+            // nodeos refuses to install a contract twice.
+            for action in [try HostCallContract.schedule.install(), try HostCallContract.propose([("eosio", key)])] {
+                try await leader.post(
+                    "/v1/chain/push_transaction", try EosioAction.transaction([action], try await leader.info()))
+            }
+            try await advances(by: 4)
+            return false
+        }
+    }
+}
