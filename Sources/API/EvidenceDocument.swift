@@ -217,6 +217,8 @@ extension StatusDocument {
             public static let refused: Self = "refused"
             /// nodeos did not wait for the response.
             public static let abandoned: Self = "abandoned"
+            /// nodeos signed without the gate.
+            public static let ownKey: Self = "own_key"
             /// The gate signed, and no block followed.
             public static let unused: Self = "unused"
         }

@@ -10,6 +10,7 @@ extension StatusDocument {
             public static let turnedOff: Self = "turned_off"
             public static let noGates: Self = "no_gates"
             public static let linksPastGate: Self = "links_past_gate"
+            public static let linksUnknown: Self = "links_unknown"
             public static let notScheduled: Self = "not_scheduled"
             public static let groupUnsettled: Self = "group_unsettled"
         }

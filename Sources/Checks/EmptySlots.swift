@@ -18,11 +18,19 @@ extension StatusDocument.EmptySlots {
         case .unknownKey:
             Symptom(
                 .its, "nodeos asked for a signature of \(key), which the signer lacks",
-                remedy: "on {host}, add that key to nodeos.signer.keys in {file}, then: systemctl reload {service}")
+                remedy:
+                    "on {host}, add that key to nodeos.signer.keys in {file}, then: systemctl reload {service}; or remove its "
+                    + "signature-provider from nodeos's config.ini, and restart nodeos")
         case .abandoned:
             Symptom(
                 .its, "nodeos did not wait for the signature in \(occasion)",
                 remedy: "on {host}, set keosd-provider-timeout = 1000 in nodeos's config.ini, and restart nodeos")
+        case .ownKey:
+            Symptom(
+                .its, "nodeos signed a block by itself in \(occasion), so it has the private key",
+                remedy:
+                    "on {host}, let signature-provider in nodeos's config.ini name the gate, with KEOSD:, and restart nodeos"
+            )
         case .unused:
             Symptom(
                 .its, "nodeos got signatures of \(key), and no block followed",

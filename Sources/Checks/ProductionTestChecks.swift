@@ -20,7 +20,7 @@ extension Check {
     static let spareTested = Check(
         "spare_tested", .note, label: "not tested",
         promise: "nodeos was tested since its start and the last change of keys",
-        remedy: "wait for the producer's next turns", alert: nil
+        remedy: "wait for a turn of the producer whose blocks come neither early nor late", alert: nil
     ) { facts in
         facts.withProductionTest { test in
             guard !test.proved, test.failure == nil else { return .passed }
@@ -35,6 +35,10 @@ extension Check {
                 .its(
                     "\(untested), because it has links past the gate",
                     remedy: "move those links to nodeos.p2p in {file}")
+            case .linksUnknown?:
+                .its(
+                    "\(untested), because it does not report its p2p links",
+                    remedy: "on {host}, add plugin = eosio::net_api_plugin to nodeos's config.ini, and restart nodeos")
             case .notScheduled?:
                 .its(
                     "nodeos cannot be tested, because the producer is not in the schedule",

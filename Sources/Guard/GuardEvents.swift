@@ -59,6 +59,8 @@ extension NodeosGuard {
         case held([UInt8])
         /// nodeos has closed its last link.
         case linksLost
+        /// The node id in nodeos's latest handshake.
+        case greeted(as: String)
     }
 
     /// What other parts of the peer ask for.
@@ -129,7 +131,12 @@ extension NodeosGuard {
         case .naming(let id, let ticket):
             submit(naming: id, ticket, facts)
             advanceProofs(facts)
-        case .held(let bytes): proposeHeld(bytes, facts)
+        case .held(let bytes):
+            if isTestingProduction, let header = try? BlockHeader(parsingPrefixOf: bytes) {
+                productionTest.sawUnprovedBlock(in: header.timestamp)
+            }
+            proposeHeld(bytes, facts)
+        case .greeted(let id): nodeosGreeted(as: id)
         case .linksLost: driveControl(.linksLost, facts)
         }
     }

@@ -51,6 +51,8 @@ package struct NodeosGuard {
     var controlEvents: Deque<NodeosControl.Event> = []
     var orders = NodeosOrders()
     var overdue: OverdueBlockWatch
+    /// Its p2p node id, which it draws at each start.
+    var nodeID: String?
     /// The latest blocks that nodeos reported as its head or as irreversible.
     package internal(set) var recentBlocks = RecentIDs<BlockID>(limit: GuardReport.Nodeos.mostBlocks)
 

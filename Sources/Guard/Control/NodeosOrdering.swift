@@ -91,10 +91,7 @@ extension NodeosGuard {
             recentBlocks.insert(irreversible)
             votes.sawIrreversible(irreversible.blockNumber, now: facts.now)
         }
-        if status.isPortClosed {
-            record.nodeosEnded()
-            productionTest.forgetResults()
-        }
+        if status.isPortClosed { nodeosEnded() }
         publicBlocks.nodeosChanged()
         proofs.nodeosChanged()
         followPublicBlocks(facts)

@@ -95,6 +95,8 @@ package struct ProductionRecord {
 
     mutating func failedTest(in term: Term) { (failure, isFailureTestable) = ((.failedTest, term, true), true) }
 
+    mutating func forgetFailedTest() { if failure?.shortfall == .failedTest { failure = nil } }
+
     mutating func passedTest() { if isFailureTestable { failure = nil } }
 
     /// nodeos is no longer told to produce.
@@ -109,7 +111,7 @@ package struct ProductionRecord {
 
     mutating func blockWasCommitted(isOwn: Bool) {
         (emptySlots, lastRequest) = (nil, .noRequest)
-        if isOwn, failure?.shortfall == .failedTest { failure = nil }
+        if isOwn { forgetFailedTest() }
         guard failure?.shortfall == .emptySlots else { return }
         if isOwn { failure = nil } else { failure?.stillApplies = false }
     }

@@ -13,6 +13,8 @@ package struct ProductionTest {
         case unknownKey(PublicKey)
         /// nodeos did not wait even `SigningWait.testDelay` for the response.
         case abandoned(PublicKey)
+        /// nodeos has made the block without the gate.
+        case ownKey
     }
 
     package enum Result: Hashable, Sendable {
@@ -26,6 +28,7 @@ package struct ProductionTest {
         case noGates
         /// If nodeos had the private key itself, such a link would publish a second block for the slot.
         case linksPastGate
+        case linksUnknown
         case notScheduled
         /// The group is degraded or changing.
         case groupUnsettled
@@ -33,6 +36,7 @@ package struct ProductionTest {
 
     private struct Attempt {
         let producer: Name
+        let slot: BlockTimestamp
         /// A later `resume` may have come after the producer's turn, or in a stall.
         let resumeDue: Instant
         var wasResumedInTime = false
@@ -58,21 +62,27 @@ package struct ProductionTest {
     private var misses: [Name: Int] = [:]
     private var authorities: [ScheduledProducer] = []
     private var attempt: Attempt?
+    /// Each further test would make another rival block, so there is none until nodeos has restarted.
+    private(set) var hasOwnKey = false
 
-    /// Nil while one of these producers is untested, and none has failed.
+    /// Nil while one of these producers is untested. A failure also stands after its producer has left the schedule.
     func result(for producers: [Name]) -> Result? {
-        let known = producers.compactMap { results[$0]?.result }
-        return known.first { $0 != .passed } ?? (known.count == producers.count ? known.first : nil)
+        guard !hasOwnKey else { return .failed(.ownKey) }
+        let failures = results.filter {
+            $0.value.result != .passed && (producers.isEmpty || producers.contains($0.key))
+        }
+        if let first = failures.min(by: { $0.value.due < $1.value.due }) { return first.value.result }
+        return !producers.isEmpty && producers.allSatisfy { results[$0] != nil } ? .passed : nil
     }
 
     func isDue(for producer: Name, at now: Instant) -> Bool {
-        attempt == nil && results[producer].map { $0.due <= now } ?? true
+        attempt == nil && !hasOwnKey && results[producer].map { $0.due <= now } ?? true
     }
 
     // MARK: - One attempt
 
-    mutating func begin(for producer: Name, resumeDue: Instant) {
-        attempt = Attempt(producer: producer, resumeDue: resumeDue)
+    mutating func begin(for producer: Name, in slot: BlockTimestamp, resumeDue: Instant) {
+        attempt = Attempt(producer: producer, slot: slot, resumeDue: resumeDue)
     }
 
     mutating func nodeosWasResumed(at now: Instant) {
@@ -89,9 +99,15 @@ package struct ProductionTest {
         }
     }
 
+    /// nodeos has a block of this slot that is neither committed nor from outside.
+    mutating func sawUnprovedBlock(in slot: BlockTimestamp) {
+        if let attempt, attempt.result == nil, slot >= attempt.slot { hasOwnKey = true }
+    }
+
     /// - Returns: nil if the attempt has decided nothing.
     mutating func end(isComplete: Bool, at now: Instant, wallClock: Int64) -> Result? {
         guard let attempt = attempt.take() else { return nil }
+        guard !hasOwnKey else { return .failed(.ownKey) }
         let result = attempt.result ?? .failed(.noRequest)
         guard result != .passed else {
             lastPass = wallClock
@@ -129,4 +145,10 @@ package struct ProductionTest {
     }
 
     mutating func forgetResults() { (results, misses, attempt, calm) = ([:], [:], nil, nil) }
+
+    /// It may come back with another configuration.
+    mutating func nodeosEnded() {
+        forgetResults()
+        hasOwnKey = false
+    }
 }

@@ -46,10 +46,21 @@ extension NodeosGuard {
         return isWell ? nil : .groupUnsettled
     }
 
+    mutating func nodeosEnded() {
+        record.nodeosEnded()
+        productionTest.nodeosEnded()
+    }
+
+    /// Behind a proxy nodeos's port never closes, so only this shows a restart.
+    mutating func nodeosGreeted(as id: String) {
+        if nodeID ?? id != id { nodeosEnded() }
+        nodeID = id
+    }
+
     mutating func hinderTests(_ hindrance: ProductionTest.Hindrance?) {
         if hindrance == .turnedOff, productionTest.outerHindrance != .turnedOff {
             // An operator who distrusts a failed test must be able to get rid of it.
-            if case .failed = productionTestResult { record.passedTest() }
+            record.forgetFailedTest()
             productionTest.forgetResults()
         }
         productionTest.outerHindrance = hindrance
@@ -92,7 +103,7 @@ extension NodeosGuard {
         guard Self.timeBeforeTestSlot.contains(wait), isTester(in: slot, facts), watchCalm(facts) >= Self.calmBeforeTest
         else { return }
         let due = facts.now + .milliseconds(wait)
-        productionTest.begin(for: producer, resumeDue: due)
+        productionTest.begin(for: producer, in: slot, resumeDue: due)
         // Only Spring knows votes.
         let isSpring = facts.latestVotes.ofOthers != nil || facts.latestVotes.ofGroup != nil
         driveControl(.beginTrial(ProductionTrial(requestDue: due + Self.latestRequest, takesBlocks: isSpring)), facts)

@@ -114,6 +114,8 @@ package struct SignatureGate {
         if request.connection != lastConnection, !permit.expectsNewConnection { actions.append(.newConnection) }
         lastConnection = request.connection
         guard keys.contains(request.key), let key = numberedKeys.firstIndex(of: request.key) else {
+            // A production test reports that itself.
+            guard facts.obstacle != .productionTest else { return actions.append(.respond(to: request, .wrongKey)) }
             trouble = .wrongKey
             return respond(to: request, .wrongKey, at: facts.now)
         }
@@ -180,7 +182,7 @@ package struct SignatureGate {
 
     private mutating func end(_ pending: Pending, _ response: SigningResponse, at now: Instant) {
         if response.closesConnection { permit.closedConnection() }
-        if response.signature == nil, response != .refused(.mayNotProduce(.productionTest)) {
+        if response.signature == nil, !response.isOfTest {
             // Known now, and not only from the next request, so that the head is confirmed before that request needs it.
             if response.closesConnection { permit.mayHaveRestarted() }
             if pending.nextCheck != nil { waits.refusedAfterWaiting(pending.wait) }
@@ -190,7 +192,8 @@ package struct SignatureGate {
     }
 
     private mutating func respond(to request: SigningRequest, _ response: SigningResponse, at now: Instant) {
-        troubleSeen = trouble == nil ? nil : (troubleSeen?.first ?? now, now)
+        // A test does not ask the key, so it must not renew an old trouble.
+        if !response.isOfTest { troubleSeen = trouble == nil ? nil : (troubleSeen?.first ?? now, now) }
         actions.append(.respond(to: request, response))
     }
 

@@ -31,6 +31,8 @@ package enum SigningResponse: Hashable, Sendable {
         }
     }
 
+    var isOfTest: Bool { self == .refused(.mayNotProduce(.productionTest)) }
+
     /// nodeos notices that a connection was closed only if a response says so. It would not notice that an idle one has
     /// ended with this process, so its first request to the next process would be lost, and with Spring its time slot.
     package var closesConnection: Bool {

@@ -6,12 +6,16 @@ import Gate
 // What the production test needs from the daemon, and what the status shows of it.
 
 extension NodeosAttachment {
-    /// - Parameter hasLinksPastGate: nil until the running nodeos has been asked for its links.
-    func reviewProductionTests(areOn: Bool, hasLinksPastGate: Bool?) {
+    /// Call this once a second.
+    func reviewProductionTests(areOn: Bool, probe: NodeosProbe?) {
+        if let id = p2p?.localNode { handle(.p2p(.greeted(as: id))) }
         var hindrance: ProductionTest.Hindrance? {
             guard areOn else { return .turnedOff }
             guard let p2p else { return .noGates }
-            guard p2p.linkEvidence.reachesNodeos, let hasLinksPastGate else { return .groupUnsettled }
+            guard p2p.linkEvidence.reachesNodeos, let hasLinksPastGate = probe?.hasLinksPastGate else {
+                return .groupUnsettled
+            }
+            guard probe?.chain.linksPastGate != nil else { return .linksUnknown }
             return hasLinksPastGate ? .linksPastGate : nil
         }
         handle(.request(.hinderTests(hindrance)))
@@ -24,6 +28,7 @@ extension NodeosAttachment {
         case .failed(.noRequest): document.failure = .init(requests: .missing, key: nil)
         case .failed(.unknownKey(let key)): document.failure = .init(requests: .unknownKey, key: "\(key)")
         case .failed(.abandoned(let key)): document.failure = .init(requests: .abandoned, key: "\(key)")
+        case .failed(.ownKey): document.failure = .init(requests: .ownKey, key: nil)
         case nil: break
         }
         document.hindrance = nodeosGuard.hindranceToTest(facts).map {
@@ -31,6 +36,7 @@ extension NodeosAttachment {
             case .turnedOff: .turnedOff
             case .noGates: .noGates
             case .linksPastGate: .linksPastGate
+            case .linksUnknown: .linksUnknown
             case .notScheduled: .notScheduled
             case .groupUnsettled: .groupUnsettled
             }

@@ -70,7 +70,7 @@ final class Readiness {
                 irreversible: status.irreversible?.blockNumber,
                 vote: attachment.latestVotes.ofOthers.map { UInt64(clamping: $0.nanoseconds) }, at: now)
             attachment.reviewProductionTests(
-                areOn: live.configuration.nodeos.testsProduction, hasLinksPastGate: probes.nodeos?.hasLinksPastGate)
+                areOn: live.configuration.nodeos.testsProduction, probe: probes.nodeos)
         }
         guard probedAt.map({ now - $0 > longestPause }) ?? true else { return }
         probe(now)

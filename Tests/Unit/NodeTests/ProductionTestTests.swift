@@ -20,7 +20,7 @@ private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_
     @discardableResult private func attempt(
         _ test: inout ProductionTest, _ response: SigningResponse?, resumedAt: Int64 = 0, isComplete: Bool = true
     ) -> ProductionTest.Result? {
-        test.begin(for: own, resumeDue: at(1))
+        test.begin(for: own, in: BlockTimestamp(slot: 14), resumeDue: at(1))
         test.nodeosWasResumed(at: at(resumedAt))
         if let response { test.saw(request, response) }
         return test.end(isComplete: isComplete, at: at(2), wallClock: 2000)
@@ -43,9 +43,36 @@ private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_
             let results = [attempt(&test, response), attempt(&test, response)]
             #expect(results == [nil, .failed(failure)] && test.result(for: [second, own]) == .failed(failure))
             #expect(!test.isDue(for: own, at: at(61)) && test.isDue(for: own, at: at(62)))
+            #expect(test.result(for: []) == .failed(failure))
             test.doubt(at: at(3))
             #expect(test.isDue(for: own, at: at(3)) && test.result(for: [own]) == .failed(failure))
         }
+    }
+
+    @Test func aNodeosThatSignsByItselfIsNotTestedAgain() {
+        var test = ProductionTest()
+        test.begin(for: own, in: BlockTimestamp(slot: 14), resumeDue: at(1))
+        test.sawUnprovedBlock(in: BlockTimestamp(slot: 13))
+        #expect(!test.hasOwnKey)
+        test.sawUnprovedBlock(in: BlockTimestamp(slot: 14))
+        #expect(test.end(isComplete: false, at: at(2), wallClock: 0) == .failed(.ownKey))
+        test.doubt(at: at(3))
+        #expect(!test.isDue(for: own, at: at(100_000)))
+        test.nodeosEnded()
+        #expect(test.isDue(for: own, at: at(4)) && test.result(for: [own]) == nil)
+    }
+
+    @Test func aTestRenewsNoOldTroubleOfTheSigner() {
+        var gate = SignatureGate(keys: [request.key])
+        gate.confirmedPaused()
+        let again = SigningRequest(number: 2, digest: .zero, key: request.key, connection: 1)
+        let events: [(SignatureGate.Event, Int64)] = [
+            (.requested(request), 0), (.failed(request, reason: "locked"), 0), (.requested(again), 100), (.tick, 101),
+        ]
+        for (event, time) in events {
+            _ = gate.step(event, .init(obstacle: time > 0 ? .productionTest : nil, isCommitting: false, now: at(time)))
+        }
+        #expect(gate.trouble != nil && !gate.isFailing(at: at(101)))
     }
 
     @Test func aDisturbedAttemptIsNoMiss() {
@@ -79,6 +106,8 @@ private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_
             $0.noteStatus()
         }
         #expect(afterRestart == nil)
+        #expect(try result { for id in ["a", "a"] { $0.value.nodeosGreeted(as: id) } } == .passed)
+        #expect(try result { for id in ["a", "b"] { $0.value.nodeosGreeted(as: id) } } == nil)
     }
 
     @Test func nothingIsSignedDuringATestEvenWithTheLease() throws {
