@@ -83,6 +83,7 @@ package struct NodeosGuard {
     // Results.
     package internal(set) var record = ProductionRecord()
     package internal(set) var productionTest = ProductionTest()
+    var commonLateness = CommonLateness()
 
     // The group.
     /// What the linked peers reported last.

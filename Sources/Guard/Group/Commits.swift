@@ -78,6 +78,7 @@ extension NodeosGuard {
         soleCheck.ownNames.insert(block.producer)
         // A leader is resumed only after it has applied all blocks of earlier leaders.
         record.blockWasCommitted(isOwn: overdue.hasStarted)
+        commonLateness.blockWasCommitted(in: block.slot)
         publish(block, bytes, facts)
     }
 

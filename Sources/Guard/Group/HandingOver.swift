@@ -18,7 +18,7 @@ package enum NodeosFault: Hashable, Sendable {
 
 extension NodeosGuard {
     package func fault(_ facts: Facts) -> NodeosFault? {
-        let isOverdue = isBlockOverdue(facts)
+        let isOverdue = !commonLateness.isProved && isBlockOverdue(facts)
         guard isOverdue || !isHealthy(facts), !holdsSurvivorsBlock(facts) else { return nil }
         if let obstacle = obstacle(facts) { return .obstacle(obstacle) }
         if let blocks = lag(facts) { return .lag(blocks: blocks) }
@@ -54,6 +54,7 @@ extension NodeosGuard {
             return beginDrain(for: .transfer(to: successor), facts)
         }
         let isOverdue = isBlockOverdue(facts)
+        if isOverdue { commonLateness.handedOver() }
         if isOverdue || onlyLacksBlocks(fault) {
             noteMissingBlocks(isProved: false, facts)
         }

@@ -66,6 +66,8 @@ public struct ChainPlan: Sendable {
     var interlude: Interlude?
     var handicaps: Handicaps?
     var hasSilentSpare = false
+    /// Whichever nodeos produces stalls for a slot in each turn. The plain producer would, too, but is spared.
+    var stallsCostABlock = false
     var faults: [PlannedFault] = []
     /// Its time counts from the beginning of the first production test.
     var faultInTest: PlannedFault?

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import ProducerHA
 import Raft
 import Testing
@@ -45,6 +46,17 @@ import Testing
             return record.forOthers.expectedLoss
         }
         #expect(losses == [0, 0, loss, 0])
+    }
+
+    @Test func latenessIsCommonFromTheSecondTryUntilAWholeTurn() {
+        var lateness = CommonLateness()
+        lateness.handedOver()
+        #expect(!lateness.isProved)
+        lateness.handedOver()
+        for slot: UInt32 in 1...23 where slot != 12 { lateness.blockWasCommitted(in: BlockTimestamp(slot: slot)) }
+        #expect(lateness.isProved)
+        lateness.blockWasCommitted(in: BlockTimestamp(slot: 24))
+        #expect(!lateness.isProved)
     }
 
     @Test func aClockAtTheLimitStaysOff() {
