@@ -18,6 +18,8 @@ extension StatusDocument {
         /// Since nodeos started, and since the keys last changed.
         public var proved = false
         @Nullable public var failure: EmptySlots?
+        /// It has lost blocks as the leader, or failed a test, and has not proved itself since.
+        public var failedBefore = false
         /// Why no test could be made now.
         @Nullable public var hindrance: Hindrance?
         /// Both are null if there was none since this peer started.

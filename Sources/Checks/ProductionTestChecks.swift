@@ -23,6 +23,15 @@ extension Check {
         remedy: "wait for a turn of the producer whose blocks come neither early nor late", alert: nil
     ) { facts in
         facts.withProductionTest { test in
+            if test.failedBefore, test.failure == nil, test.proved || test.hindrance == .turnedOff,
+                !facts.status.production.canProduce
+            {
+                return .its(
+                    "nodeos lost blocks when it last led, and has not done better since",
+                    remedy:
+                        "mend what prodha history and nodeos's log show, then try it: prodha transfer \(facts.status.peer.id)"
+                )
+            }
             guard !test.proved, test.failure == nil else { return .passed }
             if facts.status.production.canProduce { return .skipped("it leads, so its blocks will show") }
             let untested = "nodeos has had no production test"

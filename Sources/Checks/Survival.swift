@@ -43,6 +43,9 @@ extension Facts {
         if !needs.isEmpty {
             return .impaired(needs.compactMap(\.duty), because: needs.map(\.text).joined(separator: "; "))
         }
+        if able.allSatisfy({ $0.liveChain?.productionTest?.failedBefore == true }) {
+            return .unknown(because: "each nodeos that is left has failed before, and has not proved itself since")
+        }
         return doubt(about: able, losing: lost).map { .unknown(because: $0) } ?? .survives
     }
 }

@@ -68,6 +68,7 @@ package struct ProductionRecord {
         return failure.shortfall.loss > clockShortfall?.loss ?? 0 ? failure.shortfall : clockShortfall
     }
 
+    package var hasFailure: Bool { failure != nil }
     var isClockOff: Bool { clockOffSince != nil }
 
     var forOthers: LeadingRecord {

@@ -41,6 +41,7 @@ extension NodeosAttachment {
             case .groupUnsettled: .groupUnsettled
             }
         }
+        document.failedBefore = nodeosGuard.record.hasFailure
         document.lastPassAt = nodeosGuard.productionTest.lastPass.map { UTCInstant(unixMilliseconds: $0) }
         document.lastBlockAt = nodeosGuard.productionTest.lastBlock.map { UTCInstant(unixMilliseconds: $0) }
         return document

@@ -82,6 +82,7 @@ import Testing
         ),
         ("production_test", "did not wait", tested { $0.failure = .init(requests: .abandoned, key: "EOS7") }),
         ("spare_tested", "no production test yet", tested { _ in }),
+        ("spare_tested", "when it last led", tested { ($0.failedBefore, $0.hindrance) = (true, .turnedOff) }),
         ("spare_tested", "not in the schedule", tested { $0.hindrance = .notScheduled }),
         ("nodeos_obeys", "hangs", Group { $0.chain.steady = false }),
         ("p2p_links", "no p2p link", Group { $0.chain.linkedNodes = [] }),
