@@ -41,7 +41,6 @@ public struct Daemon {
         umask(0o027)
         raiseOpenFileLimit()
         raisePriority()
-        releaseRelocationTable()
         let signals = blockSignals()
         var settings = NodeSettings(configuration, versions: versions)
         let attachment: AttachmentSettings?
