@@ -57,6 +57,11 @@ final class P2PLink {
     var sawOutsideHandshake = false
     /// How many messages came before the other node's handshake.
     var earlyFrames: UInt64 = 0
+    /// A dialled node that is ahead says so before its handshake. Spring would find nobody to ask for those blocks, and try
+    /// again only with the next heartbeat, which is after the search for a survivor. So the notice follows the handshake.
+    var earlyNotice: [UInt8]?
+    /// Such a notice has two block ids at most.
+    static let longestEarlyNotice = 256
 
     /// Blocks that the other node has, because it sent or received them.
     var known: RecentIDs<BlockID>

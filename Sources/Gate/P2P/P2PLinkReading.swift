@@ -105,13 +105,21 @@ extension P2PLink {
             outsideNodeID = outsideNodeID ?? frame.nodeID.map(P2PNodeID.init)
             sawOutsideHandshake = true
             becomeUp()
-            return .replace(traffic.marking(handshake: try P2PSessionOpening.limitingVersion(of: frame)))
+            var frames = traffic.marking(handshake: try P2PSessionOpening.limitingVersion(of: frame))
+            if let notice = earlyNotice.take() { frames.writeBytes(notice) }
+            return .replace(frames)
         }
         if !sawOutsideHandshake, direction == .dialedIn {
             guard earlyFrames < limits.maxEarlyFrames else { throw .noHandshake(limits.maxEarlyFrames) }
             earlyFrames += 1
         }
         guard traffic.carries(frame.type) else { return .swallow }
+        if frame.type == .notice, !sawOutsideHandshake, direction != .dialedIn,
+            frame.bytes.readableBytes <= Self.longestEarlyNotice
+        {
+            earlyNotice = Array(buffer: frame.bytes)
+            return .swallow
+        }
         if let block = message.block {
             known.insert(block.id)
             return .queue(.block(block, frame: frame.bytes))

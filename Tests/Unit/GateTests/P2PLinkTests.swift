@@ -125,7 +125,8 @@ import Testing
             try await local.send(Frames.notice(1) + Frames.block(0) + Frames.handshake(1) + Frames.time(2))
             try await outside.receives(Frames.handshake(1) + Frames.time(2))
             try await outside.send(Frames.notice(3) + Frames.handshake(4))
-            try await local.receives(opening + Frames.notice(3) + Frames.handshake(4))
+            // Spring can act on a notice only once it knows the node's head.
+            try await local.receives(opening + Frames.handshake(4) + Frames.notice(3))
             try await gate.release(0)
             try await outside.receives(Frames.handshake(1) + Frames.time(2) + Frames.block(0))
             let status = try await gate.status
