@@ -17,8 +17,9 @@ package enum ClockLead {
 
 extension NodeosGuard.Facts {
     /// Nil unless two other clocks are known, because one does not show which is right.
-    var clockLead: Duration? {
+    /// - Parameter isKnownOff: two have shown that before. Then one is enough to show that it is still so.
+    func clockLead(isKnownOff: Bool) -> Duration? {
         let measured = links.compactMap { link in link.clockOffset.map { ($0, link.roundTrip) } }
-        return measured.count > 1 ? ClockLead.of(measured) : nil
+        return measured.count > 1 || isKnownOff ? ClockLead.of(measured) : nil
     }
 }

@@ -174,7 +174,7 @@ extension NodeosGuard {
         let leadersLoss = facts.replica.raft.leader.flatMap { peers[$0]?.record.expectedLoss } ?? 0
         record.offerRetry(
             isLeader: facts.isLeader, isLeaderFailing: leadersLoss >= ProducerSchedule.turn, at: facts.now)
-        record.sawClock(lead: facts.clockLead, at: facts.now)
+        record.sawClock(lead: facts.clockLead(isKnownOff: record.isClockOff), at: facts.now)
     }
 
     mutating func forgiveEarlierSlots(_ facts: Facts) {

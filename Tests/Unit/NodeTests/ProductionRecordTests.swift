@@ -59,6 +59,17 @@ import Testing
         #expect(!lateness.isProved)
     }
 
+    @Test func aWrongClockIsRememberedAfterTheLeadersDeath() throws {
+        let rig = try GuardRig()
+        let losses = [[-3, -3], [-3, -3], [-3], [0], [-3], [-3]].enumerated().map { step, offsets in
+            rig.facts.now = at(Int64(2 * step))
+            rig.facts.links = offsets.enumerated().map { .init(to: PeerID($0 + 2), clockOffset: .seconds($1)) }
+            rig.value.reviewRecord(rig.facts)
+            return rig.value.record.forOthers.expectedLoss
+        }
+        #expect(losses == [0, 6, 6, 0, 0, 0])
+    }
+
     @Test func aClockAtTheLimitStaysOff() {
         var record = ProductionRecord()
         let losses = [260, 260, 260, 240, 190].enumerated().map { second, lead in
