@@ -30,7 +30,13 @@ enum TrialHandshake {
                 for (sender, receiver) in [(dialling, accepting), (accepting, dialling)] {
                     loop.run()
                     try sender.throwIfErrorCaught()
-                    while let bytes = try sender.readOutbound(as: ByteBuffer.self) { try receiver.writeInbound(bytes) }
+                    while let bytes = try sender.readOutbound(as: ByteBuffer.self) {
+                        // Not `writeInbound`: with optimization, Swift 6.3 destroys its unused result, an array, without
+                        // having filled it. valgrind shows that, and the process can crash.
+                        receiver.pipeline.fireChannelRead(bytes)
+                        receiver.pipeline.fireChannelReadComplete()
+                        try receiver.throwIfErrorCaught()
+                    }
                 }
                 if try accepting.readInbound(as: ByteBuffer.self) != nil { return nil }
             }
