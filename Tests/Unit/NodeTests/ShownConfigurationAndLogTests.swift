@@ -31,7 +31,7 @@ import Testing
          "api": {"listen": "127.0.0.1:9102", "token_file": "%/token", "read_token_file": "%/read",
                  "host_names": ["bp.example"], "unix_socket": "/run/x.sock", "unix_socket_mode": "0660",
                  "tls": {"cert_file": "%/cert", "key_file": "%/key", "client_ca_file": "%/root", "ca_file": "%/cert"}},
-         "data_dir": "/var/lib/x", "on_change": ["/bin/true", "\(argument)", "second-argument"],
+         "data_dir": "/var/lib/x", "on_change": ["/bin/true", "\(argument)", "staging"],
          "nodeos": {"http": "http://127.0.0.1:8888", "producer_http": "http://127.0.0.1:8887", "producers": ["eosio", "bp"],
                     "data_dirs": ["/var/lib/nodeos"], "disk_threshold": 95, "production_test": false,
                     "p2p": {"node": "127.0.0.1:9876", "listen": "0.0.0.0:9877", "peers": ["f:9878"],
@@ -133,7 +133,7 @@ import Testing
     @Test func noSecretIsShown() throws {
         let configuration = try load(Self.file)
         let text = text(configuration.shown)
-        for secret in ["p@ss", "p%40ss", "secret-of", Self.argument, "hooks.example.com", "second-argument"] {
+        for secret in ["p@ss", "p%40ss", "secret-of", Self.argument, "hooks.example.com", "staging"] {
             #expect(!text.contains(secret), "\(secret) is in \(text)")
         }
         #expect(text.contains("amqps://bp:***@h:5673/v%2fh"), "\(text)")
