@@ -46,7 +46,7 @@ public struct Incident: Hashable, Sendable {
 
     /// - Parameters:
     ///   - log: committed entries, oldest first.
-    ///   - gaps: the missed slots in a peer's history; nil if they are not known.
+    ///   - gaps: the missed slots in a peer's history; nil if no peer reports them.
     ///   - since: older items are omitted.
     init(
         region: String?, events: [PeerEvents], log: [LogEntryDocument], gaps: [HistoryEntry]? = [],
@@ -56,8 +56,7 @@ public struct Incident: Hashable, Sendable {
         self.notes = notes
         clocks = events.compactMap(\.clock)
         let offsets = Dictionary(clocks.map { ($0.peer, $0.offset) }) { first, _ in first }
-        if gaps == nil, !log.isEmpty { self.notes.append("no peer reports its missed time slots") }
-        var items = Self.items(ofGaps: gaps ?? [], in: log, offsets) + Self.items(of: log, offsets)
+        var items = Self.items(ofGaps: gaps ?? log.gaps, in: log, offsets) + Self.items(of: log, offsets)
         for source in events {
             items += Self.items(of: source, offsets[source.peer] ?? 0)
             if source.missed {
@@ -90,7 +89,9 @@ public struct Incident: Hashable, Sendable {
             return Item(
                 at: parts[0].at.map { corrected($0, offset) }, term: parts[0].term, index: index, peer: nil,
                 kind: "gap",
-                text: parts.map { "\($0.what)\(place(of: $0, in: log)): \($0.resultText)" }.joined(separator: "; "))
+                text: parts.map {
+                    "\($0.what)\(place(of: $0, in: log))" + ($0.outcome == nil ? "" : ": \($0.resultText)")
+                }.joined(separator: "; "))
         }
     }
 

@@ -89,7 +89,19 @@ import Testing
             items.map(\.text) == [
                 "3 time slots \(place): lost; 2 time slots \(place): slow", "4 time slots without a block: it goes on",
             ])
-        #expect(Incident(region: nil, events: [], log: log, gaps: nil).notes.count == 1)
+    }
+
+    @Test func theLogShowsTheGapsOfAPeerThatReportsNone() {
+        let log = [
+            block(101, slot: 1, index: 12, term: 1), leads(2, 2000, index: 13, term: 2),
+            block(102, slot: 7, index: 14, term: 2), block(115, slot: 20, index: 15, term: 2),
+        ]
+        let items = Incident(region: nil, events: [], log: log, gaps: nil).items.filter { $0.kind == "gap" }
+        #expect(items.map(\.text) == ["5 time slots without a block, between block 101 and block 102"])
+        var history = HistoryDocument(region: "east", entries: [])
+        #expect([0, 2, 3].map { log.missedSlots(before: log[$0], history: history) } == [nil, 5, 0])
+        history.missedSlots = []
+        #expect(log.missedSlots(before: log[2], history: history) == 0)
     }
 
     @Test func aTransferCostsTheSlotsThatItsFirstBlockEnded() {

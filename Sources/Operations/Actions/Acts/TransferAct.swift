@@ -66,22 +66,23 @@ public struct TransferAct: Act {
                 slots: slots)
         }
         if isBetweenTurns { return done(missing: 0) }
-        guard let target = region.target(of: leader), let block = runner.firstBlock(of: term, at: target) else {
+        guard let target = region.target(of: leader), let (block, log) = runner.firstBlock(of: term, at: target) else {
             return done("no block was committed since: see prodha status", slots: nil)
         }
         let history = try? runner.inspector.document(Endpoints.history, of: target)
-        return history?.missedSlots(before: block).map(done(missing:))
+        return log.missedSlots(before: block, history: history).map(done(missing:))
             ?? done("it has committed a block, but does not report missed slots", slots: nil)
     }
 }
 
 extension ActRunner {
     /// Waits for the first block of a new leader. Nil if none arrives.
-    fileprivate func firstBlock(of term: UInt64, at target: PeerTarget) -> LogEntryDocument? {
+    fileprivate func firstBlock(of term: UInt64, at target: PeerTarget) -> (LogEntryDocument, log: [LogEntryDocument])?
+    {
         let deadline = clock.now + .milliseconds(3000)
         repeat {
-            let log = try? inspector.document(Endpoints.log, query: "limit=200", of: target)
-            if let first = log?.entries.first(where: { $0.block != nil && $0.term >= term }) { return first }
+            let log = (try? inspector.document(Endpoints.log, query: "limit=200", of: target))?.entries ?? []
+            if let first = log.first(where: { $0.block != nil && $0.term >= term }) { return (first, log) }
             Pause.until(clock.now + .milliseconds(Self.pauseMS))
         } while clock.now < deadline && !Invocation.current.isStopped
         return nil
