@@ -357,17 +357,6 @@ let flaws: [Flaw] = [
         }
     }
 
-    @Test(arguments: [0, 1]) func aTakeOverWaitsUntilTheGroupHasBegun(epoch: UInt64) throws {
-        var reports = TwoRegions().reports
-        for index in 3...5 {
-            var answer = try #require(reports[index].answer)
-            answer.status.production.epoch = epoch
-            reports[index].outcome = .success(answer)
-        }
-        let faults = view(reports).regions[1].faultsBeforeActivation(takingOver: .init(host: "old", port: 9876))
-        #expect(faults.isEmpty == (epoch > 0))
-    }
-
     @Test func readinessIsDescribedInWords() throws {
         var regions = TwoRegions()
         regions.eachOfWest {

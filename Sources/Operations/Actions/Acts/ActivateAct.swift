@@ -17,6 +17,7 @@ public struct ActivateAct: Act {
     public var endpoint: RegionEndpoint { Endpoints.activate }
     /// Peers that have just started are well within seconds.
     public var waitsOutFindings: Bool { true }
+    /// The request names the epoch from before the wait for the old producer, so epoch 0 would be refused afterwards.
     public var needsBootstrap: Bool { true }
     public var extraAnswerMS: Int64 { Self.searchMS }
 
@@ -79,9 +80,7 @@ public struct ActivateAct: Act {
 extension RegionView {
     /// - Parameter old: its machine joins the group later, so it may be missing.
     func faultsBeforeActivation(takingOver old: HostPort?) -> [String] {
-        // The request names the epoch from before the wait, so it would be refused when the old producer has ended.
-        if old != nil, epoch == 0 { return ["the group has not begun yet"] }
-        return obstaclesToActivation(excusing: old == nil ? [] : [.spareQuorum, .p2pLinks])
+        obstaclesToActivation(excusing: old == nil ? [] : [.spareQuorum, .p2pLinks])
             .map { "\($0.sentence) (\($0.remedy))" }
     }
 }
