@@ -84,6 +84,24 @@ extension LoggedBlock {
 }
 
 @Suite struct FailoverRunnerTests {
+    @Test(arguments: ["disk is full", "clock is", "has no vote"])
+    func aFaultOfTheNewRegionRefusesASwitchUntilItIsAccepted(words: String) async throws {
+        let fakes = try await FakeRegions()
+        var evidence = StatusDocument.Evidence(service: "prodha@3")
+        (evidence.diskBlocked, evidence.voter) = (words == "disk is full", words != "has no vote")
+        if words == "clock is" { evidence.clockOffsetMS = 3000 }
+        fakes.change { $0.regions["west"]?.evidence = evidence }
+        for request in [planned, drill] {
+            let outcome = try await Operator(fakes)(request)
+            #expect(outcome.kind.exitCode == 3 && fakes.world.requests == 0, "\(outcome)")
+            #expect(outcome.message.contains(words) && outcome.message.contains("--accept-faults"))
+        }
+        var accepting = planned
+        accepting.acceptsFaults = true
+        let outcome = try await Operator(fakes)(accepting)
+        #expect(outcome.kind == .done && fakes["west"].standing == .active, "\(outcome)")
+    }
+
     @Test func aPlannedSwitchCompletesAndIsVerified() async throws {
         let fakes = try await FakeRegions()
         let alice = Operator(fakes)

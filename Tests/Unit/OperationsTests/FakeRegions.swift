@@ -51,6 +51,8 @@ final class FakeRegions: Sendable {
         var leader = 1
         var isSilent = false
         var nodeosHead: UInt32?
+        /// What peer 3 reports for the checks.
+        var evidence: StatusDocument.Evidence?
         /// How long its producer's turn takes, in milliseconds, at each look.
         var turns: [Milliseconds] = []
         /// The block that it went on from.
@@ -331,6 +333,7 @@ final class FakeRegions: Sendable {
         guard request.path.hasSuffix("/status") else { return error(.notFound) }
         if state.standing == .active, id == state.leader { produce(region, &world) }
         var status = status(region, id, world)
+        if id == 3 { status.evidence = state.evidence }
         if id == state.leader, let turn = state.turns.first {
             status.production.turnEndsInMS = turn
             if state.turns.count > 1 { world.regions[region]?.turns.removeFirst() }
