@@ -27,7 +27,7 @@ SOAK := .build-soak/release/soak
 export PRODHA_ROUNDS = $(ROUNDS)
 export PRODHA_SYSTEM_TESTS = 1
 
-.PHONY: demo demo-sites demo-nodeos test check test-all test-released sanitize-thread sanitize-address simulate soak replay bugs bugs-units fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
+.PHONY: demo demo-sites demo-nodeos test check test-all test-released test-runbooks sanitize-thread sanitize-address simulate soak replay bugs bugs-units fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
 
 demo: packages
 	$(SWIFT) build --product prodha
@@ -55,10 +55,18 @@ check:
 test-all: test-packages
 	@SWIFT="$(SWIFT)" Tests/run all $(PARTS)
 
-# Upgrades from every release, and its data. The first run builds the releases from their commits.
+# Upgrades from every release, its data, and the way back. The first run builds the releases from their commits.
 test-released: test-packages
 	released=$$(SWIFT="$(SWIFT)" Tests/System/Released/prepare) && \
-	    PRODHA_RELEASED=$$released SWIFT="$(SWIFT)" Tests/run all ReleasedVersionTests
+	    PRODHA_RELEASED=$$released SWIFT="$(SWIFT)" Tests/run all ReleasedVersionTests && \
+	    Tests/System/Released/way-back "$$released/a1cdbd3/prodha"
+
+# The pages that an operator follows, on machines with systemd. They need root, and take too long for Tests/parts.txt.
+test-runbooks: test-packages
+	$(SWIFT) build --product prodha
+	Tests/System/Runbooks/first-day
+	Tests/System/Runbooks/run sole
+	Tests/System/Runbooks/run several
 
 # The test targets under a sanitizer, in a folder of its own; those beside three real nodeos would take hours. A crash
 # would else wait for Swift's own report; a process in which a race is found ends, and so fails its test; XCTest and
