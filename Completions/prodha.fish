@@ -420,7 +420,7 @@ complete -c 'prodha' -n '__prodha_should_offer_completions_for_positional "prodh
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_positional "prodha key" -eq 1' -fa 'prune' -d 'Remove this machine\'s other signing keys, when the chain has given them up.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_positional "prodha key add" -eq 1' -F
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha key add" restart' -l 'restart' -d 'The shell command that restarts nodeos. Default: the one that setup has found, or systemctl restart nodeos.' -rfka ''
-complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha key add" force' -l 'force' -d 'Restart nodeos even if no other peer can produce meanwhile.'
+complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha key add" force' -l 'force' -d 'Restart nodeos even if no other peer is known to produce and vote meanwhile.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha key add" nodeos-config' -l 'nodeos-config' -d 'The file that nodeos reads. Default: the one that setup has found, or /etc/nodeos/config.ini.' -rfa '(for p in (string match -e -- \'*/\' (commandline -t);or printf \n)*.\'ini\';printf %s\n $p;end;__fish_complete_directories (commandline -t) \'\')'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha key add" reload' -l 'reload' -d 'The shell command that reloads the peer. Default: systemctl reload.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha key add" self' -l 'self' -d 'This machine\'s peer, if its file does not say.' -rfka ''

@@ -15,19 +15,20 @@ extension Facts {
         // A peer that is missing now may have what the others lack.
         guard all.count == members.count, all.allSatisfy({ $0.nodeos?.reachable != false }) else { return [] }
         return members.flatMap { peer in
-            dependencies(of: all.filter { $0.peer.id != peer && $0.peer.witness != true }, on: [peer]).map {
-                Symptom(.it, "must not fail: \($0.text)", remedy: $0.remedy).about(peer)
-            }
+            dependencies(of: all.filter { $0.peer.id != peer && $0.peer.witness != true }, on: [peer], machines: [peer])
+                .map {
+                    Symptom(.it, "must not fail: \($0.text)", remedy: $0.remedy).about(peer)
+                }
         }
     }
 
-    /// What the peers that could lead would lack without the lost machines.
-    func dependencies(of candidates: [StatusDocument], on lost: Set<Int>) -> [Dependency] {
-        let able = candidates.filter { needForBlocks(of: $0, on: lost) == nil }
-        guard !able.isEmpty else { return candidates.prefix(1).compactMap { needForBlocks(of: $0, on: lost) } }
+    /// What the peers that could lead would lack without the lost peers, and without all else on these machines.
+    func dependencies(of candidates: [StatusDocument], on lost: Set<Int>, machines: Set<Int>) -> [Dependency] {
+        let able = candidates.filter { needForBlocks(of: $0, on: machines) == nil }
+        guard !able.isEmpty else { return candidates.prefix(1).compactMap { needForBlocks(of: $0, on: machines) } }
         // Leadership does not move for the queue's sake, so one peer without a broker is enough.
         let broker = able.flatMap { $0.evidence?.services ?? [] }.first {
-            $0.kind == .broker && dies($0.address, with: lost)
+            $0.kind == .broker && dies($0.address, with: machines)
         }
         let queue = broker.map {
             Dependency(
@@ -38,17 +39,18 @@ extension Facts {
     }
 
     /// Why it cannot be known whether these peers would go on.
-    func doubt(about candidates: [StatusDocument], losing lost: Set<Int>) -> String? {
+    func doubt(about candidates: [StatusDocument], losing lost: Set<Int>, machines: Set<Int>) -> String? {
         if !finalizerKeys(of: lost).isEmpty, !isAmongOthers, finalizerPolicy == nil {
             return "the finalizer policy is not known"
         }
+        guard !machines.isEmpty else { return nil }
         let doubts: [String] = candidates.compactMap { status in
             guard let services = status.evidence?.services else {
                 return status.nodeos.map { _ in
                     "the version of peer \(status.peer.id) does not report what it depends on"
                 }
             }
-            if let need = needForBlocks(of: status, on: lost) { return need.text }
+            if let need = needForBlocks(of: status, on: machines) { return need.text }
             return services.first { peers(at: $0.address).isEmpty && !isNumeric(host: host(of: $0.address)) }.map {
                 "the \($0.kind.rawValue) at \($0.address) may run there"
             }

@@ -5,7 +5,7 @@ import API
 // The rows about the production test.
 
 extension Check {
-    static let productionTest = Check(
+    public static let productionTest = Check(
         "production_test", .fault, label: "test failed",
         promise: "nodeos asks for the right signature in a slot of the producer",
         remedy: "on {host}, check producer-name and signature-provider in nodeos's config.ini, and restart nodeos",

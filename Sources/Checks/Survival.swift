@@ -14,7 +14,27 @@ public enum Survival: Hashable, Sendable {
 }
 
 extension Facts {
-    public func survival(ofLosing lost: Set<Int>) -> Survival {
+    public func survival(ofLosing lost: Set<Int>) -> Survival { survival(without: lost, machines: lost) { _ in nil } }
+
+    /// The machine's relay, keosd and broker go on. A restart can wait, so another nodeos must have proved itself.
+    public func survival(ofRestartingNodeosOf peer: Int) -> Survival {
+        survival(without: [peer], machines: []) { able in
+            let isCovered = able.contains {
+                $0.liveChain?.productionTest?.proved == true || $0.nodeos?.scheduled == false
+            }
+            guard !isCovered, let spare = able.map(\.peer.id).min() else { return nil }
+            return
+                "no other nodeos has passed a production test or made a block since its start or its last change of keys; "
+                + "wait for that, or try one with prodha transfer \(spare)"
+        }
+    }
+
+    /// - Parameters:
+    ///   - machines: those whose other programs are lost, too.
+    ///   - objection: gets the peers that could lead, and returns why they may not be enough.
+    private func survival(without lost: Set<Int>, machines: Set<Int>, objection: ([StatusDocument]) -> String?)
+        -> Survival
+    {
         let left = ofEachPeer.filter { !lost.contains($0.status.peer.id) }
         let voters = Set(left.map(\.status).filter(\.canVote).map(\.peer.id))
         let quorum = status.raft.quorumSize
@@ -38,7 +58,8 @@ extension Facts {
             }
         }
         guard !able.isEmpty else { return .stops(because: reasons.joined(separator: "; ")) }
-        let needs = dependencies(of: able, on: lost)
+        if let reason = objection(able) { return .unknown(because: reason) }
+        let needs = dependencies(of: able, on: lost, machines: machines)
         if let fatal = needs.first(where: { $0.duty == nil }) { return .stops(because: fatal.text) }
         if !needs.isEmpty {
             return .impaired(needs.compactMap(\.duty), because: needs.map(\.text).joined(separator: "; "))
@@ -46,7 +67,7 @@ extension Facts {
         if able.allSatisfy({ $0.liveChain?.productionTest?.failedBefore == true }) {
             return .unknown(because: "each nodeos that is left has failed before, and has not proved itself since")
         }
-        return doubt(about: able, losing: lost).map { .unknown(because: $0) } ?? .survives
+        return doubt(about: able, losing: lost, machines: machines).map { .unknown(because: $0) } ?? .survives
     }
 }
 

@@ -95,7 +95,7 @@ struct KeyAddCommand: ClientCommand {
             valueName: "command"))
     var restart: String?
 
-    @Flag(help: "Restart nodeos even if no other peer can produce meanwhile.")
+    @Flag(help: "Restart nodeos even if no other peer is known to produce and vote meanwhile.")
     var force = false
 
     @OptionGroup var options: KeyOptions

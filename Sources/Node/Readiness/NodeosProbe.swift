@@ -36,6 +36,8 @@ struct NodeosProbe: Sendable {
     private(set) var chain = StatusDocument.Chain()
     /// The finalizer policy has other producers.
     private(set) var hasOtherFinalizers = false
+    /// Those of the last test that passed.
+    private var provedKeys: [PublicKey] = []
     private var connectionsRound: UInt64?
     // A keosd may be slow once, and a link may open or close between the two looks at it. So both count the second time.
     private var signerHasFailed = false
@@ -47,6 +49,11 @@ struct NodeosProbe: Sendable {
 
     /// Even one that was seen only once. Nil until the running nodeos has been asked.
     var hasLinksPastGate: Bool? { connectionsRound == nil ? nil : !suspectedLinks.isEmpty }
+
+    /// A test that has passed says nothing about a key that was added since.
+    func signerTest(of keys: [PublicKey]) -> StatusDocument.SignerTest? {
+        chain.signerTest?.problem != nil || keys.allSatisfy(provedKeys.contains) ? chain.signerTest : nil
+    }
 
     mutating func run(_ input: Input) {
         let readings = input.readings
@@ -73,6 +80,7 @@ struct NodeosProbe: Sendable {
         }
         if problem == nil || signerHasFailed { chain.signerTest = .init(problem: problem) }
         signerHasFailed = problem != nil
+        if problem == nil { provedKeys = keys.map(\.publicKey) }
     }
 
     private mutating func judgeKeys(_ keys: Set<PublicKey>, _ readings: NodeosReadings, _ schedule: ActiveSchedule) {

@@ -35,7 +35,7 @@ final class Readiness {
     private var isProbing = false
     private var probedAt: Instant?
     private var reloads = 0
-    private var keys: [SigningKey]
+    private(set) var keys: [SigningKey]
     private var inquiries = 0
 
     init(

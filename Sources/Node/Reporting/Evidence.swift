@@ -85,6 +85,7 @@ extension NodeosAttachment {
         chain.irreversibleAgeMS = readiness.progress.irreversibleAge(at: now).map { Milliseconds($0) }
         chain.amongOthers = isAmongOthers
         chain.turns = lastTurns
+        chain.signerTest = probe?.signerTest(of: readiness.keys.map(\.publicKey))
         if nodeosGuard.isSignerFailing(at: now) {
             chain.signerTest = .init(problem: chain.signerTest?.problem ?? "nodeos's last requests got no signature")
         }

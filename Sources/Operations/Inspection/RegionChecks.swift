@@ -58,7 +58,22 @@ extension RegionView {
         return machines + sites.map { Loss(peers: $0.peers, site: $0.name, survival: survival(ofLosing: $0.peers)) }
     }
 
-    package func survival(ofLosing lost: [Int]) -> Survival {
+    /// Why blocks or votes could be lost while this peer's nodeos restarts.
+    package func risk(ofRestartingNodeosOf peer: Int) -> String? {
+        guard isActive != false else { return nil }
+        let survival = facts?.survival(ofRestartingNodeosOf: peer) ?? .unknown(because: "no peer answers")
+        return if case .impaired = survival { survival.text } else { survival.obstacle }
+    }
+
+    /// Whether the production test of another peer waits only for its slot.
+    package func expectsProductionTest(besides peer: Int) -> Bool {
+        guard maintenance.isEmpty, !findings.contains(where: { $0.severity >= .fault }) else { return false }
+        return peers.filter { $0.id != peer }.compactMap(\.status?.liveChain?.productionTest).contains {
+            !$0.proved && ($0.hindrance == nil || $0.hindrance == .groupUnsettled)
+        }
+    }
+
+    func survival(ofLosing lost: [Int]) -> Survival {
         facts?.survival(ofLosing: Set(lost)) ?? .unknown(because: "no peer answers")
     }
 }

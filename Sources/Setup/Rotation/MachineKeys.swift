@@ -20,7 +20,7 @@ public struct MachineKeys {
         public var reload: String?
         /// For nodeos, or for the chain.
         public var wait = MachineKeys.usualWait
-        /// nodeos is restarted although blocks may be lost.
+        /// nodeos is restarted although blocks or votes may be lost, or although its restart cannot be seen.
         public var isForced = false
 
         public init() {}
@@ -38,8 +38,6 @@ public struct MachineKeys {
     public static let usualWait = Duration.seconds(300)
     /// For a reload, a hand-over, and for the machine before this one to be ready again.
     private static let shortWait = Duration.seconds(20)
-    /// A peer reports a keosd that does not sign after two tests, three seconds apart.
-    private static let keosdTest = Duration.seconds(10)
     private static let interval = Duration.milliseconds(250)
 
     let files: MachineFiles
@@ -49,6 +47,7 @@ public struct MachineKeys {
     var progress: (String) -> Void = { _ in }
 
     private var name: String { "peer \(files.configuration.selfID)" }
+    private var hasP2PGate: Bool { files.configuration.nodeos.p2p != nil }
     private var pendingFile: String { "\(files.folder)/key-add.pending" }
 
     // MARK: - Adding
@@ -66,6 +65,11 @@ public struct MachineKeys {
             else {
                 throw .usage("give --restart the command that restarts the nodeos of \(files.nodeos.name)")
             }
+            guard hasP2PGate || before.nodeID != nil || before.fault != nil || options.isForced else {
+                throw .refused(
+                    "a restart could not be verified, because there is no p2p gate, and not exactly one nodeos here reads \(files.nodeos.name). "
+                        + "To trust the restart command, give --force")
+            }
             var pending = earlier ?? Pending(endsMaintenance: false)
             if !before.isInMaintenance { pending.endsMaintenance = true }
             if !nodeos.isEmpty { pending.formerNodeID = nil }
@@ -76,8 +80,7 @@ public struct MachineKeys {
                 try restartNodeos(with: restart, pending)
                 try NewFile.edit(group)
                 try reload { $0.contains(key.publicKey) }
-                if key.privateText == nil { Pause.until(.now + min(Self.keosdTest, options.wait)) }
-                try wait(options.wait) { $0.fault }
+                try wait(options.wait) { $0.fault ?? ($0.hasSigned ? nil : "the key has made no test signature yet") }
                 if pending.endsMaintenance { try peer.setMaintenance(false) }
             } catch {
                 throw Self.halfway("\(error). Until you repeat this command, \(name) may stay in maintenance")
@@ -105,10 +108,13 @@ public struct MachineKeys {
         func refusal(_ error: CommandError) -> CommandError {
             if [OutcomeKind.denied, .unreachable].map(\.exitCode).contains(error.exitCode) { return error }
             return .refused(
-                "nodeos must restart, and blocks could be lost: \(error). To go on all the same, give --force")
+                "nodeos must restart, and blocks or votes could be lost: \(error). To go on all the same, give --force")
         }
         if !options.isForced {
-            do { try wait(Self.shortWait) { $0.indispensability } } catch { throw refusal(error) }
+            // The machine before this one is tested in a later turn, which can be minutes away.
+            do { try wait(Self.shortWait, after: \.expectsTest, for: \.indispensability) } catch {
+                throw refusal(error)
+            }
         }
         try NewFile.update(pendingFile, recordJSON(pending))
         do throws(CommandError) {
@@ -133,10 +139,13 @@ public struct MachineKeys {
         try NewFile.update(
             pendingFile, recordJSON(Pending(endsMaintenance: pending.endsMaintenance, formerNodeID: running)))
         try peer.run(commands)
-        // Only the p2p gate sees the id.
-        guard files.configuration.nodeos.p2p != nil else { return }
+        let isTrusted = options.isForced && !hasP2PGate && running == nil
         try wait(options.wait) {
-            $0.nodeID == nil || $0.nodeID == running ? "no restarted nodeos has linked to \(name)" : nil
+            guard isTrusted || $0.nodeID != nil && $0.nodeID != running else {
+                return "no restarted nodeos " + (hasP2PGate ? "has linked to \(name)" : "reads \(files.nodeos.name)")
+            }
+            // The peer's status may still be that of the former process.
+            return (try? peer.chain(about: files.providers.producers)) == nil ? "nodeos does not answer yet" : nil
         }
     }
 
@@ -198,11 +207,18 @@ public struct MachineKeys {
     }
 
     /// Throws the last obstacle when the time is over.
-    private func wait(_ limit: Duration, for obstacle: (OwnPeerFacts) -> String?) throws(CommandError) {
-        let deadline = ContinuousClock.now + min(limit, options.wait)
+    /// - Parameter isPending: the limit begins when this no longer holds. `options.wait` bounds the whole.
+    private func wait(
+        _ limit: Duration, after isPending: (OwnPeerFacts) -> Bool = { _ in false },
+        for obstacle: (OwnPeerFacts) -> String?
+    ) throws(CommandError) {
+        let latest = ContinuousClock.now + options.wait
+        var deadline = min(.now + limit, latest)
         while true {
             do throws(CommandError) {
-                guard let text = obstacle(try peer.facts()) else { return }
+                let facts = try peer.facts()
+                guard let text = obstacle(facts) else { return }
+                if isPending(facts) { deadline = min(.now + limit, latest) }
                 throw Self.halfway(text)
             } catch {
                 guard ContinuousClock.now < deadline else { throw error }
@@ -228,8 +244,7 @@ extension MachineKeys {
         let files = try MachineFiles(group: file, selfID: options.selfID, nodeos: options.nodeosConfig)
         let peer = RunningOwnPeer(
             id: files.configuration.selfID, nodeosURL: files.configuration.nodeos.http?.description ?? "",
-            inspector: inspector,
-            who: who, progress: progress)
+            nodeosFile: files.nodeos.name, inspector: inspector, who: who, progress: progress)
         self.init(files: files, peer: peer, options: options, progress: progress)
     }
 }

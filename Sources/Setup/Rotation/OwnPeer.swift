@@ -15,10 +15,14 @@ struct OwnPeerFacts {
     var isInMaintenance = false
     /// Another peer leads, and has a nodeos.
     var isRelieved = false
-    /// Why blocks would be lost without this machine.
+    /// Why blocks or votes could be lost without this machine's nodeos.
     var indispensability: String?
-    /// nodeos's p2p id, which is new after each start.
+    /// Another nodeos will have its production test in one of the next turns.
+    var expectsTest = false
+    /// New after each start of nodeos: its p2p id, or its process id if there is no p2p gate to see that.
     var nodeID: String?
+    /// Each of `keys` has made a test signature.
+    var hasSigned = false
     /// Why this peer could not produce, apart from maintenance.
     var fault: String?
 }
@@ -34,6 +38,7 @@ protocol OwnPeer {
 struct RunningOwnPeer: OwnPeer {
     let id: Int
     let nodeosURL: String
+    let nodeosFile: String
     let inspector: Inspector
     let who: String
     let progress: @Sendable (String) -> Void
@@ -46,6 +51,11 @@ struct RunningOwnPeer: OwnPeer {
             throw .unreachable("peer \(id) does not answer; see prodha status")
         }
         var facts = OwnPeerFacts(keys: Self.keys(in: status), nodeID: status.evidence?.chain?.nodeID)
+        if status.nodeos?.p2p == nil {
+            let processes = try NodeosProcess.all(reading: nodeosFile)
+            facts.nodeID = processes.count == 1 ? "process \(processes[0].id)" : nil
+        }
+        facts.hasSigned = status.evidence?.chain?.signerTest.map { $0.problem == nil } ?? false
         for other in view.regions {
             for peer in other.peers where peer.isWitness != true && (other.name != region.name || peer.id != id) {
                 facts.othersKeys[view.regions.count > 1 ? "\(peer.name) of \(other.label)" : peer.name] = Self.keys(
@@ -54,13 +64,12 @@ struct RunningOwnPeer: OwnPeer {
         }
         facts.isInMaintenance = region.maintenance.contains { $0.peer == id }
         facts.isRelieved = region.peers.contains { $0.isLeader && $0.id != id && $0.status?.nodeos != nil }
-        if region.isActive != false, case .stops(let reason) = region.survival(ofLosing: [id]) {
-            facts.indispensability = reason
-        }
+        facts.indispensability = region.risk(ofRestartingNodeosOf: id)
+        facts.expectsTest = region.expectsProductionTest(besides: id)
         // A failed production test can be repeated only after the maintenance.
-        let excused = [Check.maintenance.name, "production_test"]
+        let excused = [Check.maintenance, .productionTest]
         let faults = region.findings.filter {
-            $0.peer == id && $0.severity >= .fault && !excused.contains($0.check.name)
+            $0.peer == id && $0.severity >= .fault && !excused.contains($0.check)
         }
         facts.fault = faults.first?.sentence ?? (status.nodeos?.condition == .well ? nil : "nodeos is not at the head")
         return facts

@@ -41,6 +41,26 @@ import Testing
         #expect(outcomes(.init(.keosd, at: "wallet.example:8900")) == ["unknown", "unknown", "unknown"])
     }
 
+    @Test func aRestartOfNodeosNeedsAProvedSpareAndAnotherFinalizer() {
+        func risk(_ group: Group) -> String? { group.view.regions[0].risk(ofRestartingNodeosOf: 2) }
+        func expectsTest(_ group: Group) -> Bool { group.view.regions[0].expectsProductionTest(besides: 2) }
+        var group = Group { $0.chain.productionTest?.proved = false }
+        #expect(risk(group) == nil)
+        group.peers[2].evidence?.chain?.productionTest?.proved = false
+        #expect(risk(group)?.contains("prodha transfer 1") == true && expectsTest(group))
+        group.everywhere { $0.evidence?.chain?.productionTest?.hindrance = .turnedOff }
+        #expect(risk(group) != nil && !expectsTest(group))
+        group.everywhere { $0.nodeos?.scheduled = false }
+        #expect(risk(group) == nil)
+        #expect(risk(Group { $0.everywhere { $0.evidence?.chain?.productionTest?.failedBefore = true } }) != nil)
+        #expect(risk(Group { $0.everywhere { $0.nodeos?.finalizerActivation = nil } })?.contains("votes stop") == true)
+        let services: [StatusDocument.Service] = [
+            .init(.keosd, at: "10.0.0.2:8900"), .init(.keosd, at: "wallet.example:8900"),
+            .init(.broker, at: "10.0.0.2:5672"),
+        ]
+        #expect(risk(Group { $0.everywhere { $0.evidence?.services = services } }) == nil)
+    }
+
     @Test func anUnknownOutcomeIsFalseAndUncertainInJSON() {
         let unknown = Group { $0.everywhere { $0.evidence?.services = [.init(.keosd, at: "wallet.example:8900")] } }
         for (group, value) in [(unknown, false), (Group(), true)] {

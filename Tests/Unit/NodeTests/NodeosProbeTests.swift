@@ -2,7 +2,9 @@
 
 import API
 import Antelope
+import Gate
 import HTTP
+import Keys
 import NIOEmbedded
 import Testing
 
@@ -27,6 +29,15 @@ import Testing
             probe.run(input)
             #expect(probe.chain.linksPastGate == round.links && probe.hasLinksPastGate == round.isSuspected)
         }
+    }
+
+    @Test mutating func aPassedTestOfTheSignerDoesNotCountForALaterKey() throws {
+        let key = try PrivateKey(text: "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3")
+        let later = try PublicKey(text: "EOS7s7hn59GKtNjiQ2t9CHwB9RWsdNDNecnqm9ZthD1TYrpQTFPp4")
+        (input.keys, input.isSigning) = ([.local(key)], true)
+        probe.run(input)
+        #expect(probe.signerTest(of: [key.publicKey]) == .init(problem: nil))
+        #expect(probe.signerTest(of: [key.publicKey, later]) == nil)
     }
 
     @Test mutating func aProducerIsUnregisteredOnlyIfTheContractAndTheScheduleLackIt() throws {

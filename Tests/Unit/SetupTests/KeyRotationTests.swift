@@ -40,7 +40,7 @@ private func exitCode(_ body: () throws -> Any) -> Int32? {
 private final class Machine: OwnPeer {
     let scratch: Scratch
     let folder: SetupFolder
-    var state = OwnPeerFacts(othersKeys: ["peer 9": [old.publicKey]], nodeID: "0")
+    var state = OwnPeerFacts(othersKeys: ["peer 9": [old.publicKey]], nodeID: "0", hasSigned: true)
     var running = SetupTests.chain([old])
     var (handsOver, restartWorks, reloadWorks) = (true, true, true)
     private(set) var events: [String] = []
@@ -168,6 +168,27 @@ private final class Machine: OwnPeer {
         machine.state.fault = nil
         #expect(try machine.add().isChanged && !machine.state.isInMaintenance)
         #expect(machine.events.count { $0 == "restart" } == 2)
+    }
+
+    @Test func theMaintenanceEndsOnlyAfterATestSignature() throws {
+        let machine = try Machine()
+        machine.state.hasSigned = false
+        #expect(exitCode { try machine.add() } == 6 && machine.state.isInMaintenance)
+        machine.state.hasSigned = true
+        #expect(try machine.add().isChanged && !machine.state.isInMaintenance)
+    }
+
+    @Test func withoutAP2PGateTheRestartIsVerifiedOrMustBeTrusted() throws {
+        let machine = try Machine()
+        try machine.scratch.write(
+            "group.yaml", machine.scratch.read("group.yaml").replacing(/\n  p2p:.*(\n    .*)+/, with: ""))
+        try #require(try machine.files().configuration.nodeos.p2p == nil)
+        (machine.restartWorks, machine.state.nodeID) = (false, nil)
+        #expect(exitCode { try machine.add() } == 3 && machine.events.isEmpty)
+        machine.state.nodeID = "process 7"
+        #expect(exitCode { try machine.add(isForced: true) } == 6 && machine.state.keys == [old.publicKey])
+        machine.state.nodeID = nil
+        #expect(try machine.add(isForced: true).keys.contains(new.publicKey))
     }
 
     @Test func anOperatorsMaintenanceStays() throws {
