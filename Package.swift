@@ -251,7 +251,7 @@ let tests: [Target] = [
             "API", "Antelope", "Configuration", "Guard", "HTTP", "Leadership", "Node", "NodeosAPI", "Pacing",
             "ProducerHA",
             "Raft",
-            "Repository", "Storage", "Transactions",
+            "Repository", "StatusFixtures", "Storage", "Transactions",
             "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"),
             product("NIOEmbedded", "swift-nio"),

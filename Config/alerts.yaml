@@ -375,7 +375,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: wrong key"
           description: "prodha doctor has the finding. Expected: the signer's keys satisfy the producer's active, pending and registered authority."
-          action: "on its machine, add that key to nodeos.signer.keys in its file (public_key, and a key_file with the private block signing key), then: systemctl reload prodha@{{ $labels.peer }}; if nodeos has no signature-provider for it, copy its KEOSD line with that key, and restart nodeos"
+          action: "on its machine, put the private key into a file, and run: prodha key add KEY_FILE --config its file (with --force if no peer has the key). By hand: add that key to nodeos.signer.keys in its file (public_key and key_file), then: systemctl reload prodha@{{ $labels.peer }}; if nodeos has no signature-provider for it, copy its KEOSD line with that key, and restart nodeos"
       - alert: ProdhaFinalizerKey
         expr: prodha_check_failed{check="finalizer_key"} == 1
         for: 1m

@@ -37,6 +37,11 @@ public struct Check: Hashable, Sendable {
         static func failed(_ text: String, remedy: String? = nil) -> Self { .failed(Symptom(text, remedy: remedy)) }
         static func it(_ text: String, remedy: String? = nil) -> Self { .failed(Symptom(.it, text, remedy: remedy)) }
         static func its(_ text: String, remedy: String? = nil) -> Self { .failed(Symptom(.its, text, remedy: remedy)) }
+
+        /// Sets `Symptom.sources`.
+        func from(_ sources: [String]) -> Self {
+            if case .found(let symptoms) = self { .found(symptoms.map { $0.from(sources) }) } else { self }
+        }
     }
 
     /// The Prometheus alert of a check.

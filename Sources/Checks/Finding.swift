@@ -33,6 +33,9 @@ public struct Symptom: Hashable, Sendable {
     var peer: Int?
     /// The other peers that it concerns, such as the far ends of broken links. `Cause` looks at their findings.
     var involved: [Int]
+    /// Names for what has failed, if several peers can depend on it: a relay, a keosd, a key on the chain. Findings with
+    /// the same sources have one cause. Empty for a fault of one machine.
+    var sources: Set<String> = []
     var relation: Relation
     var isExpected: Bool
 
@@ -64,6 +67,12 @@ public struct Symptom: Hashable, Sendable {
     public func about(_ peer: Int?) -> Symptom {
         var symptom = self
         symptom.peer = peer
+        return symptom
+    }
+
+    func from(_ sources: [String]) -> Symptom {
+        var symptom = self
+        symptom.sources = Set(sources)
         return symptom
     }
 }
@@ -145,6 +154,11 @@ public struct Finding: Hashable, Sendable {
         check == other.check && text == other.text && symptom.remedy == other.symptom.remedy
             && isExpected == other.isExpected
     }
+
+    /// See `Symptom.sources`.
+    public var sources: Set<String> { symptom.sources }
+
+    public func hasSameSources(as other: Finding) -> Bool { !sources.isEmpty && sources == other.sources }
 
     /// What to put into the remedy of a like finding, so that it becomes this one's: "10.0.0.3" and "prodha@3".
     public func differences(from other: Finding) -> [String] {

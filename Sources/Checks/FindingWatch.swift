@@ -10,17 +10,25 @@ public struct FindingWatch: Sendable {
         /// As they were when they began.
         public var ended: [Finding] = []
         /// The root causes that have lasted with their present impact. So a consequence that appears a moment after its
-        /// cause makes no second message, and the short stop after a leader's death makes nothing critical.
+        /// cause makes no second message, and the short stop after a leader's death makes nothing critical. A cause also
+        /// waits for a graver one with the same sources, which another peer has noticed later, for `patience` at most.
         public var lasting: [Finding] = []
     }
 
     private enum State: Hashable {
-        case holds(Finding.ID, atLeast: Check.Severity)
+        /// A check that fails for another source is a new cause, which must last, too.
+        case holds(Finding.ID, source: String?, atLeast: Check.Severity)
         case isOver(Finding.ID)
+
+        static func all(of finding: Finding, atLeast severity: Check.Severity) -> [State] {
+            let sources: [String?] = finding.sources.isEmpty ? [nil] : finding.sources.map { $0 }
+            return sources.map { .holds(finding.id, source: $0, atLeast: severity) }
+        }
     }
 
     private let patience: Duration
     private var states = LastingStates<State>()
+    private var waits = LastingStates<Finding.ID>()
     private var open: [Finding] = []
 
     /// - Parameter patience: how long a beginning or an end must last.
@@ -30,7 +38,7 @@ public struct FindingWatch: Sendable {
     public mutating func update(_ assessment: Assessment, at now: Duration) -> Changes {
         let (complaints, severities) = (assessment.findings.complaints, Check.Severity.allCases)
         let present = complaints.flatMap { finding in
-            severities.filter { $0 <= finding.impact }.map { State.holds(finding.id, atLeast: $0) }
+            severities.filter { $0 <= finding.impact }.flatMap { State.all(of: finding, atLeast: $0) }
         }
         let gone = open.map(\.id).filter(assessment.showsEnd).map(State.isOver)
         let lasting = states.lasting(among: Set(present + gone), patience: patience, at: now)
@@ -38,10 +46,15 @@ public struct FindingWatch: Sendable {
         var changes = Changes()
         changes.ended = open.filter { lasting.contains(.isOver($0.id)) }
         open.removeAll { lasting.contains(.isOver($0.id)) }
-        changes.lasting = complaints.filter { lasting.contains(.holds($0.id, atLeast: $0.impact)) }
-        for finding in changes.lasting where !open.contains(where: { $0.id == finding.id }) {
+        let lasted = complaints.filter { !lasting.isDisjoint(with: State.all(of: $0, atLeast: $0.impact)) }
+        for finding in lasted where !open.contains(where: { $0.id == finding.id }) {
             open.append(finding)
             changes.begun.append(finding)
+        }
+        let overdue = waits.lasting(among: Set(lasted.map(\.id)), patience: patience, at: now)
+        changes.lasting = lasted.filter { finding in
+            let graver = complaints.filter { $0.hasSameSources(as: finding) && $0.impact > finding.impact }
+            return graver.allSatisfy(lasted.contains) || overdue.contains(finding.id)
         }
         return changes
     }

@@ -39,6 +39,12 @@ extension Facts {
         }
     }
 
+    /// An address that this peer calls, as the other peers would write it.
+    func sharedForm(of address: String) -> String {
+        let machine = host(of: isLoopback(host: host(of: address)) ? status.peer.address : address)
+        return machine + address[(address.lastIndex(of: ":") ?? address.endIndex)...]
+    }
+
     /// The p2p node ids of the group's own nodeos.
     var ownNodes: Set<String> { Set(all.compactMap(\.evidence?.chain?.nodeID)) }
 

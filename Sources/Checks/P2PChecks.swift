@@ -48,7 +48,10 @@ extension Check {
                 && facts.all.count == facts.members.count
                 && !facts.all.compactMap(\.liveChain).contains(where: leadsOutside)
             let severity: Severity? = losesBlocks ? .critical : nil
-            guard !down.isEmpty else { return .failed(Symptom(.its, text, severity: severity)) }
+            // The entries outside count even before an attempt has failed, which is not at the same time on all peers.
+            let lost = down + p2p.peers.filter { facts.peers(at: $0.address).isEmpty }
+            let sources = lost.isEmpty ? ["the nodes that dial in"] : lost.map { facts.sharedForm(of: $0.address) }
+            guard !down.isEmpty else { return .failed(Symptom(.its, text, severity: severity).from(sources)) }
             let machines = down.map { facts.otherPeers(at: $0.address) }
             return .failed(
                 Symptom(
@@ -56,7 +59,8 @@ extension Check {
                     remedy: chain.areOfOtherChains(down)
                         ? otherChainRemedy
                         : "start the listed nodes, or repair the network to them; or on {host}, add others to nodeos.p2p.peers in {file}, then: systemctl reload {service}",
-                    severity: severity, involving: machines.contains([]) ? [] : Array(machines.joined())))
+                    severity: severity, involving: machines.contains([]) ? [] : Array(machines.joined())
+                ).from(sources))
         }
     }
 
@@ -87,7 +91,8 @@ extension Check {
                     Symptom(
                         .its, "p2p gate has no link to \(listing(entries))",
                         remedy: chain.areOfOtherChains(entries) ? otherChainRemedy : nil,
-                        severity: hasEnough ? .note : nil, involving: peers)
+                        severity: hasEnough ? .note : nil, involving: peers
+                    ).from(entries.map { facts.sharedForm(of: $0.address) })
                 })
         }
     }

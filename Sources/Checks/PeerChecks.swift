@@ -167,7 +167,7 @@ extension Check {
                         "expects to make all blocks, but the chain has other producers",
                         remedy:
                             "on {host}, write your producer into nodeos.producers in {file}, then: systemctl restart {service}"
-                    ) : .passed
+                    ).from(["the schedule"]) : .passed
             }
         },
         Check(
@@ -234,16 +234,19 @@ extension Check {
                 return .failed(empty.symptom)
             }
             guard let test = facts.status.evidence?.chain?.signerTest else { return .skipped("not tested yet") }
-            let remote = (facts.status.evidence?.services ?? []).filter { $0.kind == .keosd }.map(\.address)
+            guard let problem = test.problem else { return .passed }
+            let remote = facts.status.remoteKeosds
             let remedy =
                 "start the keosd at \(enumeration(remote)) and unlock its wallet; or on {host}, correct nodeos.signer in {file}, then: systemctl reload {service}"
-            return test.problem.map { .its("signer fails: \($0)", remedy: remote.isEmpty ? nil : remedy) } ?? .passed
+            return .its("signer fails: \(problem)", remedy: remote.isEmpty ? nil : remedy).from(
+                facts.sourcesOfSigner(problem))
         },
         Check(
             "producer_key", .fault, label: "wrong key",
             promise: "the signer's keys satisfy the producer's active, pending and registered authority",
             remedy:
-                "on {host}, add that key to nodeos.signer.keys in {file} (public_key, and a key_file with the private block signing key), "
+                "on {host}, put the private key into a file, and run: prodha key add KEY_FILE --config {file} (with --force if no peer has the key). "
+                + "By hand: add that key to nodeos.signer.keys in {file} (public_key and key_file), "
                 + "then: systemctl reload {service}; if nodeos has no signature-provider for it, copy its KEOSD line with that key, and restart nodeos",
             alert: Alert("ProdhaWrongKey", "critical", after: "30s"),
             explainedBy: [.own("nodeos_fits")]
@@ -255,7 +258,8 @@ extension Check {
                 guard let all = chain.authorities, !all.isEmpty else { return .skipped("the chain names no key") }
                 guard let unmet = all.first(where: { $0.weight < $0.threshold }) else { return .passed }
                 return .its(
-                    "signer lacks the \(unmet.stage) key of \(unmet.producer), \(enumeration(unmet.missingKeys))")
+                    "signer lacks the \(unmet.stage) key of \(unmet.producer), \(enumeration(unmet.missingKeys))"
+                ).from(unmet.missingKeys)
             }
         },
         Check(
@@ -265,8 +269,8 @@ extension Check {
             alert: Alert("ProdhaFinalizerKey"), explainedBy: [.own("nodeos_fits", "one_process")]
         ) { facts in
             facts.withChain { nodeos, chain in
-                if nodeos.finalizers?.contains(where: \.shared) == true {
-                    return .failed("another nodeos votes with its finalizer key")
+                if let shared = nodeos.finalizers?.filter(\.shared), !shared.isEmpty {
+                    return .failed("another nodeos votes with its finalizer key").from(shared.map(\.publicKey))
                 }
                 guard let activation = nodeos.finalizerActivation else {
                     return .skipped("nodeos.finalizer is not set")
@@ -285,7 +289,7 @@ extension Check {
         ) { facts in
             facts.withChain { _, chain in
                 if chain.obstacle == .nodeosWithoutVotes || chain.blocksWithoutVotes ?? 0 > Margin.votes {
-                    return .its("nodeos gets no finalizer votes")
+                    return .its("nodeos gets no finalizer votes").from(["the finalizers"])
                 }
                 return chain.blocksWithoutVotes == nil ? .skipped("no other finalizers can be seen") : .passed
             }
@@ -334,13 +338,17 @@ extension Check {
             let own = (facts.status.peer.certificates ?? []).map { ("certificate", $0) }
             let all = own + (facts.status.evidence?.authorities ?? []).map { ("certificate authority", $0) }
             guard !all.isEmpty else { return .skipped("there is no TLS") }
-            let expiring: [String] = all.compactMap { kind, certificate in
+            let due = all.filter {
+                Double($1.expiresAt.unixMilliseconds - facts.now.unixMilliseconds) < Margin.certificate.value
+            }
+            let expiring: [String] = due.map { kind, certificate in
                 let left = Double(certificate.expiresAt.unixMilliseconds - facts.now.unixMilliseconds)
-                guard left < Margin.certificate.value else { return nil }
                 let name = "\(kind) for \(certificate.use == "peers" ? "other peers" : "its API")"
                 return left > 0 ? "\(name) expires in \(span(left))" : "\(name) has expired, so new connections fail"
             }
-            return expiring.isEmpty ? .passed : .its(expiring.joined(separator: "; its "))
+            // Certificates that were made together expire on one day.
+            let days = due.map { "\($0) until day \($1.expiresAt.unixMilliseconds / 86_400_000)" }
+            return expiring.isEmpty ? .passed : .its(expiring.joined(separator: "; its ")).from(days)
         },
         files,
         Check(
@@ -350,7 +358,9 @@ extension Check {
         ) { facts in
             guard let queue = facts.status.transactions?.queue else { return .skipped("there is no queue") }
             return queue.state == .failing
-                ? .it("cannot consume the queue \(queue.name): \(queue.reason ?? "why is not known")") : .passed
+                ? .it("cannot consume the queue \(queue.name): \(queue.reason ?? "why is not known")").from([
+                    "queue \(queue.name)", queue.reason ?? "",
+                ]) : .passed
         },
     ]
 
@@ -379,5 +389,21 @@ extension Check {
     /// The outcome for one peer, whatever the others say.
     public func finding(in status: StatusDocument, at now: UTCInstant) -> Finding? {
         CheckResult(self, Facts(status, others: [], now: now), isOfPeer: true).finding
+    }
+}
+
+extension StatusDocument {
+    fileprivate var remoteKeosds: [String] {
+        Set((evidence?.services ?? []).filter { $0.kind == .keosd }.map(\.address)).sorted()
+    }
+}
+
+extension Facts {
+    /// A peer does not report a keosd on loopback. It may be the one that other peers call on this machine, or one that
+    /// gives another peer on this machine the same error.
+    fileprivate func sourcesOfSigner(_ problem: String) -> [String] {
+        guard status.remoteKeosds.isEmpty else { return status.remoteKeosds }
+        let here = others.flatMap(\.remoteKeosds).filter { peers(at: $0).contains(status.peer.id) }
+        return here.isEmpty ? ["the signer on \(host(of: status.peer.address))", problem] : here
     }
 }

@@ -42,7 +42,8 @@ extension Check {
             Symptom(
                 .its,
                 "nodeos has only \(size(state.freeBytes)) of \(size(state.totalBytes)) free in its state database, and stops itself at chain-state-db-guard-size-mb",
-                relation: hasStopped ? .usual : .harmless))
+                relation: hasStopped ? .usual : .harmless
+            ).from(["the chain's state"]))
     }
 }
 

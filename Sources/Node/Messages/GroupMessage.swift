@@ -1,30 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
-import Checks
 import Vocabulary
-
-/// A root cause, as the event `check` has it.
-struct CheckMessage: DocumentPart {
-    var name: String
-    /// Nil for a finding about the group.
-    var peer: Int?
-    var severity: String
-    var finding: String
-    var remedy: String
-
-    var subject: Finding.ID { Finding.ID(check: name, peer: peer) }
-    /// One that only a later version knows counts as a fault.
-    var gravity: Check.Severity { Check.Severity(rawValue: severity) ?? .fault }
-    var isCritical: Bool { gravity == .critical }
-
-    /// Short enough for `GroupMessages.mostOpen` of them to fit into a report, even if JSON escapes every character.
-    var abridged: CheckMessage {
-        CheckMessage(
-            name: name, peer: peer, severity: severity, finding: finding.cut(toBytes: 350),
-            remedy: remedy.cut(toBytes: 450))
-    }
-}
 
 /// A turn that is over, as the event `turn` has it.
 struct TurnMessage: DocumentPart {
@@ -67,7 +44,8 @@ enum GroupMessage: Hashable {
         case .began(let check), .ended(let check):
             return [
                 "state": self == .began(check) ? "began" : "ended", "name": .string(check.name),
-                "peer": number(check.peer), "severity": .string(check.severity), "finding": .string(check.finding),
+                "peer": number(check.peers.count > 1 ? nil : check.peer), "peers": .array(check.peers.map(number)),
+                "severity": .string(check.severity), "finding": .string(check.finding),
                 "remedy": .string(check.remedy),
             ]
         case .turn(let turn):

@@ -19,6 +19,8 @@ struct GroupMessages {
     static let longestSilence = Duration.seconds(4)
     /// A younger process or link does not count. Otherwise a peer that keeps crashing would let no sender settle.
     private static let steadyTime = Duration.seconds(20)
+    /// A peer that has a finding this soon after another has only noticed it later. After that, something new has happened.
+    private static let noticingTime = Duration.seconds(60)
     /// Further findings wait until one ends. The last places are for critical ones.
     static let (mostOpen, reservedForCritical) = (32, 8)
     static let mostTurns = 16
@@ -40,6 +42,7 @@ struct GroupMessages {
     /// This peer's latest judgement. The next step uses it up, so that nothing is sent on old facts.
     private var judgement: (causes: [CheckMessage], over: Set<Int64>)?
     private var endings = LastingStates<Int64>()
+    private var ages = LastingStates<Int64>()
     private var lastCauseOfLoss: String?
 
     init(id: PeerID, hasHook: Bool, seed: UInt64) {
@@ -49,11 +52,17 @@ struct GroupMessages {
 
     // MARK: - Facts
 
+    mutating func judge(_ lasting: [Finding], in assessment: Assessment, at now: Instant) {
+        let complaints = assessment.findings.complaints
+        judge(
+            causes: lasting.map { CheckMessage($0, among: complaints) }, isOver: { $0.isOver(in: assessment) }, at: now)
+    }
+
     /// - Parameters:
-    ///   - causes: the root causes that have lasted.
+    ///   - causes: the root causes that have lasted, the gravest first.
     ///   - isOver: whether this peer can see that a finding no longer holds.
-    mutating func judge(causes: [CheckMessage], isOver: (Finding.ID) -> Bool, at now: Instant) {
-        let gone = Set(open.filter { isOver($0.check.subject) }.map(\.id))
+    mutating func judge(causes: [CheckMessage], isOver: (CheckMessage) -> Bool, at now: Instant) {
+        let gone = Set(open.filter { isOver($0.check) }.map(\.id))
         judgement = (causes, endings.lasting(among: gone, patience: FindingWatch.patience, at: now.sinceOrigin))
     }
 
@@ -100,32 +109,50 @@ struct GroupMessages {
         let isChosen = own.outranks(heard.values.map(\.report.best))
         chosenSince = isChosen ? chosenSince ?? now : nil
         let isSender = chosenSince.map { now - $0 >= Self.settlingTime } ?? false
-        let messages = isSender ? takeEndings() + takeBeginnings() + takeTurns() : []
+        let old = ages.lasting(among: Set(open.map(\.id)), patience: Self.noticingTime, at: now.sinceOrigin)
+        let messages = isSender ? takeEndings() + takeBeginnings(old: old) + takeTurns() : []
         judgement = nil
         return (messages, report(as: own))
     }
 
-    /// After a split, or after it has become graver, a finding has several episodes. They end with one message.
+    /// A cause has an episode for each peer, and more after a split or after it has become graver.
+    private var episodesByCause: [[MessageReport.Episode]] {
+        open.reduce(into: []) { causes, episode in
+            let related = causes.filter { $0.contains { $0.check.hasSameCause(as: episode.check) } }
+            causes = causes.filter { !related.contains($0) } + [Array(related.joined()) + [episode]]
+        }
+    }
+
+    /// A cause ends with one message, when it is over on all peers.
     private mutating func takeEndings() -> [GroupMessage] {
+        guard let over = judgement?.over, !over.isEmpty else { return [] }
         var messages: [GroupMessage] = []
-        while let over = open.last(where: { judgement?.over.contains($0.id) == true }) {
-            for episode in open where episode.check.subject == over.check.subject { finish(episode.id) }
-            messages.append(.ended(over.check))
+        for episodes in episodesByCause where episodes.allSatisfy({ over.contains($0.id) }) {
+            for episode in episodes { finish(episode.id) }
+            let checks = episodes.map(\.check)
+            guard var widest = checks.max(by: { ($0.peers.count, $0.gravity) < ($1.peers.count, $1.gravity) }) else {
+                continue
+            }
+            widest.peers = Set(checks.flatMap(\.peers)).sorted()
+            widest.severity = checks.map(\.gravity).reduce(widest.gravity, max).rawValue
+            messages.append(.ended(widest))
         }
         return messages
     }
 
-    /// A finding begins again only if it has become graver, because its consequences get no messages.
-    private mutating func takeBeginnings() -> [GroupMessage] {
+    /// A cause begins again if it has become graver, because its consequences get no messages, or if it spreads.
+    /// - Parameter old: the episodes that are older than `noticingTime`.
+    private mutating func takeBeginnings(old: Set<Int64>) -> [GroupMessage] {
         var messages: [GroupMessage] = []
         for cause in judgement?.causes ?? [] {
-            let wasSent = open.contains {
-                $0.check.subject == cause.subject && $0.check.gravity >= cause.gravity
-            }
+            let related = open.filter { $0.check.hasSameCause(as: cause) }
+            let isGraver = related.allSatisfy { $0.check.gravity < cause.gravity }
+            let isKnown = related.contains { $0.check.continues(cause) }
             let hasRoom = open.count < Self.mostOpen - (cause.isCritical ? 0 : Self.reservedForCritical)
-            guard !wasSent, hasRoom else { continue }
+            guard isGraver || !isKnown, hasRoom else { continue }
             open.append(.init(id: .random(in: .min..<0, using: &random), check: cause.abridged))
-            messages.append(.began(cause))
+            let hasSpread = related.allSatisfy { old.contains($0.id) && $0.check.peer != cause.peer }
+            if isGraver || hasSpread { messages.append(.began(cause)) }
         }
         return messages
     }

@@ -23,7 +23,7 @@ struct MessageReport: Document {
         func outranks(_ others: [Candidate]) -> Bool { others.allSatisfy { $0.id == id || $0 < self } }
     }
 
-    /// A finding whose beginning was sent.
+    /// A finding whose beginning was sent, by itself or with another peer's that has the same cause.
     struct Episode: DocumentPart {
         /// Random and negative, so that it differs from the id of every turn.
         var id: Int64

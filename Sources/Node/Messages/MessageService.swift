@@ -25,13 +25,7 @@ final class MessageService {
         for finding in changes.ended {
             group.logger.notice("check \(finding.check.name) no longer fails", metadata: ["was": "\(finding.sentence)"])
         }
-        let causes = changes.lasting.map { finding in
-            CheckMessage(
-                name: finding.check.name, peer: finding.peer, severity: finding.impact.rawValue,
-                finding: finding.sentence,
-                remedy: finding.remedy)
-        }
-        messages.judge(causes: causes, isOver: assessment.showsEnd, at: now)
+        messages.judge(changes.lasting, in: assessment, at: now)
     }
 
     func settled(_ turn: SettledTurn, isSoleProducer: Bool) {

@@ -62,7 +62,7 @@ import Testing
             }
         ),
         (
-            "producer_key", 2, "restart nodeos",
+            "producer_key", 2, "prodha key add",
             Group { group in
                 group.peers[1].evidence?.chain?.authorities?[0].weight = 0
                 group.everywhere { $0.evidence?.chain?.turns[1].kept = 0 }

@@ -68,7 +68,7 @@ private struct Network {
         let (ownTick, causes) = (tick + phases[id, default: 0], causes)
         guard ownTick.isMultiple(of: Self.ticksPerSecond) else { return [] }
         if ownTick.isMultiple(of: 3 * Self.ticksPerSecond) {
-            running[id]?.judge(causes: causes, isOver: { !causes.map(\.subject).contains($0) }, at: now)
+            running[id]?.judge(causes: causes, isOver: { !causes.map(\.subject).contains($0.subject) }, at: now)
         }
         let linked = ids.filter { $0 != id && running[$0] != nil && !frozen.contains($0) && !cuts.contains([id, $0]) }
         guard let (messages, report) = running[id]?.step(linked: linked.map { PeerID($0) }, at: now) else { return [] }
@@ -207,6 +207,30 @@ private struct Network {
             ])
     }
 
+    private func relay(_ source: UInt32, lostBy peers: [Int]) -> [CheckMessage] {
+        peers.map {
+            CheckMessage(
+                name: "p2p_links", peer: $0, severity: "fault", finding: "", remedy: "", peers: peers, sources: [source]
+            )
+        }
+    }
+
+    @Test(arguments: seeds) func aSharedCauseBeginsAndEndsOnceAlthoughItsSenderDies(seed: UInt64) {
+        var group = Network(seed: seed)
+        var sent = group.run()
+        let phases = [[1], [1, 2], [1, 2, 3], [2, 3], [3]]
+        let fatal = Int.random(in: phases.indices, using: &group.random)
+        for (index, peers) in phases.enumerated() {
+            group.causes = relay(7, lostBy: peers)
+            sent += group.run(seconds: .random(in: 1...8, using: &group.random))
+            if index == fatal { group.running[1] = nil }
+            sent += group.run(seconds: 15)
+        }
+        #expect(sent == relay(7, lostBy: [1]).map(GroupMessage.began))
+        group.causes = []
+        #expect(group.run() == [.ended(relay(7, lostBy: [1, 2, 3])[2])])
+    }
+
     @Test func aSoleProducersTurnsAreSentWhenTheirOutcomeChanges() {
         var group = Network(seed: 2)
         let turns = [nil, "no_quorum", "no_quorum", nil, nil].enumerated().map { turn($0, cause: $1) }
@@ -217,6 +241,11 @@ private struct Network {
     @Test func manyLongFindingsFitIntoAReportAndLeaveRoomForCriticalOnes() {
         var group = Network(seed: 2)
         let text = String(repeating: "\"", count: Finding.longest)
+        func cause(_ peer: Int, _ severity: Check.Severity = .fault, text: String) -> CheckMessage {
+            var message = self.cause(peer, severity, text: text)
+            (message.peers, message.sources) = (Array(1000..<1009), Array(repeating: .max - UInt32(peer), count: 6))
+            return message
+        }
         group.causes = (0..<100).map { cause($0, text: text) }
         #expect(group.run().count == GroupMessages.mostOpen - GroupMessages.reservedForCritical)
         group.causes += (100..<200).map { cause($0, .critical, text: text) }
