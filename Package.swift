@@ -38,6 +38,7 @@ let layers: [Target] = [
             "Antelope", "Keys", "Leadership", "ProducerHA", "Raft", "Vocabulary",
             product("DequeModule", "swift-collections"),
         ]),
+    .target(name: "Slots", dependencies: ["API", "Antelope", "Guard", "ProducerHA", "Raft"]),
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(
         name: "Storage",
@@ -113,7 +114,7 @@ let layers: [Target] = [
         dependencies: [
             "AMQP", "API", "Antelope", "Checks", "Configuration", "Gate", "HTTP", "Keys", "Leadership", "NodeosAPI",
             "POSIX",
-            "Pacing", "ProducerHA", "Queue", "Raft", "Storage", "Transactions", "Transport", "Vocabulary",
+            "Pacing", "ProducerHA", "Queue", "Raft", "Slots", "Storage", "Transactions", "Transport", "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
@@ -211,8 +212,8 @@ let tests: [Target] = [
     .target(
         name: "ChainSimulation",
         dependencies: [
-            "Antelope", "Guard", "Keys", "Leadership", "NodeosFaults", "ProducerHA", "Raft", "Simulation",
-            "Transactions", "Vocabulary",
+            "Antelope", "Guard", "Keys", "Leadership", "NodeosFaults", "ProducerHA", "Queue", "Raft", "Simulation",
+            "Slots", "Transactions", "Vocabulary",
         ], path: "Tests/Simulation/Chain"),
     .testTarget(
         name: "SimulationTests", dependencies: ["ChainSimulation", "Simulation"],
@@ -251,7 +252,7 @@ let tests: [Target] = [
             "API", "Antelope", "Configuration", "Guard", "HTTP", "Leadership", "Node", "NodeosAPI", "Pacing",
             "ProducerHA",
             "Raft",
-            "Repository", "StatusFixtures", "Storage", "Transactions",
+            "Repository", "Slots", "StatusFixtures", "Storage", "Transactions",
             "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"),
             product("NIOEmbedded", "swift-nio"),

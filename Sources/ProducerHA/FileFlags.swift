@@ -168,11 +168,12 @@ extension Replica {
 
     /// If only this leader's own file forbids it to produce, another peer can take over.
     public func successorByFiles(at now: Instant) -> PeerID? {
-        let forbidding = editors(to: false)
         let canHandOver = raft.role == .leader && raft.transfer == nil && !isShuttingDown
+        guard canHandOver, isForbidden() else { return nil }
+        let forbidding = editors(to: false)
         // A quorum of such files makes the whole region standby instead.
         let regionStaysActive = forbidding.count < raft.members.quorum
-        guard canHandOver, isForbidden(), regionStaysActive else { return nil }
+        guard regionStaysActive else { return nil }
         return bestSuccessor(among: Set(flags.reported.keys).subtracting(forbidding), at: now)
     }
 }

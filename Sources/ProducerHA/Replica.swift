@@ -146,6 +146,17 @@ public struct Replica: Sendable {
         return raft.role == .leader ? raft.lease(at: now).isHeld : raft.isInSyncWithLeader(at: now)
     }
 
+    /// Whether this peer follows a leader, or leads and hears from a quorum.
+    package func isInQuorum(at now: Instant) -> Bool {
+        guard raft.role == .leader else { return raft.leader != nil }
+        return raft.quorumSilence(at: now).map { $0 < raft.settings.electionTimeout.upperBound } ?? false
+    }
+
+    /// How many other regions have reported recently.
+    package func regionsHeard(at now: Instant) -> Int {
+        regions.heard.values.count { $0.currentAt.map { now - $0 <= RegionWatch.reportAge } ?? false }
+    }
+
     /// A peer in maintenance leads only if no other peer can.
     public func isInMaintenance(_ peer: PeerID) -> Bool { state.maintenance[peer] != nil }
 

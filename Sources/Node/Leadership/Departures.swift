@@ -23,6 +23,8 @@ struct Departures {
     private static let longestHandOver = Duration.seconds(5)
 
     private var all: [Departure] = []
+    /// The terms that ended with a hand-over.
+    private(set) var handedOver: Set<Term> = []
     private var intention: (reason: String, at: Instant)?
 
     var latest: [Departure] { all.suffix(Self.reported) }
@@ -46,6 +48,7 @@ struct Departures {
     mutating func add(_ departure: Departure) {
         if let known = self[departure.term], known.isHandOver || !departure.isHandOver { return }
         all = (all.filter { $0.term != departure.term } + [departure]).sorted { $0.term < $1.term }.suffix(History.kept)
+        handedOver = Set(all.filter(\.isHandOver).map(\.term))
     }
 
     // MARK: - In a report

@@ -11,10 +11,4 @@ extension Replica {
 
     /// A witness may learn this only from the log, because its file need not have a `nodeos` section.
     var hasOtherProducers: Bool { options.producers != .sole || state.producers != .sole }
-
-    /// Whether this peer follows a leader, or leads and hears from a quorum.
-    func isInQuorum(at now: Instant) -> Bool {
-        guard raft.role == .leader else { return raft.leader != nil }
-        return raft.quorumSilence(at: now).map { $0 < raft.settings.electionTimeout.upperBound } ?? false
-    }
 }

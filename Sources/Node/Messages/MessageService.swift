@@ -3,6 +3,7 @@
 import API
 import Checks
 import Raft
+import Slots
 
 /// Logs the root causes that this peer sees, and carries out what `GroupMessages` decides.
 final class MessageService {

@@ -14,8 +14,8 @@ extension NodeosAttachment {
         case .statusChanged(let status): observer?.nodeosChanged(to: status)
         case .scheduled(let isScheduled):
             group.announce(.nodeos, "the producer is \(isScheduled ? "in" : "not in") the chain's schedule")
-        case .queueOrderWasJudged: _ = observer?.queue?.overtaking.maySign()
-        case .ownBlockCommitted: observer?.queue?.overtaking.ownBlockCommitted()
+        case .queueOrderWasJudged: observer?.queue?.feed.newBlockWasJudged()
+        case .ownBlockCommitted: observer?.queue?.feed.signedBlockWasCommitted()
         case .productionTested(.passed): logger.info("nodeos has passed its production test")
         // The check `production_test` reports it.
         case .productionTested(.failed): break

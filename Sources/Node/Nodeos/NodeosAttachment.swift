@@ -52,7 +52,7 @@ final class NodeosAttachment {
         if let signer = settings.signer {
             let port = SigningPort(
                 eventLoop: group.eventLoop, signers: signer.keys.map { KeySigner($0, client: http) },
-                keepsQueueOrder: { [weak self] in self?.observer?.queue?.overtaking.allowsNewBlock ?? true },
+                keepsQueueOrder: { [weak self] in self?.observer?.queue?.feed.allowsNewBlock ?? true },
                 report: { [weak self] in self?.handle(.signing($0)) })
             signing = SigningServer(signer, port: port, group: group)
         }

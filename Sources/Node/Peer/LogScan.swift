@@ -5,6 +5,7 @@ import Antelope
 import NIOCore
 import ProducerHA
 import Raft
+import Slots
 import Storage
 
 /// Scans the stored log once after the start, to recover the ids of committed blocks and the missed slots.

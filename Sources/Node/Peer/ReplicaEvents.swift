@@ -74,9 +74,7 @@ extension RunningPeer: NodeObserver {
             node.rememberCommit(of: entry.index)
         default: break
         }
-        // The slot of a provisional block was not missed.
-        let made = block ?? (entry.kind == .block ? try? BlockRef(BlockHeader(parsingPrefixOf: entry.payload)) : nil)
-        slots.countSlots(entry, made)
+        slots.countSlots(entry, block)
     }
 
     func released(_ head: Head) { committed(head.block, head.bytes, index: head.index, term: head.term) }

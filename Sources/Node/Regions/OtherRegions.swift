@@ -29,8 +29,4 @@ extension Replica {
             )
         }
     }
-
-    func regionsHeard(at now: Instant) -> Int {
-        regions.heard.values.count { $0.currentAt.map { now - $0 <= RegionWatch.reportAge } ?? false }
-    }
 }

@@ -4,6 +4,7 @@ import API
 import Configuration
 import ProducerHA
 import Raft
+import Slots
 import Vocabulary
 
 // Builds the documents that describe this peer's state. The small ones need no snapshot, because programs that control
@@ -119,7 +120,7 @@ extension HistoryDocument {
         departures.explainLeaders(in: &entries)
         self.init(
             region: region, entries: entries,
-            missedSlots: missed.historyEntries(replica, departures: departures, at: now))
+            missedSlots: missed.historyEntries(replica, handedOver: departures.handedOver, at: now))
     }
 }
 

@@ -5,6 +5,7 @@ import Configuration
 import Gate
 import ProducerHA
 import Raft
+import Slots
 import Storage
 import Transport
 import Vocabulary

@@ -5,14 +5,10 @@ import NIOCore
 import NodeosAPI
 import ProducerHA
 import Raft
+import Slots
 
-/// Feeds `SlotLedger` with the log, the clock and what the guard knows of nodeos, and asks nodeos the ledger's questions.
+/// Gives `SlotWatch` the peer's events and clocks, and asks nodeos its questions.
 final class SlotCounter {
-    /// A leader sends a report each second. Its follower's log may lack blocks long before an election begins.
-    private static let longestSilence = Duration.seconds(2)
-    /// A nodeos that is this many slots behind another peer's may have missed a change of the schedule.
-    private static let toleratedLag = Int(ProducerSchedule.turn)
-
     static var presentSlot: UInt32 { BlockTimestamp(containingUnixMilliseconds: Clock.unixMilliseconds())?.slot ?? 0 }
 
     /// Called once for each of the producer's turns, on every peer with a nodeos, also without a quorum.
@@ -21,16 +17,15 @@ final class SlotCounter {
     private let group: any Group
     private let attachment: NodeosAttachment?
     private let leaders: LeaderHistory
-    private(set) var ledger: SlotLedger
-    private var announcements = TurnAnnouncements()
-    private var isAsking = false
+    private var watch: SlotWatch
+
+    var ledger: SlotLedger { watch.ledger }
 
     init(_ group: any Group, attachment: NodeosAttachment?, leaders: LeaderHistory) {
         self.group = group
         self.attachment = attachment
         self.leaders = leaders
-        ledger = SlotLedger(
-            start: Self.presentSlot, producers: group.replica.options.producers, state: group.replica.state)
+        watch = SlotWatch(start: Self.presentSlot, group.replica)
     }
 
     /// A ledger for the stored entries. Pass it to `add(older:)` when it has seen them.
@@ -38,98 +33,55 @@ final class SlotCounter {
         SlotLedger(start: ledger.accounts.start, producers: group.replica.options.producers, state: GroupState())
     }
 
-    func add(older: SlotLedger) { ledger.add(older: older) }
+    func add(older: SlotLedger) { watch.add(older: older) }
 
     /// The state was restored from a snapshot.
-    func restored() { ledger.restored(group.replica.state) }
+    func restored() { watch.restored(group.replica.state) }
 
     /// Call this for each applied entry, after its block has been released.
     func countSlots(_ entry: Entry, _ block: BlockRef?) {
-        ledger.note(leaders.departures)
-        ledger.saw(entry, block, mayBeDropped: mayBeDropped)
-    }
-
-    /// The chain has other producers, or nodeos has not said yet that it has none.
-    private var mayBeDropped: Bool {
-        guard let attachment, attachment.settings.producers != .all else { return false }
-        return attachment.isAmongOthers || attachment.turns.active == nil
+        watch.note(handedOver: leaders.departures.handedOver)
+        watch.applied(entry, block, mayBeDropped: attachment?.nodeosGuard.mayBlocksBeDropped ?? false)
     }
 
     /// Call this once a second.
     func runPeriodicTasks(_ now: Instant, lastContact: [PeerID: Instant]) {
         guard let attachment else { return }
-        let (producers, status) = (attachment.settings.producers, attachment.status)
-        let newest = attachment.peerChains.values.compactMap(\.head?.slot.slot).max() ?? 0
-        let isLagging = attachment.isAmongOthers && Int(newest) - Int(status.headTime?.slot ?? 0) > Self.toleratedLag
-        let isOtherRegionActive = group.replica.regions.heard.values.contains {
-            $0.report.activity == .active && $0.report.activatedEpoch >= group.replica.state.region.activatedEpoch
-        }
-        ledger.note(leaders.departures)
-        ledger.tick(
-            .init(
-                slot: Self.presentSlot, log: logState(now, lastContact, isOtherRegionActive: isOtherRegionActive),
-                round: producers == .all ? nil : attachment.turns.schedule?.producers.map(producers.contains),
-                trustsClock: abs(group.clockLead?.inSeconds ?? 0) < 1 && !isLagging,
-                isOtherRegionActive: isOtherRegionActive))
+        watch.note(handedOver: leaders.departures.handedOver)
+        let facts = SlotWatch.Facts(
+            now: now, slot: Self.presentSlot, clockLead: group.clockLead, lastContact: lastContact)
+        let turns = watch.tick(group.replica, attachment.nodeosGuard, facts)
         askNodeos()
-        for turn in announcements.due(in: ledger) {
-            if let kept = turn.kept, turn.made > 0 {
-                attachment.handle(.group(.turnSettled(start: turn.at.unixMilliseconds, dropped: turn.made - kept)))
-            }
+        for turn in turns {
+            if let event = turn.guardEvent { attachment.handle(event) }
             onTurn(turn)
         }
     }
 
-    private func logState(_ now: Instant, _ lastContact: [PeerID: Instant], isOtherRegionActive: Bool)
-        -> SlotLedger.LogState
-    {
-        let replica = group.replica
-        guard replica.supersededBy == nil else { return .behind }
-        guard replica.isInQuorum(at: now) else { return .withoutQuorum }
-        let silence = replica.raft.leader.flatMap { lastContact[$0] }.map { now - $0 }
-        let followsLeader = replica.isCurrent(at: now) && silence.map { $0 < Self.longestSilence } == true
-        // A leader that cannot commit has no lease, and its log may lack the last blocks of the one before it.
-        guard group.isLeader ? replica.isCurrent(at: now) : followsLeader else {
-            return group.isLeader ? .partial : .behind
-        }
-        return replica.regionsHeard(at: now) == replica.regions.others.count && !isOtherRegionActive
-            ? .complete : .partial
-    }
-
     func nodeosChanged(to status: NodeosStatus) {
-        guard let attachment, attachment.hasTheGroupsChain, let head = status.reportedHead, let time = status.headTime
-        else {
-            return
-        }
-        ledger.saw(head: head, slot: time.slot, isOwn: !status.hasHead(ofOtherThan: attachment.settings.producers))
+        guard let attachment else { return }
+        watch.saw(status, of: attachment.nodeosGuard, attachment.facts)
         askNodeos()
     }
 
     private func askNodeos() {
-        guard let attachment, !isAsking else { return }
-        let status = attachment.status
-        guard attachment.hasTheGroupsChain else { return }
-        let haveOthersProduced = status.hasHead(ofOtherThan: attachment.settings.producers)
-        if let height = ledger.wantedHeight {
-            ask(height, of: attachment) { [self] in ledger.found(height: height, slot: $0?.slot.slot) }
-        } else if haveOthersProduced || !mayBeDropped, let own = ledger.unverified,
-            Int(status.head?.blockNumber ?? 0) > Int(own.blockNumber) + 1
-        {
-            ask(own.blockNumber, of: attachment) { [self] found in
-                guard ledger.verified(own, chainHas: found?.id), group.isLeader else { return }
-                group.announce(.nodeos, SlotLedger.text(ofDropped: own))
-            }
+        guard let attachment, let height = watch.nextQuestion(to: attachment.nodeosGuard, attachment.facts) else {
+            return
         }
-    }
-
-    private func ask(_ height: UInt32, of attachment: NodeosAttachment, then take: @escaping (BlockInfo?) -> Void) {
-        isAsking = true
         let call = NodeosCall.blockInfo(at: height).ifBlockIsKnown
         attachment.client.api.send(call).assumeIsolated().whenComplete { [self] result in
-            isAsking = false
-            guard case .success(let block) = result else { return }
-            take(block)
+            guard case .success(let block) = result else { return watch.questionFailed() }
+            if let dropped = watch.answered(block.map { ($0.id, $0.slot) }), group.isLeader {
+                group.announce(.nodeos, SlotLedger.text(ofDropped: dropped))
+            }
             askNodeos()
         }
+    }
+}
+
+extension SlotLedger: MetricValue {
+    func samples(_ name: String, _ labels: String) -> String {
+        MissedSlotCause.allCases.map { "\(name){\(labels),cause=\"\($0.rawValue)\"} \(accounts.counts[$0] ?? 0)\n" }
+            .joined()
     }
 }

@@ -10,7 +10,7 @@ import Queue
 import Raft
 import Transactions
 
-/// Consumes the message queue while this peer may produce, with one broker session after the other. `OrderedQueue`
+/// Consumes the message queue while this peer may produce, with one broker session after the other. `QueueFeed`
 /// decides what happens to the messages. Runs on the node's event loop.
 final class QueueService {
     private struct Session {
@@ -37,7 +37,8 @@ final class QueueService {
     private let settings: QueueSettings
     private var brokerSettings: AMQPSettings
     private var session: Session?
-    private(set) var queue: OrderedQueue
+    var feed: QueueFeed
+    var queue: OrderedQueue { feed.queue }
     /// Set while the queue should be consumed but is not.
     private var failure: Failure?
     private var nextAttempt: Instant?
@@ -59,7 +60,6 @@ final class QueueService {
     /// The transactions that nodeos received recently. They are held back from other nodes, which could pass them to
     /// the next leader's nodeos in another order than the queue's.
     private(set) var given = RecentIDs<TransactionID>(limit: 32_768)
-    var overtaking = OvertakingWatch()
     private let events = EventQueue<OrderedQueue.Event>()
 
     init(_ settings: QueueSettings, transactions: TransactionService, attachment: NodeosAttachment?) {
@@ -70,7 +70,8 @@ final class QueueService {
         isHeld = settings.startsStopped
         brokerSettings = AMQPSettings(
             settings, connectionName: "prodha \(group.settings.region)/\(group.id)")
-        queue = OrderedQueue(mode: settings.ackMode, limit: settings.queueSize)
+        feed = QueueFeed(
+            mode: settings.ackMode, limit: settings.queueSize, hasSignatureGate: attachment?.signing != nil)
     }
 
     // MARK: - Sessions
@@ -80,7 +81,7 @@ final class QueueService {
         guard !isStopped else { return }
         let now = Clock.now()
         let mayConsume = !isHeld && group.visibleObstacle(with: attachment, at: now) == nil && !transactions.isLoading
-        if mayConsume, overtaking.isInOrder { return open(now) }
+        if mayConsume, feed.allowsSession { return open(now) }
         // Not consuming is intended now, so it is no failure.
         failure = nil
         close()
@@ -101,12 +102,12 @@ final class QueueService {
         guard session == nil else { return }
         if let nextAttempt, now < nextAttempt { return timer.wake(by: nextAttempt) }
         let consumer = AMQPConsumer(brokerSettings, eventLoop: group.eventLoop, logger: group.logger, handler: received)
-        queue = OrderedQueue(mode: queue.mode, limit: queue.limit, counters: queue.counters)
+        feed.open()
         session = Session(consumer: consumer, counters: queue.counters)
     }
 
     private func close() {
-        queue.close()
+        feed.close()
         guard session?.isClosing == false else { return }
         session?.isClosing = true
         session?.consumer.close()
@@ -161,7 +162,7 @@ final class QueueService {
     private func ended(_ reason: AMQPCloseReason) {
         let wasOpen = session?.isOpen ?? false
         let pause = pause(after: session)
-        queue.close()
+        feed.close()
         session = nil
         stopped.take()?.succeed()
         let now = Clock.now()
@@ -211,16 +212,15 @@ final class QueueService {
     /// Blocks must be passed in the order of the chain.
     func handle(_ event: OrderedQueue.Event) {
         group.eventLoop.preconditionInEventLoop()
-        if case .committed(let block) = event { for receipt in block.receipts { overtaking.finished(receipt.id) } }
-        guard let session, !session.isClosing else { return }
-        events.process(event) { event in
-            for action in queue.step(event, at: Clock.now(), facts: facts) { carryOut(action, session) }
+        events.process(event) { [session] event in
+            let actions = feed.step(event, at: Clock.now(), facts: facts)
+            if let session { for action in actions { carryOut(action, session) } }
         }
     }
 
     /// The group committed a block among other producers, where it counts only when it is irreversible.
     func ownBlockCommitted(_ block: CommittedBlock) {
-        for receipt in block.receipts { overtaking.finished(receipt.id) }
+        feed.sawInLog(block)
         handle(.tick)
     }
 
@@ -243,11 +243,10 @@ final class QueueService {
     }
 
     func signatureRefused() {
-        guard overtaking.refused() else { return }
+        guard feed.signatureWasRefused() else { return }
         if let session, !session.isClosing {
             carryOut(.end(why: "nodeos got no signature and has discarded a block"), session)
         }
-        // No block is signed while a call to nodeos is open, so no response may wait for one.
         transactions.giveUpWaitingForCommit()
     }
 
@@ -255,18 +254,15 @@ final class QueueService {
         switch action {
         case .execute(let body, let id):
             given.insert(id)
-            // In the other modes, a lost transaction is not delivered again.
-            let isWatched = queue.mode == .inBlock && attachment?.signing != nil
-            if isWatched { overtaking.gave(id) }
             let outcome = transactions.execute(.sendTransaction, body, revealsTrace: false)
             outcome.assumeIsolated().whenSuccess { [weak self] outcome in
-                if isWatched { self?.overtaking.answered() }
+                self?.feed.callEnded()
                 guard self?.session?.consumer === session.consumer else { return }
                 self?.handle(.outcome(outcome))
             }
         case .publish(let reply): publish(reply, session)
         case .publishAfterAcknowledgement(let reply, let tag): publish(reply, session, afterAcknowledgementOf: tag)
-        case .notExecuted(let id): overtaking.finished(id)
+        case .notExecuted: break
         case .acknowledge(let tag): session.consumer.acknowledge(tag)
         case .reject(let tag, let why):
             session.consumer.reject(tag)
@@ -276,7 +272,7 @@ final class QueueService {
             group.logger.warning("the queue \(settings.queue) will deliver its messages again: \(why)")
             close()
         case .done(let id, let ending, let time):
-            if ending == .committed { commitTime.note(time.inSeconds) } else { overtaking.finished(id) }
+            if ending == .committed { commitTime.note(time.inSeconds) }
             group.logger.debug(
                 "message \(ending)", metadata: ["id": "\(id)", "after_ms": "\(time.inMilliseconds)"])
         }

@@ -25,8 +25,6 @@ final class TransactionService {
     static let longestReply = 8 << 20
     /// The most transactions in progress at this peer's nodeos: enough for three peers with the most attempts each.
     static let maxAtNodeos = 192
-    /// How long nodeos's response waits for the commit of the block that it may rest on.
-    static let commitWait = TimeAmount.seconds(2)
 
     let group: any Group
     private let attachment: NodeosAttachment?
@@ -298,7 +296,7 @@ final class TransactionService {
             NodeosReply(status: Int($0.status.code), body: Array($0.body.readableBytesView))
         }
         return reply.hop(to: group.eventLoop).assumeIsolated().always { _ in self.atNodeos -= 1 }.flatMap { [self] in
-            release($0, since: term, revealsTrace: revealsTrace)
+            release(PendingReply($0, since: term, revealsTrace: revealsTrace))
         }.recover { error in
             switch error as? HTTPClientError {
             case .cannotConnect(let failure): .notTaken("nodeos: \(failure)")
@@ -308,24 +306,19 @@ final class TransactionService {
         }.nonisolated()
     }
 
-    /// nodeos executes transactions on top of its last signed block, which the group may never commit. A response that
-    /// rests on such a block waits for its commit.
-    private func release(_ reply: NodeosReply, since term: Term, revealsTrace: Bool) -> EventLoopFuture<Outcome> {
+    private func release(_ reply: PendingReply) -> EventLoopFuture<Outcome> {
         let loop = group.eventLoop
-        let isExecuted = if case .executed = NodeosVerdict(reply) { true } else { false }
-        let followsHead = reply.slot.map { $0.slot &- 1 == group.replica.state.head?.block.slot.slot } ?? false
-        if isExecuted, !revealsTrace || followsHead { return loop.makeSucceededFuture(.answered(reply)) }
-        let isBlockOpen = attachment?.nodeosGuard.outstandingDigest != nil
-        let commit =
-            isBlockOpen
-            ? commitWaiters.wait(on: loop, atMost: Self.commitWait, fallback: false) : loop.makeSucceededFuture(true)
-        return commit.assumeIsolated().map { [self] isCommitted -> Outcome in
-            guard isCommitted else { return .unknown("the block before it was not committed") }
-            let stillProduces =
-                group.isLeader && group.replica.raft.term == term
-                && group.obstacle(with: attachment, at: Clock.now()) == nil
-            return stillProduces ? .answered(reply) : .unknown("leadership was lost on the way")
-        }.nonisolated()
+        if let outcome = reply.outcomeAtOnce(replyFacts) { return loop.makeSucceededFuture(outcome) }
+        let commit = commitWaiters.wait(on: loop, atMost: TimeAmount(PendingReply.longestWait), fallback: false)
+        return commit.assumeIsolated().map { [self] in reply.outcomeAfterWait(sawCommit: $0, replyFacts) }.nonisolated()
+    }
+
+    private var replyFacts: PendingReply.Facts {
+        PendingReply.Facts(
+            term: group.replica.raft.term, committedSlot: group.replica.state.head?.block.slot,
+            isBlockOpen: attachment?.nodeosGuard.outstandingDigest != nil,
+            hasOtherProducers: group.replica.hasOtherProducers,
+            mayProduce: { [self] in group.isLeader && group.obstacle(with: attachment, at: Clock.now()) == nil })
     }
 
     func giveUpWaitingForCommit() { commitWaiters.resume(with: false) }

@@ -24,10 +24,11 @@ PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
 # Tests of a layer that take a minute with a bug that others find in seconds, and those that need a real nodeos.
 SLOW = {"Gate": "NodeosControl", "Guard": "NodeosControl"}
 # Layers that the tests of other layers cover, too.
-TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Gate", "Node"]}
+TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Gate", "Node"], "Slots": ["Node"]}
 NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.
 LONGEST = 3600
+FIRST_SEEDS = 20
 MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
 SWITCH = """import Glibc
 
@@ -172,13 +173,18 @@ def hunt(soak, bug, seeds):
     for file in [] if kind else sorted(glob.glob(os.path.join(ROOT, "Tests/Simulation/Scenarios/*.txt"))):
         if run(soak, bug.number, ["play", file])[0] != 0:
             scenarios.append(os.path.basename(file)[:-4])
-    # All moments take as long as 70 seeds, and most bugs show in the first few.
-    if kind == ["--chain"] and run(soak, bug.number, ["run", "--seeds", "20", "--threads", "1", "--quiet", "--chain"])[0] == 0:
+
+    def run_seeds(first, last):
+        return run(soak, bug.number, ["run", "--first", str(first), "--seeds", str(last - first + 1), "--threads", "1",
+                                      "--quiet"] + kind)
+
+    # Most bugs show in the first few seeds. What a scenario or a moment finds need not be found by chance, too.
+    code, output = run_seeds(1, min(seeds, FIRST_SEEDS))
+    if code == 0 and kind == ["--chain"]:
         scenarios = re.findall(r"^moment ([\w-]+):", run(soak, bug.number, ["moments"])[1], re.M)
+    if code == 0 and not scenarios and seeds > FIRST_SEEDS:
+        code, output = run_seeds(FIRST_SEEDS + 1, seeds)
     seed, broken = None, ""
-    # What a scenario finds need not be found by chance, too.
-    seeds = min(seeds, 1 if kind else 50) if scenarios else seeds
-    code, output = run(soak, bug.number, ["run", "--seeds", str(seeds), "--threads", "1", "--quiet"] + kind)
     if code != 0:
         found = re.search(r"^seed (\d+): ([^:]*)", output, re.M)
         trapped = re.search(r"trapped while running seed (\d+)", output)

@@ -22,7 +22,7 @@ final class Block: CustomStringConvertible {
     private(set) var isGenuine = false
     /// A signature gate of the group signed it.
     var isSignedByGate = false
-    var isCommitted = false
+    var committedAt: Time?
     /// The form in which the transaction tracker takes it.
     private(set) lazy var receipts = CommittedBlock(packed: bytes)
     /// What a gate keeps of it.
@@ -50,6 +50,7 @@ final class Block: CustomStringConvertible {
         var irreversible: Block?
     }
 
+    var isCommitted: Bool { committedAt != nil }
     var id: BlockID { header.id }
     var number: UInt32 { header.number }
     var slot: BlockTimestamp { header.timestamp }
@@ -77,6 +78,10 @@ extension Signature {
     /// Stands for the signature of a digest with one of the producer's keys, or with a stranger's.
     init(of digest: Checksum256, key: Int) {
         self = Signature(k1: [31] + digest.bytes + [UInt8](repeating: UInt8(key + 1), count: 32)) ?? .zero
+    }
+
+    init(for request: SigningRequest) {
+        self.init(of: request.digest, key: ChainPlan.signingKeys.firstIndex(of: request.key) ?? 0)
     }
 }
 
@@ -138,6 +143,8 @@ final class Transaction {
     var isRepeated = false
     /// nodeos has answered it with an error that says nothing about it.
     var metError = false
+    /// It comes from the message queue.
+    var isQueued = false
     /// Only for a transaction of a peer's own.
     var onAnswer: ((Peer, TransactionTracker.Answer) -> Void)?
     /// The blocks that contain it, by their serial numbers.

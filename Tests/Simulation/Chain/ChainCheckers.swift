@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Guard
 import Simulation
 import Transactions
 
@@ -23,7 +24,7 @@ final class ChainCheckers {
     private var lastElected: Int?
     private var operatorActs: [Time] = []
     private var shortTurns: Set<Turn> = []
-    /// When the chain had dropped blocks of two turns in a row.
+    /// The ends of turns of which the chain has dropped blocks, as of the turn before.
     private var repeatedLosses: [Time] = []
 
     init(_ plan: ChainPlan, on timeline: Timeline) {
@@ -40,7 +41,10 @@ final class ChainCheckers {
     // MARK: - Blocks
 
     /// A signature leaves a gate.
-    func signs(_ peer: Peer) {
+    func signs(_ request: SigningRequest, with signature: Signature, _ peer: Peer) {
+        check(
+            signature == Signature(for: request), "the signature that was asked for",
+            "peer \(peer.host + 1) answers with that of another key or digest")
         let obstacle = peer.process.replica?.obstacle(at: peer.now)
         check(
             obstacle == nil, "signatures need the lease",
@@ -111,6 +115,13 @@ final class ChainCheckers {
 
     // MARK: - Transactions
 
+    /// A response of nodeos leaves its peer.
+    func reveals(replyTo transaction: Transaction, executedOn block: Block) {
+        check(
+            block.isCommitted || !block.isSignedByGate, "replies rest on committed blocks",
+            "the reply to transaction \(transaction.number) rests on \(block)")
+    }
+
     func isConfirmed(_ transaction: Transaction) -> Bool { answers.contains { $0 === transaction && $1 } }
 
     func demands(_ holds: Bool, _ state: String, of transaction: Transaction) {
@@ -159,6 +170,8 @@ final class ChainCheckers {
         count("elections")
         elections.append(timeline.time)
     }
+
+    func elections(since start: Time) -> Int { elections.count { $0 >= start } }
 
     var lastElection: Time { elections.last ?? 0 }
 
@@ -239,7 +252,7 @@ final class ChainCheckers {
     func noteSettled(_ turn: Turn, dropped: Int) {
         guard dropped > 1, shortTurns.insert(turn).inserted else { return }
         if plan.ownTurns.last(where: { $0 < turn }).map(shortTurns.contains) == true {
-            repeatedLosses.append(timeline.time)
+            repeatedLosses.append(turn.end)
         }
     }
 

@@ -39,7 +39,7 @@ public struct ChainPlan: Sendable {
     var group: Plan
     var software: Software
     var hasSavanna: Bool
-    let hasBlockLog: Bool
+    var hasBlockLog: Bool
     /// Empty if the group makes all blocks.
     var otherProducers: [Name]
     /// `enable-stale-production`. Without it, a nodeos produces only once it has seen a recent block.
@@ -65,6 +65,7 @@ public struct ChainPlan: Sendable {
     var finalizerDelay: Time?
     var interlude: Interlude?
     var handicaps: Handicaps?
+    var signerTrouble: SignerTrouble?
     var hasSilentSpare = false
     /// Whichever nodeos produces stalls for a slot in each turn. The plain producer would, too, but is spared.
     var stallsCostABlock = false
@@ -113,10 +114,15 @@ public struct ChainPlan: Sendable {
             finalizerDelay = random.pick([nil, milliseconds(10_000), milliseconds(600_000)])
         }
         if isSole, hasBlockLog, random.chance(1, in: 3) { drawInterlude(&random) }
-        guard othersAreVotedIn == nil, random.chance(1, in: 25) else { return }
-        // Only other producers can drop blocks.
-        let kind = random.pick(Handicap.allCases.filter { !isSole || $0 != .endsTurnsLate })
-        giveHandicaps(kind, from: random.milliseconds(8000...26_000), hitsAll: random.chance(1, in: 3))
+        guard othersAreVotedIn == nil else { return }
+        if random.chance(1, in: 25) {
+            // Only other producers can drop blocks.
+            let kind = random.pick(Handicap.allCases.filter { !isSole || $0 != .endsTurnsLate })
+            giveHandicaps(kind, from: random.milliseconds(8000...26_000), hitsAll: random.chance(1, in: 3))
+        } else if interlude == nil, random.chance(1, in: isSole ? 4 : 30) {
+            let kind: SignerTrouble.Kind = random.pick([.failsOnce, .failsForGood, .erratic, .erratic, .erratic])
+            giveSignerTrouble(kind, from: random.milliseconds(12_000...18_000))
+        }
     }
 
     static func names(ofOthers count: UInt64) -> [Name] { (0..<count).map { Name(rawValue: ($0 + 7) << 59) } }
@@ -162,9 +168,10 @@ extension ChainPlan: CustomStringConvertible {
         let chain = "\(software)\(hasSavanna ? " with Savanna" : "")\(hasBlockLog ? "" : " without a block log")"
         let votedIn = othersAreVotedIn.map { "; others are voted in at \($0.start.inSeconds) s" } ?? ""
         let bad = badTimes.map { "; bad times from \($0.lowerBound.inSeconds) to \($0.upperBound.inSeconds) s" } ?? ""
+        let signer = signerTrouble.map { "; signer \($0.kind) from \($0.time.lowerBound.inSeconds) s" } ?? ""
         return
             "\(chain), \(otherProducers.count) other producers, \(group.peers) peers (\(group.witnesses) witnesses)"
-            + votedIn + bad
+            + votedIn + bad + signer
             + (handicaps.map { "; \($0.kind) on \($0.hitsAll ? "all" : "some") from \($0.from.inSeconds) s" } ?? "")
     }
 }

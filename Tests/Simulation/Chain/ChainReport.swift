@@ -24,12 +24,13 @@ public struct ChainReport: Sendable {
 
     /// The minimum average counts per run, without which the runs prove nothing. They are well below the usual counts.
     private static let minima: [(names: [String], perRun: Double)] = [
-        (["blocks of the group", "blocks of the plain producer"], 20),
+        (["blocks of the group", "blocks of the plain producer", "verdicts on slots"], 20),
         (["turns compared", "transactions committed", "transactions refused", "production tests passed"], 1.5),
         (
             [
                 "transactions that had to be in a block", "transactions that had to be confirmed",
-                "changes of leader in turns", "crashes", "partitions",
+                "changes of leader in turns", "crashes", "partitions", "replies that waited for a commit",
+                "verdicts of missed", "verdicts of dropped",
             ], 0.3
         ),
         (
@@ -41,7 +42,8 @@ public struct ChainReport: Sendable {
                 "lateBlocks", "absentProducer", "backlog", "cutOff", "allLag", "allNodeosRestart", "strangers",
                 "nodeosLags", "nodeosHangs", "nodeosRestarts", "peerKilled", "peerRestarts", "peerCutOff", "transfer",
                 "rollingRestart", "slowCommit", "turnByHand", "alarms", "others voted in", "transactions expired",
-                "finalizer actions",
+                "finalizer actions", "failed signatures", "reloads of keys", "messages committed",
+                "messages returned to the queue",
             ], 0.02
         ),
         (["former producers", "survivors", "regions that stood by", "runs with handicaps"], 0.005),
@@ -90,6 +92,9 @@ extension ChainPlan {
                 run.chain, plain: runPlainProducer(isPrinted: isPrinted),
                 disturbed: run.disturbed, faults: run.injected)
             run.checkers.checkTries()
+            run.checkSignerTrouble()
+            run.checkQueue()
+            run.checkLedgers()
             run.checkProductionTestResults()
             run.checkers.checkElections(disturbed: run.disturbed, faults: run.injected)
         }

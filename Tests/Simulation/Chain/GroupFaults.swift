@@ -53,7 +53,7 @@ extension GuardedRun {
         return next < head.number && replica.blocks.index(ofHeight: next) == nil
     }
 
-    private func inject(_ fault: MachineFault, into machine: Machine, successors: [Int]) {
+    func inject(_ fault: MachineFault, into machine: Machine, successors: [Int]) {
         switch fault {
         case .nodeosLags(let length):
             for port in machine.nodeos.ports { port.far?.stalledUntil = timeline.time + length }

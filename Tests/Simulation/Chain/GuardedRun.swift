@@ -28,6 +28,11 @@ final class GuardedRun: PeerProgram {
     /// When a machine, a link or the chain was last seen out of order.
     var lastTrouble: Time = 0
     var lastProductionTest: Time?
+    /// Of all processes so far.
+    var slotBooks: [SlotBook] = []
+    let broker: Broker?
+    /// The machine whose signer has failed first.
+    var hostOfFailedSigner: Int?
     /// The region has given way to a survivor, and stays standby until the operator has stopped that.
     var keepsRegionStandby = false
 
@@ -37,6 +42,7 @@ final class GuardedRun: PeerProgram {
         timeline = Timeline(label: "", isPrinted: isPrinted)
         chain = Chain(plan, on: timeline)
         checkers = ChainCheckers(plan, on: timeline)
+        broker = plan.hasQueue ? Broker() : nil
         for host in group.hosts.indices {
             let nodeos = group.isWitness(host) ? nil : chain.addOwnNodeos("nodeos \(host + 1)")
             guard let nodeos else {
@@ -65,7 +71,9 @@ final class GuardedRun: PeerProgram {
         scheduleFaults()
         scheduleHandicaps()
         scheduleSilentSpare()
-        settleTurns()
+        scheduleSignerTrouble()
+        scheduleKeyReloads()
+        watchForShortTurns()
         for case let machine? in machines { watch(machine) }
         // The group must stop when nodeos announces the other producers, or has their blocks.
         if let turn = plan.othersAreVotedIn { disturbed = turn.start..<Time.max }
@@ -82,11 +90,21 @@ final class GuardedRun: PeerProgram {
     private func nextClient() {
         let isBad = plan.badTimes?.contains(timeline.time) == true
         timeline.after(chain.random.milliseconds(0...(isBad ? 500 : 5000))) { [self] in nextClient() }
+        sendTransaction(to: chain.random.pick(machines)?.peer)
+    }
+
+    /// nodeos takes a transaction that comes during a signing request as soon as it has signed, before the commit.
+    func perhapsRushTransaction(to peer: Peer) {
+        guard chain.random.chance(1, in: plan.badTimes?.contains(timeline.time) == true ? 2 : 30) else { return }
+        timeline.after(0) { [self] in sendTransaction(to: peer) }
+    }
+
+    private func sendTransaction(to peer: Peer?) {
         let lifetime = Int64.random(in: 1...12, using: &chain.random)
         let transaction = makeTransaction(
             expiration: UInt32(timeline.time.unixMilliseconds / 1000 + lifetime),
             isMarginal: chain.random.chance(1, in: 2), reference: chain.referenceBlock())
-        guard let peer = chain.random.pick(machines)?.peer else { return }
+        guard let peer else { return }
         peer.whenRunning { $0.handIn(transaction) }
         demandProgress(of: transaction, at: peer)
     }
@@ -152,13 +170,16 @@ final class GuardedRun: PeerProgram {
         let peer = machines[host]?.peer
         peer?.hasNews = true
         switch action {
-        case .applied(let entry, .accepted, _): entry.blockID.flatMap(chain.block)?.isCommitted = true
+        case .applied(let entry, .accepted, _):
+            if let block = entry.blockID.flatMap(chain.block), !block.isCommitted { block.committedAt = timeline.time }
         case .restored: peer?.after(0) { $0.trackRestored() }
         case .notice(.becameLeader): checkers.noteElection(of: host)
         case .notice(.lostLeadership): peer?.after(0) { $0.sendReport(to: nil) }
         default: break
         }
-        if action.concernsGuard { peer?.handle(.group(.replica(action))) }
+        guard action.concernsGuard else { return }
+        peer?.handle(.group(.replica(action)))
+        peer?.followWithSlots(action)
     }
 
     func stepped(_ host: Int) { machines[host]?.peer?.stepped() }

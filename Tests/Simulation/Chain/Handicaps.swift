@@ -27,6 +27,8 @@ extension ChainPlan {
     mutating func giveHandicaps(_ kind: Handicap, from start: Time, hitsAll: Bool) {
         (faults, badTimes, interlude, schedules) = ([], nil, nil, [schedules[0]])
         (group.spares, group.settingsDiffer) = (0, false)
+        // Otherwise nodeos cannot show which blocks were dropped. Documentation/other-producers.md states this.
+        if kind == .endsTurnsLate, hasSavanna { hasBlockLog = true }
         handicaps = Handicaps(kind: kind, from: start, hitsAll: hitsAll && kind != .slowClock)
         duration = max(duration, handicapsAreOvercomeAt + 3 * round)
     }
@@ -58,24 +60,6 @@ extension GuardedRun {
             let all = machines.compactMap(\.self)
             let spared = handicaps.hitsAll ? nil : all.last { $0.host != leader }
             for machine in all where machine !== spared { machine.nodeos.handicap = handicaps.kind }
-        }
-    }
-
-    /// Stands in for the daemon's ledger, which asks nodeos about a turn once other producers have built on it.
-    func settleTurns() {
-        for turn in plan.ownTurns where !plan.expectsAllBlocks {
-            timeline.after(turn.end + milliseconds(4000)) { [self] in
-                let made = chain.committedBlocks.filter { Turn(containing: $0.slot) == turn }
-                for case let machine? in machines {
-                    let head = machine.nodeos.head
-                    guard let last = made.last, head.number > last.number + 1 else { continue }
-                    let dropped = made.count { !head.descends(from: $0) }
-                    checkers.noteSettled(turn, dropped: dropped)
-                    machine.peer?.whenRunning {
-                        $0.handle(.group(.turnSettled(start: turn.start.unixMilliseconds + 500, dropped: dropped)))
-                    }
-                }
-            }
         }
     }
 }

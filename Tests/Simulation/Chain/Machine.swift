@@ -2,6 +2,8 @@
 
 import Antelope
 import Guard
+import Keys
+import ProducerHA
 import Raft
 import Simulation
 
@@ -23,6 +25,10 @@ final class Machine {
     let slowPort: Port
     /// How long the key takes for a signature, as behind a keosd.
     var signingTime: Time = 0
+    /// The keys in the peer's file.
+    private(set) var keys = ChainPlan.signingKeys
+    /// The next signature reaches nodeos only after it has stopped waiting.
+    var isNextSignatureLate = false
     private var signingRequests = 0
     private var connections: UInt64 = 0
 
@@ -36,8 +42,17 @@ final class Machine {
     var clockError: Time { group.clockError(of: host) }
     private var timeline: Timeline { nodeos.timeline }
 
-    func guardFacts(latestVotes: LatestVotes) -> NodeosGuard.Facts {
+    var replica: Replica {
         guard let replica = group.hosts[host].replica else { preconditionFailure("the peer's process is down") }
+        return replica
+    }
+
+    var clockLead: Duration? {
+        let linked = group.hosts.indices.filter { $0 != host && group.isLinked(host, to: $0) }
+        return ClockLead.of(linked.map { (.nanoseconds(group.clockError(of: $0) - clockError), .zero) })
+    }
+
+    func guardFacts(latestVotes: LatestVotes) -> NodeosGuard.Facts {
         let (group, clockError) = (group, clockError)
         var links: [NodeosGuard.Facts.Link] = []
         links.reserveCapacity(group.hosts.count)
@@ -51,6 +66,7 @@ final class Machine {
     }
 
     var wallClock: Int64 { (timeline.time + clockError).unixMilliseconds }
+    var presentSlot: UInt32 { BlockTimestamp(containingUnixMilliseconds: wallClock)?.slot ?? 0 }
 
     // MARK: - Calls to nodeos
 
@@ -104,9 +120,10 @@ final class Machine {
 
     // MARK: - Calls to the signature gate
 
-    func sign(_ request: SigningRequest, then done: @escaping (Peer, Signature) -> Void) {
-        let signature = Signature(of: request.digest, key: ChainPlan.signingKeys.firstIndex(of: request.key) ?? 0)
-        peer?.after(signingTime) { done($0, signature) }
+    /// An operator changes `nodeos.signer`, and reloads the peer.
+    func reload(keys: [PublicKey]) {
+        self.keys = keys
+        peer?.whenRunning { $0.handle(.signing(.keysChanged(keys))) }
     }
 
     /// Sends nodeos's signing request, and returns its number.
@@ -126,7 +143,11 @@ final class Machine {
         }
         let asked = SigningRequest(
             number: UInt64(number), digest: digest, key: ChainPlan.signingKeys[key], connection: connections)
-        let request = SigningCall(request: asked) { signature, closes in
+        let request = SigningCall(request: asked) { [unowned self] signature, closes in
+            if signature != nil, isNextSignatureLate {
+                isNextSignatureLate = false
+                return
+            }
             nodeos.after(Self.loopback) { end(signature, closes) }
         }
         guard let peer else {

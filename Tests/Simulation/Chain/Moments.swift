@@ -96,6 +96,9 @@ public struct Moment: Sendable, CustomStringConvertible {
             plan.hitLeader(.slowSigner(milliseconds(200)), at: turn.start - milliseconds(1000))
             plan.hitLeader(.transfer, at: signing + offset - milliseconds(600))
         },
+        Moment("signer-fails-once", on: [.leap, .savanna], at: [milliseconds(2000)], mostChanges: 0) { plan, offset in
+            plan.giveSignerTrouble(.failsOnce, from: turn.start + offset)
+        },
         Moment("finalizer-is-lost", on: [.savanna], at: [-4000, -1000, 2000, 3000].map(milliseconds)) { plan, offset in
             plan.finalizerDelay = milliseconds(600_000)
             plan.faults = [PlannedFault(at: turn.start + offset, kind: .group(.finalizerIsLost))]
@@ -116,8 +119,6 @@ public struct Moment: Sendable, CustomStringConvertible {
             }
             (plan.duration, plan.stallsCostABlock) = ((turn + 30).end, true)
         },
-        duringTest("leader-dies-in-test", .peerKilled(length: Turn.length)),
-        duringTest("nodeos-dies-in-test", .nodeosRestarts(.afterKill, after: Turn.length)),
         Moment("failed-spare-is-passed-over", at: [milliseconds(2000)]) { plan, offset in
             (plan.hasSilentSpare, plan.duration) = (true, (turn + 8).end)
             plan.hitLeader(.nodeosRestarts(.clean, after: Turn.length), at: (turn + 6).start + offset)
@@ -129,6 +130,9 @@ public struct Moment: Sendable, CustomStringConvertible {
             plan.hitFollower(hang, at: turn.start + milliseconds(1000) + offset)
             plan.hitLeader(hang, at: turn.start + milliseconds(1000) + offset)
         },
+        // Last, because they take longest.
+        duringTest("leader-dies-in-test", .peerKilled(length: Turn.length)),
+        duringTest("nodeos-dies-in-test", .nodeosRestarts(.afterKill, after: Turn.length)),
     ]
 }
 
@@ -141,7 +145,7 @@ extension ChainPlan {
         order.insert(Self.ownProducer, at: turn.number % (order.count + 1))
         schedules = [(Turn(number: 0), order)]
         (faults, badTimes, keyChange, othersAreVotedIn, othersShareKey) = ([], nil, nil, nil, false)
-        (interlude, finalizerDelay, handicaps) = (nil, nil, nil)
+        (interlude, finalizerDelay, handicaps, signerTrouble) = (nil, nil, nil, nil)
         (group.peers, group.quorum, group.witnesses, group.spares) = (3, 2, 0, 0)
         (group.producers, group.settingsDiffer) = (.several, false)
         duration = (turn + 2).end

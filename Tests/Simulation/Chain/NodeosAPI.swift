@@ -55,7 +55,7 @@ extension Nodeos {
     }
 
     /// Spring shows a block as soon as it has checked the header, which is before it applies the block.
-    private func shownBlock(at number: UInt32) -> Block? {
+    func shownBlock(at number: UInt32) -> Block? {
         let block = (best.descends(from: head) ? best : head).ancestor(at: number)
         return block.number == number && canShow(block) ? block : nil
     }
@@ -76,7 +76,7 @@ extension Nodeos {
             return deferredRequests.append { [unowned self] in execute(transaction, reply: reply) }
         }
         func error(_ code: Int) { reply(NodeosReply(status: 500, body: Array(#"{"error":{"code":\#(code)}}"#.utf8))) }
-        if transaction.hasExpired(at: max(BlockTimestamp(at: clock), head.slot).next) { return error(3_040_005) }
+        if transaction.hasExpired(at: pendingSlot) { return error(3_040_005) }
         if pool.contains(where: { $0 === transaction }) || chain.branch(of: head, contains: transaction) {
             return error(3_040_008)
         }
@@ -85,7 +85,7 @@ extension Nodeos {
             return reply(NodeosReply(chain.random.pick(ErrorAnswer.refusals)))
         }
         keep(transaction, from: nil)
-        let trace = #"{"block_num":\#(head.number + 1),"except":null}"#
+        let trace = #"{"block_num":\#(head.number + 1),"block_time":"\#(pendingSlot)","except":null}"#
         let text = #"{"transaction_id":"\#(transaction.id)","processed":\#(trace)}"#
         reply(NodeosReply(status: 202, body: Array(text.utf8)))
     }

@@ -73,7 +73,7 @@ extension Nodeos {
         for request in requests { request() }
     }
 
-    private var pendingSlot: BlockTimestamp { max(BlockTimestamp(at: clock), head.slot).next }
+    var pendingSlot: BlockTimestamp { max(BlockTimestamp(at: clock), head.slot).next }
 
     private func mayProduce(_ slot: BlockTimestamp) -> Bool {
         let turn = Turn(containing: slot)
@@ -109,7 +109,7 @@ extension Nodeos {
     }
 
     private func finishBlock(_ slot: BlockTimestamp) {
-        pool.removeAll { $0.hasExpired(at: root.slot) }
+        pool.removeAll { $0.hasExpired(at: root.slot) || chain.branch(of: root, contains: $0) }
         let transactions = pool.filter { !$0.hasExpired(at: slot) && !chain.branch(of: head, contains: $0) }
         let block = chain.makeBlock(by: self, slot: slot, transactions: transactions, finality: finalityOfNextBlock)
         // With Savanna the digest is the id, and before it another hash.
@@ -165,6 +165,8 @@ extension Nodeos {
     }
 
     private func signingFailed(for block: Block) {
+        // nodeos forgets the transactions of a block that it could not sign.
+        pool.removeAll { kept in block.transactions.contains { $0 === kept } }
         // Leap asks again at once. Spring waits for the next slot.
         setTimer(for: isSpring ? pendingSlot.time : clock + Self.retryTime, startBlock)
     }

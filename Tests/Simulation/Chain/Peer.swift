@@ -6,6 +6,7 @@ import Leadership
 import ProducerHA
 import Raft
 import Simulation
+import Slots
 
 /// One run of the daemon's process beside a nodeos. It stands in for sockets and timers: it feeds events to the product's
 /// `NodeosGuard`, and carries out its actions.
@@ -35,13 +36,18 @@ final class Peer {
 
     var links = Links()
     var transactions: Tracking
+    var consumer: Consumer?
+    let slots: SlotBook
 
     init(on machine: Machine, in run: GuardedRun, log: [Entry]) {
         (self.machine, self.run, host) = (machine, run, machine.host)
         process = run.group.hosts[host]
         transactions = Tracking(isSole: run.plan.expectsAllBlocks)
+        consumer = run.broker.map { _ in Consumer() }
+        slots = SlotBook(on: machine)
+        run.slotBooks.append(slots)
         let settings = NodeosGuard.Settings(
-            producers: run.plan.guarded, signingKeys: ChainPlan.signingKeys,
+            producers: run.plan.guarded, signingKeys: machine.keys,
             finalizer: run.finalizerSettings(of: machine))
         nodeosGuard = NodeosGuard(settings, machine.guardFacts(latestVotes: LatestVotes()))
         handle(.group(.logScanned(log)))
@@ -89,6 +95,8 @@ final class Peer {
     func ended() {
         for (_, call) in signingCalls.sorted(by: { $0.key < $1.key }) { call.respond(nil, true) }
         (isAlive, inbox, signingCalls, exit) = (false, [], [:], nil)
+        transactions.pendingReplies = []
+        endSession()
         for port in nodeos.ports { port.close() }
     }
 
@@ -107,12 +115,14 @@ final class Peer {
 
     func handle(_ event: NodeosGuard.Event) {
         guard isAlive else { return }
+        // They are expensive, and hold for the actions, too: those take no time, and reach the replica only later.
+        let facts = facts
         let new = nodeosGuard.step(event, facts)
         if !new.isEmpty {
             actions.append(new)
             guard actions.count == 1 else { return }
             while let batch = actions.first {
-                batch.forEach(carryOut)
+                for action in batch { carryOut(action, facts) }
                 actions.removeFirst()
             }
         }
@@ -137,6 +147,7 @@ final class Peer {
         if let check = process.replica?.returnCheck { absent.toAsk(after: check).forEach(askMember) }
         handle(.group(.stepEnded))
         followLeaderWithTransactions()
+        followWithQueue()
     }
 
     func received(_ call: SigningCall) {
@@ -145,21 +156,26 @@ final class Peer {
     }
 
     func nodeosGaveUp(on number: Int) {
-        if let call = signingCalls[UInt64(number)] { handle(.signing(.abandoned(call.request))) }
+        guard let call = signingCalls[UInt64(number)] else { return }
+        signatureWasRefused()
+        handle(.signing(.abandoned(call.request)))
     }
 
     private func runPeriodicTasks() {
         after(milliseconds(1000)) { $0.runPeriodicTasks() }
         sendReport(to: nil)
+        let facts = facts
         if let replica = process.replica, renewal.isDue(replica, nodeosGuard.handOverFacts(facts), at: now) {
             handle(.request(.drain(.renewTerm)))
         }
-        followChainWithTransactions()
+        judgeSlots(facts)
+        followChainWithTransactions(facts)
+        followWithQueue()
     }
 
     // MARK: - Actions
 
-    private func carryOut(_ action: NodeosGuard.Action) {
+    private func carryOut(_ action: NodeosGuard.Action, _ facts: NodeosGuard.Facts) {
         switch action {
         case .call(let caller, let request):
             if case .resume = request, nodeosGuard.isTestingProduction { run.productionTestBegan(on: machine) }
@@ -173,9 +189,19 @@ final class Peer {
                 $0.handle(.nodeos(.finalizerActionEnded($1, sentIn: term)))
             }
         case .sign(let request):
-            machine.sign(request) { $0.handle(.signing(.signed(request, $1, keepsQueueOrder: true))) }
+            run.perhapsRushTransaction(to: self)
+            run.sign(request, on: machine) { peer, signature in
+                guard let signature else { return peer.handle(.signing(.failed(request, reason: "keosd has failed"))) }
+                let keepsOrder = peer.consumer?.feed.allowsNewBlock ?? true
+                peer.handle(.signing(.signed(request, signature, keepsQueueOrder: keepsOrder)))
+            }
         case .respond(let request, let response):
-            if response.signature == nil { note { "does not sign: \(response)" } } else { run.checkers.signs(self) }
+            if let signature = response.signature {
+                run.checkers.signs(request, with: signature, self)
+            } else {
+                note { "does not sign: \(response)" }
+                signatureWasRefused()
+            }
             signingCalls.removeValue(forKey: request.number)?.respond(response.signature, response.closesConnection)
         case .verdict(let verdict): carryOut(verdict)
         case .release(let reference, _, _):
@@ -198,7 +224,7 @@ final class Peer {
         case .activationEnded(_, .found(let change)): after(0) { $0.run.group.propose(change, on: $0.host) }
         case .activationEnded(_, .refused(let reason)): note { "cannot activate the region: \(reason)" }
         case .sendReport(let peer): sendReport(to: peer)
-        case .reviewLeadership: reviewLeadership()
+        case .reviewLeadership: reviewLeadership(facts)
         case .drained:
             perform { $0.shutDown(at: $1) }
             after(0) { $0.stopAfterTransfer() }
@@ -206,10 +232,13 @@ final class Peer {
         case .notice(.statusChanged(let status)):
             note { "sees nodeos \(status.condition), \(status.production), at \(status.head?.blockNumber ?? 0)" }
             if let head = status.head { links.votes.nodeosReported(head: head.blockNumber, at: now) }
-            followChainWithTransactions()
+            followWithSlots(status, facts)
+            followChainWithTransactions(facts)
+            followWithQueue()
         case .notice(.signedElsewhere(let id)): run.checkers.alarm(of: host, about: id, in: run.chain)
         case .notice(.productionTested(let result)): run.productionTestEnded(result, on: machine)
-        case .notice(.queueOrderWasJudged), .notice(.ownBlockCommitted): break
+        case .notice(.queueOrderWasJudged): consumer?.feed.newBlockWasJudged()
+        case .notice(.ownBlockCommitted): consumer?.feed.signedBlockWasCommitted()
         case .notice(let notice): note { "\(notice)" }
         }
     }
@@ -219,8 +248,7 @@ final class Peer {
         if peer == nil { handle(.group(.reportSent)) }
     }
 
-    private func reviewLeadership() {
-        let facts = facts
+    private func reviewLeadership(_ facts: NodeosGuard.Facts) {
         guard let replica = process.replica,
             case .handOver(let successor, let reason) = policy.decide(
                 replica, nodeosGuard.handOverFacts(facts), at: now)

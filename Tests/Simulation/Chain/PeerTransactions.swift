@@ -4,7 +4,7 @@ import Guard
 import Raft
 import Transactions
 
-// Carries out the decisions of `TransactionTracker` and `ChainReader`.
+// Carries out the decisions of `TransactionTracker`, `ChainReader` and `PendingReply`.
 
 extension Peer {
     struct Tracking {
@@ -13,6 +13,8 @@ extension Peer {
         var reader: ChainReader<BlockCopy>?
         var leader: TransactionTracker.Leader?
         var timer: Instant?
+        /// Each takes whether a block was committed, and ignores a second call.
+        var pendingReplies: [(Peer, Bool) -> Void] = []
 
         init(isSole: Bool) {
             tracker = TransactionTracker(source: isSole ? .wholeLog : .irreversibleBlocks)
@@ -20,7 +22,7 @@ extension Peer {
         }
     }
 
-    private typealias Outcome = TransactionTracker.Outcome
+    typealias Outcome = TransactionTracker.Outcome
 
     /// The time limits of `TransactionService`.
     private static let (nodeosTime, peerTime) = (milliseconds(5000), milliseconds(5500))
@@ -44,8 +46,10 @@ extension Peer {
     // MARK: - Blocks
 
     func trackCommitted(_ block: Block) {
+        endWaitForCommit(sawCommit: true)
         guard let receipts = block.receipts else { return }
         if transactions.reader == nil { track(.committed(receipts)) } else { readChain(.committed(receipts)) }
+        feedQueue(.committed(receipts))
     }
 
     /// A block has passed the gate on its way in.
@@ -58,10 +62,11 @@ extension Peer {
     func trackRestored() {
         guard transactions.reader == nil else { return }
         track(.gap)
+        feedQueue(.gap)
         if let head = (process.replica?.state.head?.block.id).flatMap(run.chain.block) { trackCommitted(head) }
     }
 
-    func followChainWithTransactions() {
+    func followChainWithTransactions(_ facts: NodeosGuard.Facts) {
         guard transactions.reader != nil else { return }
         let status = nodeosGuard.status
         let chain = NodeosChain(
@@ -133,18 +138,52 @@ extension Peer {
         }
     }
 
-    private func execute(_ transaction: Transaction, then done: @escaping (Outcome) -> Void) {
+    // MARK: - The local nodeos
+
+    func execute(_ transaction: Transaction, then done: @escaping (Outcome) -> Void) {
         guard nodeosGuard.visibleObstacle(facts) == nil else {
             return done(.notTaken("does not produce"))
         }
+        let term = machine.replica.raft.term
         machine.call(timeout: Self.nodeosTime) { [unowned nodeos, unowned run] respond in
-            run.execute(transaction, at: nodeos) { respond(.success($0)) }
-        } then: { (_, result: Result<NodeosReply, NodeosFailure>) in
+            run.execute(transaction, at: nodeos) { respond(.success(($0, nodeos.head))) }
+        } then: { (peer, result: Result<(NodeosReply, Block), NodeosFailure>) in
             switch result {
-            case .success(let reply): done(.answered(reply))
+            case .success(let (reply, head)):
+                peer.release(PendingReply(reply, since: term, revealsTrace: !transaction.isQueued)) {
+                    [unowned run = peer.run] in
+                    if case .answered = $0, !transaction.isQueued {
+                        run.checkers.reveals(replyTo: transaction, executedOn: head)
+                    }
+                    done($0)
+                }
             case .failure(.unreachable(let why)): done(.notTaken(why))
             case .failure(let failure): done(.unknown(failure.description))
             }
         }
+    }
+
+    private var replyFacts: PendingReply.Facts {
+        PendingReply.Facts(
+            term: machine.replica.raft.term, committedSlot: machine.replica.state.head?.block.slot,
+            isBlockOpen: nodeosGuard.outstandingDigest != nil, hasOtherProducers: !run.plan.expectsAllBlocks,
+            mayProduce: { [self] in nodeosGuard.obstacleToProducing(facts) == nil })
+    }
+
+    private func release(_ reply: PendingReply, then done: @escaping (Outcome) -> Void) {
+        if let outcome = reply.outcomeAtOnce(replyFacts) { return done(outcome) }
+        run.checkers.count("replies that waited for a commit")
+        var pending = Optional(reply)
+        let end = { (peer: Peer, sawCommit: Bool) in
+            if let reply = pending.take() { done(reply.outcomeAfterWait(sawCommit: sawCommit, peer.replyFacts)) }
+        }
+        transactions.pendingReplies.append(end)
+        at(now + PendingReply.longestWait) { end($0, false) }
+    }
+
+    func endWaitForCommit(sawCommit: Bool) {
+        let pending = transactions.pendingReplies
+        transactions.pendingReplies = []
+        for end in pending { end(self, sawCommit) }
     }
 }

@@ -47,7 +47,7 @@ extension GuardedRun {
 
     /// Gives a transaction to a nodeos, whose answer may be an error that comes before or after the effect.
     func execute(_ transaction: Transaction, at nodeos: Nodeos, reply: @escaping (NodeosReply) -> Void) {
-        guard transaction.onAnswer == nil, chain.random.chance(1, in: 5) else {
+        guard transaction.onAnswer == nil, !transaction.isQueued, chain.random.chance(1, in: 5) else {
             return nodeos.execute(transaction, reply: reply)
         }
         transaction.metError = true

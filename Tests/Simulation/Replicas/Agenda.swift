@@ -106,7 +106,7 @@ struct Agenda<Happening> {
             var parent = 0
             while true {
                 var least = parent
-                for child in [2 * parent + 1, 2 * parent + 2] where child < heap.count {
+                for child in 2 * parent + 1...2 * parent + 2 where child < heap.count {
                     if (heap[child].time, heap[child].order) < (heap[least].time, heap[least].order) { least = child }
                 }
                 if least == parent { break }

@@ -12,6 +12,8 @@ package final class Host {
     var lostDisks: [Image] = []
     /// nil while the process is down.
     package var replica: Replica?
+    /// When the last message of each peer reached the process.
+    package var lastContact: [PeerID: Instant] = [:]
     /// Counts the starts of the process. Events for an earlier start are dropped.
     var life = 0
     /// Stopped by SIGSTOP: its clock goes on, all else waits in `inbox`.

@@ -46,6 +46,7 @@ extension World {
                 + " \(replica.state.index), lease \(settings.leaseLength.inMilliseconds) ms"
         }
         hosts[host].replica = replica
+        hosts[host].lastContact = [:]
         hosts[host].upSince = time
         setWallClock(host)
         onRestored(host, true)
@@ -154,6 +155,7 @@ extension World {
     func step(_ host: Int, _ event: Event) {
         if case .linkDown(let peer) = event { program?.lostLink(of: host, to: peer) }
         let now = hosts[host].clock.reading(at: time)
+        if case .received(_, let peer) = event { hosts[host].lastContact[peer] = now }
         guard let actions = hosts[host].replica?.step(event, at: now) else { return }
         perform(actions, host)
         if case .linkUp(let peer, _, _, _) = event, peer.value == (hosts[host].firstContact?.host).map({ $0 + 1 }) {

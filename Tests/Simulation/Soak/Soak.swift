@@ -116,9 +116,10 @@ struct Play: ParsableCommand {
 }
 
 struct Moments: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Run the written plans on a chain, and say which failed.")
+    static let configuration = CommandConfiguration(abstract: "Run the written plans on a chain, until one fails.")
 
     @Argument(help: "Only these.") var names: [String] = []
+    @Flag(help: "Go on after a moment has failed.") var keepGoing = false
 
     func validate() throws {
         let known = Moment.all.map(\.name)
@@ -128,10 +129,13 @@ struct Moments: ParsableCommand {
 
     func run() throws {
         let isPrinted = ProcessInfo.processInfo.environment["PRODHA_TRACE"] == "1"
-        let failures = Moment.all.filter { names.isEmpty || names.contains($0.name) }.compactMap { moment in
-            moment.run(isPrinted: isPrinted).map { "moment \(moment): \($0)" }
+        var hasFailed = false
+        for moment in Moment.all where names.isEmpty || names.contains(moment.name) {
+            guard let failure = moment.run(isPrinted: isPrinted) else { continue }
+            print("moment \(moment): \(failure)")
+            hasFailed = true
+            guard keepGoing else { break }
         }
-        for failure in failures { print(failure) }
-        if !failures.isEmpty { throw ExitCode.failure }
+        if hasFailed { throw ExitCode.failure }
     }
 }

@@ -37,7 +37,7 @@ private struct Layer {
 /// The extra imports allowed in the pure layers: nothing that does I/O, reads a clock or starts a thread.
 private let pure: [String: Set<String>] = [
     "Vocabulary": [], "Raft": [], "Antelope": [], "ProducerHA": [], "Transactions": [], "Queue": [],
-    "API": ["FoundationEssentials"], "Failover": [], "Leadership": [], "Checks": [], "Guard": [],
+    "API": ["FoundationEssentials"], "Failover": [], "Leadership": [], "Checks": [], "Guard": [], "Slots": [],
 ]
 
 @Test func everyLayerDependsOnThoseBelowItAlone() throws {

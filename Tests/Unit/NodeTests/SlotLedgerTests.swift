@@ -7,6 +7,7 @@ import Testing
 
 @testable import Node
 @testable import ProducerHA
+@testable import Slots
 
 @Suite struct SlotLedgerTests {
     /// A ledger with its log, its clock and a chain in which each of the slots in `chain` has a block.
@@ -160,7 +161,7 @@ import Testing
         try rig.commit(1...10)
         var departures = Departures()
         departures.add(.init(term: rig.term, isHandOver: true, reason: ""))
-        rig.ledger.note(departures)
+        rig.ledger.note(handedOver: departures.handedOver)
         rig.changeLeader(at: 15)
         try rig.commit([16])
         #expect(rig.gaps == ["5 production"])
@@ -177,7 +178,7 @@ import Testing
         try rig.commit([15, 19])
         var departures = Departures()
         departures.add(.init(term: rig.term, isHandOver: true, reason: ""))
-        rig.ledger.note(departures)
+        rig.ledger.note(handedOver: departures.handedOver)
         rig.changeLeader(at: 22)
         try rig.commit([24])
         #expect(rig.gaps == ["1 transfer", "2 failover", "3 production", "4 transfer"])
@@ -276,7 +277,7 @@ import Testing
         rig.wait(until: 85)
         #expect(rig.turns == [[12, nil], [12, nil]] && rig.announced.isEmpty)
         var (asked, logged) = ([UInt32](), [UInt32]())
-        while let own = rig.ledger.unverified {
+        while let own = rig.ledger.unverified?.id {
             let height = own.blockNumber
             asked.append(height)
             if rig.ledger.verified(own, chainHas: Rig.id(height, branch: height >= 22 ? 1 : 0)) {
@@ -297,6 +298,24 @@ import Testing
         try rig.commit(12...23, mayBeDropped: true)
         let isFork = rig.ledger.verified(Rig.id(23), chainHas: nil)
         #expect(!isFork && rig.ledger.unverified == nil && rig.counts.isEmpty && rig.turns == [[12, nil]])
+    }
+
+    @Test func aScheduleThatArrivesEarlyDoesNotApplyToThePresentSlot() {
+        var rig = Rig(round: [false, false])
+        rig.wait(until: 22)
+        rig.round = [false, true, false]
+        rig.wait(until: 40)
+        #expect(rig.counts.isEmpty)
+    }
+
+    @Test func earlyBlocksFromBeforeAPauseAreNotMissed() throws {
+        var rig = Rig()
+        rig.wait(until: 11)
+        try rig.commit(12...23)
+        rig.changeRegion(to: .active, isPaused: true)
+        rig.changeRegion(to: .active)
+        rig.wait(until: 40)
+        #expect(rig.counts.isEmpty)
     }
 
     @Test func aBlockThatComesLateAndIsDroppedCountsOnce() throws {

@@ -5,12 +5,12 @@ import ProducerHA
 import Raft
 
 /// Judges every slot of the group's producer: made, missed, or dropped by a fork. Status, metrics, history, events and the
-/// log all read the result. It has no clock and no I/O; `SlotCounter` feeds it.
+/// log all read the result. It has no clock and no I/O; `SlotWatch` feeds it.
 ///
 /// A slot is missed on one of three proofs: the log has a later block; the log is up to date and the slot's time has
 /// passed; or nodeos's chain has passed the slot without a block. A peer that has none of them, because it has neither a
 /// quorum nor new blocks, may be the only one that is cut off. It shows such slots as unconfirmed, and counts them later.
-struct SlotLedger {
+package struct SlotLedger: Sendable {
     /// How far this peer's log can be trusted to have all blocks of the producer.
     enum LogState {
         case complete
@@ -47,7 +47,7 @@ struct SlotLedger {
     /// Bounds the work of one tick after nodeos has caught up with a long chain. The next tick goes on.
     private static let mostChainSteps = 1000
 
-    private(set) var accounts: SlotAccounts
+    package private(set) var accounts: SlotAccounts
     /// The first slot that has not been judged; nil while none is due.
     private(set) var next: UInt32?
     /// The slot of the last `tick`.
@@ -72,7 +72,7 @@ struct SlotLedger {
     /// - Parameters:
     ///   - start: the slot in which the peer started.
     ///   - state: the group's state before the first entry that the ledger sees.
-    init(start: UInt32, producers: ChainProducers, state: GroupState) {
+    package init(start: UInt32, producers: ChainProducers, state: GroupState) {
         accounts = SlotAccounts(start: start)
         (present, lastNewsAt) = (start, start)
         (group, lastEntry) = (state.groupID, (state.index, state.term))
@@ -86,7 +86,7 @@ struct SlotLedger {
     /// Lists the gaps that another ledger has found in the entries before this one's first.
     mutating func add(older: SlotLedger) { accounts.add(older: older.accounts.gaps) }
 
-    mutating func note(_ departures: Departures) { leadership.departures = departures }
+    mutating func note(handedOver terms: Set<Term>) { leadership.handedOver = terms }
 
     // MARK: - The log
 
@@ -94,11 +94,12 @@ struct SlotLedger {
     /// - Parameters:
     ///   - block: the entry's block.
     ///   - mayBeDropped: other producers could drop that block, so nodeos will be asked about it.
-    mutating func saw(_ entry: Entry, _ block: BlockRef?, mayBeDropped: Bool = false) {
+    package mutating func saw(_ entry: Entry, _ block: BlockRef?, mayBeDropped: Bool = false) {
         lastEntry = (entry.index, entry.term)
         leadership.saw(entry)
         switch entry.kind {
-        case .block: if let block { committed(block, as: mayBeDropped ? .committed(block.id) : .kept) }
+        case .block:
+            if let block { committed(block, as: mayBeDropped ? .committed(block.id, previous: block.previous) : .kept) }
         case .region: if let change = RegionChange(encoded: entry.payload) { changed(change) }
         case .settings: group = GroupSettings(encoded: entry.payload)?.groupID
         default: break
@@ -168,7 +169,8 @@ struct SlotLedger {
             leadership.lastSlotWithoutQuorum = present
         }
         guard service != .off, log != .behind, present - lastNewsAt >= Self.patience else { return }
-        if now.trustsClock { next = next ?? present }
+        // With a backlog, the blocks from before a pause may be ahead of the clock.
+        if now.trustsClock { next = next ?? max(present, (duty.lastBlock ?? 0) &+ 1) }
 
         let (byClock, byChain) = (Self.settled(at: present), Self.settled(at: min(head, present)))
         guard log != .complete else { return miss(until: now.trustsClock ? byClock : byChain, horizon: present) }
@@ -262,7 +264,9 @@ struct SlotLedger {
 
     /// The newest of the group's blocks of which it is unknown whether the chain has it. Asking from the newest backwards
     /// takes one call for a whole turn, and one more for each dropped block.
-    var unverified: BlockID? { accounts.turns.reversed().lazy.compactMap(\.unverified.last).first?.id }
+    var unverified: (id: BlockID, slot: UInt32)? {
+        accounts.turns.reversed().lazy.compactMap(\.unverified.last).first.map { ($0.id, $0.slot) }
+    }
 
     /// - Parameter chainHas: the chain's block of that height; nil if nodeos keeps no such block.
     /// - Returns: whether the block shows a fork that was not known.
@@ -274,8 +278,10 @@ struct SlotLedger {
             if id == lastBlock { droppedHead = (id, present) }
             return accounts.drop(blockAt: place(slot, height: id.blockNumber))
         }
-        // With a block, the chain has those before it.
-        for block in blocks where block.slot <= slot {
+        // With a block, the chain has its ancestors. After a change of leader, the turn may have continued on another branch.
+        var ancestor = id
+        for block in blocks.reversed() where block.id == ancestor {
+            ancestor = block.previous
             accounts.set(block.slot, to: chainHas == nil ? .unverifiable : .kept)
         }
         return false

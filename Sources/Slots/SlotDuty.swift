@@ -17,6 +17,9 @@ struct SlotDuty {
         blocks = (nil, lastBlock)
     }
 
+    /// The slot of the group's last block.
+    var lastBlock: UInt32? { blocks.after }
+
     func contains(_ slot: UInt32) -> Bool {
         guard round.isEmpty || slot < since else { return round[Int(slot / TurnRecord.length) % round.count] }
         return [blocks.before, blocks.after].contains { $0.map(TurnRecord.start) == TurnRecord.start(of: slot) }
@@ -25,7 +28,8 @@ struct SlotDuty {
     /// - Returns: whether this replaces another schedule. It is then unknown whose the last slots were.
     mutating func follow(_ new: [Bool], head: UInt32, at present: UInt32) -> Bool {
         guard new != round, head >= refutedAt else { return false }
-        defer { (round, since) = (new, present) }
+        // The block that begins a schedule arrives before its slot.
+        defer { (round, since) = (new, round.isEmpty ? present : max(present &+ 1, head)) }
         return !round.isEmpty
     }
 

@@ -7,23 +7,18 @@ import Raft
 
 // The ledger in status, metrics, history and events.
 
-extension SlotLedger: MetricValue {
+extension SlotLedger {
     private static let shownTurns = 3
     /// For how many slots after its end a turn waits for nodeos to say which of its blocks the chain has.
     private static let verifyingSlots = 2 * TurnRecord.length
     /// For how many slots a dropped block is reported, unless the group commits another before: ten minutes.
     private static let droppedHeadSlots = 1200
 
-    var countsByName: [String: UInt64] {
+    package var countsByName: [String: UInt64] {
         Dictionary(uniqueKeysWithValues: MissedSlotCause.allCases.map { ($0.rawValue, accounts.counts[$0] ?? 0) })
     }
 
-    func samples(_ name: String, _ labels: String) -> String {
-        MissedSlotCause.allCases.map { "\(name){\(labels),cause=\"\($0.rawValue)\"} \(accounts.counts[$0] ?? 0)\n" }
-            .joined()
-    }
-
-    var unconfirmedSlots: Int {
+    package var unconfirmedSlots: Int {
         Int(withUnconfirmed.accounts.counts.values.reduce(0, +) - accounts.counts.values.reduce(0, +))
     }
 
@@ -39,23 +34,23 @@ extension SlotLedger: MetricValue {
         }
     }
 
-    var lastTurns: [StatusDocument.Turn] {
+    package var lastTurns: [StatusDocument.Turn] {
         endedTurns.suffix(Self.shownTurns).map(\.turn).map {
             .init(at: $0.at, slots: $0.slots, made: $0.made, kept: $0.kept)
         }
     }
 
-    static func text(ofDropped id: BlockID) -> String {
+    package static func text(ofDropped id: BlockID) -> String {
         "the chain has gone on without the group's block \(id.blockNumber), \(id.hex)"
     }
 
-    var droppedHeadText: String? {
+    package var droppedHeadText: String? {
         droppedHead.flatMap {
             Int(present) - Int($0.foundAt) < Self.droppedHeadSlots ? Self.text(ofDropped: $0.id) : nil
         }
     }
 
-    func historyEntries(_ replica: Replica, departures: Departures, at now: UTCInstant) -> [HistoryEntry] {
+    package func historyEntries(_ replica: Replica, handedOver: Set<Term>, at now: UTCInstant) -> [HistoryEntry] {
         let history = replica.state.history.items
         let sequel = unconfirmedSlots > 0 ? "no block has reached this peer since" : "no block has been made since"
         func why(_ gap: SlotGap) -> String {
@@ -64,7 +59,7 @@ extension SlotLedger: MetricValue {
             }
             // The stored log was read before the other peers could report why its leaders left.
             guard gap.cause == .failover, place.slot <= accounts.start,
-                let ended = history.last(where: { $0.term < place.term })?.term, departures[ended]?.isHandOver == true
+                let ended = history.last(where: { $0.term < place.term })?.term, handedOver.contains(ended)
             else { return gap.cause.text }
             return (gap.count <= LeadershipChanges.startingSlots ? MissedSlotCause.transfer : .production).text
         }

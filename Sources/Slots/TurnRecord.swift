@@ -4,27 +4,27 @@ import API
 import Antelope
 
 /// A turn of the group's producer that has ended.
-struct SettledTurn: Hashable, Sendable {
+package struct SettledTurn: Hashable, Sendable {
     /// The time of its first slot, which is the same on all peers.
-    var at: UTCInstant
+    package var at: UTCInstant
     /// Fewer than twelve if the peer started, or the region stopped, during the turn.
-    var slots: Int
-    var made: Int
+    package var slots: Int
+    package var made: Int
     /// Nil if this peer cannot tell which blocks the chain has.
-    var kept: Int?
+    package var kept: Int?
     /// Why most of its lost slots were lost; nil if none was.
-    var cause: MissedSlotCause?
+    package var cause: MissedSlotCause?
 
     var isShort: Bool { cause != nil }
 }
 
 /// What has become of each slot of one turn.
-struct TurnRecord {
-    enum Slot: Hashable {
+package struct TurnRecord: Sendable {
+    package enum Slot: Hashable, Sendable {
         case notJudged
         case lost(MissedSlotCause)
         /// The group has committed this block, and nodeos has not said yet whether the chain has it.
-        case committed(BlockID)
+        case committed(BlockID, previous: BlockID)
         case kept
         /// The group has committed a block, and no nodeos can say whether the chain has it.
         case unverifiable
@@ -36,8 +36,8 @@ struct TurnRecord {
     /// The first slot of the next turn.
     static func end(of slot: UInt32) -> UInt32 { UInt32(clamping: UInt64(start(of: slot)) + UInt64(length)) }
 
-    let start: UInt32
-    private(set) var slots = [Slot](repeating: .notJudged, count: Int(length))
+    package let start: UInt32
+    package private(set) var slots = [Slot](repeating: .notJudged, count: Int(length))
     /// A block can be committed after its slot was counted as lost, and then be dropped. It counts once.
     private var counted: Set<UInt32> = []
 
@@ -55,8 +55,10 @@ struct TurnRecord {
     }
 
     /// Oldest first.
-    var unverified: [(slot: UInt32, id: BlockID)] {
-        slots.indices.compactMap { if case .committed(let id) = slots[$0] { (start + UInt32($0), id) } else { nil } }
+    var unverified: [(slot: UInt32, id: BlockID, previous: BlockID)] {
+        slots.indices.compactMap {
+            if case .committed(let id, let previous) = slots[$0] { (start + UInt32($0), id, previous) } else { nil }
+        }
     }
 
     private var causes: [MissedSlotCause] { slots.compactMap { if case .lost(let cause) = $0 { cause } else { nil } } }

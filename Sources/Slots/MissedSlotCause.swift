@@ -5,11 +5,11 @@ import ProducerHA
 import Raft
 
 /// Why the chain has no block in one of the group's slots. The raw value is the name in status and metrics.
-enum MissedSlotCause: String, Hashable, Sendable, CaseIterable {
+package enum MissedSlotCause: String, Hashable, Sendable, CaseIterable {
     case failover, transfer, production, dropped
     case noQuorum = "no_quorum"
 
-    var text: String {
+    package var text: String {
         switch self {
         case .failover: "the leader was lost, and another peer took over"
         case .transfer: "leadership was handed over"
@@ -37,8 +37,8 @@ struct LeadershipChanges {
     private static let handOverSlots = 2
     private static let mostChanges = 8
 
-    /// The log does not show a hand-over that the leader began by itself.
-    var departures = Departures()
+    /// The terms whose leaders handed over by themselves, which the log does not show.
+    var handedOver: Set<Term> = []
     /// The last slot in which this peer had been without a quorum for longer than an election takes.
     var lastSlotWithoutQuorum: UInt32?
     private var changes: [Change] = []
@@ -78,7 +78,7 @@ struct LeadershipChanges {
         var handOvers = 0
         for change in changes {
             let began = min(change.slot ?? horizon, horizon)
-            let isHandOver = change.wasRequested || departures[change.endedTerm]?.isHandOver == true
+            let isHandOver = change.wasRequested || handedOver.contains(change.endedTerm)
             if !isHandOver, isCovered(slot, by: began) { return .failover }
             // A leader whose nodeos hangs leaves slots empty before it hands over.
             let isEffect = !change.wasRequested && Int(change.slot ?? 0) - Int(gap.lowerBound) > Self.handOverSlots

@@ -21,18 +21,18 @@ struct SlotGap: Hashable {
 }
 
 /// The results of `SlotLedger`: each judged slot enters the counts, its turn and the list of gaps together.
-struct SlotAccounts {
+package struct SlotAccounts: Sendable {
     /// About an hour among 21 producers. Blocks of older turns are not found to be dropped.
     static let keptTurns = 32
     static let keptGaps = 100
 
     /// The slot in which the peer started. Slots up to it are listed, but not counted.
-    let start: UInt32
-    private(set) var counts: [MissedSlotCause: UInt64] = [:]
+    package let start: UInt32
+    package private(set) var counts: [MissedSlotCause: UInt64] = [:]
     /// Whole turns of which the chain has no block.
-    private(set) var missedTurns: UInt64 = 0
+    package private(set) var missedTurns: UInt64 = 0
     /// Oldest first, like the gaps.
-    private(set) var turns: [TurnRecord] = []
+    package private(set) var turns: [TurnRecord] = []
     private(set) var gaps: [SlotGap] = []
     /// The first slot that was missed since the last block.
     private(set) var openSince: UInt32?

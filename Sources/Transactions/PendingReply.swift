@@ -1,0 +1,58 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+/// A response of the leader's nodeos that has not left the peer yet. nodeos executes transactions on top of its last
+/// signed block, which the group may never commit. A response that rests on such a block waits for its commit.
+package struct PendingReply {
+    package typealias Outcome = TransactionTracker.Outcome
+
+    package struct Facts {
+        let term: Term
+        /// The slot of the group's last committed block.
+        let committedSlot: BlockTimestamp?
+        /// The gate has signed a block that is not committed yet.
+        let isBlockOpen: Bool
+        let hasOtherProducers: Bool
+        /// A function, because most responses do not need it.
+        let mayProduce: () -> Bool
+
+        package init(
+            term: Term, committedSlot: BlockTimestamp?, isBlockOpen: Bool, hasOtherProducers: Bool,
+            mayProduce: @escaping () -> Bool
+        ) {
+            (self.term, self.committedSlot) = (term, committedSlot)
+            (self.isBlockOpen, self.hasOtherProducers, self.mayProduce) = (isBlockOpen, hasOtherProducers, mayProduce)
+        }
+    }
+
+    package static let longestWait = Duration.seconds(2)
+
+    private let reply: NodeosReply
+    private let term: Term
+    private let revealsTrace: Bool
+
+    /// - Parameters:
+    ///   - term: the one in which nodeos was given the transaction.
+    ///   - revealsTrace: false if the caller passes a trace on only after the commit of its block.
+    package init(_ reply: NodeosReply, since term: Term, revealsTrace: Bool) {
+        (self.reply, self.term, self.revealsTrace) = (reply, term, revealsTrace)
+    }
+
+    /// Nil: wait for the next committed block, for at most `longestWait`.
+    package func outcomeAtOnce(_ facts: Facts) -> Outcome? {
+        let isExecuted = if case .executed = NodeosVerdict(reply) { true } else { false }
+        // The slot proves nothing if two blocks may have it: those of two leaders, or of a Spring that has changed branch.
+        let isSlotUnique = facts.term == term && !(facts.hasOtherProducers && facts.isBlockOpen)
+        let followsHead = isSlotUnique && reply.slot.map { $0.slot &- 1 == facts.committedSlot?.slot } ?? false
+        if isExecuted, !revealsTrace || followsHead { return .answered(reply) }
+        return facts.isBlockOpen ? nil : outcomeAfterWait(sawCommit: true, facts)
+    }
+
+    package func outcomeAfterWait(sawCommit: Bool, _ facts: Facts) -> Outcome {
+        guard sawCommit else { return .unknown("the block before it was not committed") }
+        let stillProduces = facts.term == term && facts.mayProduce()
+        return stillProduces ? .answered(reply) : .unknown("leadership was lost on the way")
+    }
+}
