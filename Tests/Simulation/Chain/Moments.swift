@@ -90,6 +90,17 @@ public struct Moment: Sendable, CustomStringConvertible {
             plan.hitFollower(.nodeosRestarts(.clean, after: milliseconds(3000)), at: time - milliseconds(500))
             plan.hitLeader(.nodeosRestarts(.clean, after: milliseconds(1000)), at: time)
         },
+        // No call to the first leader's nodeos has timed out yet when the successor's ends.
+        Moment("only-a-hung-nodeos-is-left", on: [.leap], at: [500, 600, 700].map(milliseconds)) { plan, offset in
+            plan.group.witnesses = 1
+            plan.hitLeader(.nodeosHangs(length: Turn.length, isFrozen: true), at: turn.end - milliseconds(120))
+            plan.hitLeader(.nodeosRestarts(.clean, after: milliseconds(1000)), at: turn.end + offset)
+        },
+        // So early in a run no block becomes irreversible, which would count as a sign of votes.
+        Moment("forged-votes-before-savanna", on: [.leap], at: [milliseconds(9000)], mostChanges: 0) { plan, offset in
+            let strangers = ChainFault.strangers(length: milliseconds(21_000), atLeaderOnly: true)
+            plan.faults = [PlannedFault(at: turn.start - offset, kind: .chain(strangers))]
+        },
         // A transfer waits for no signature that is still being made.
         Moment("lease-ends-while-signing", at: [50, 150].map(milliseconds)) { plan, offset in
             let signing = turn.start + plan.signingTime(ofBlock: 0)
