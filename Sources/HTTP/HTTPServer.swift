@@ -39,6 +39,8 @@ public final class HTTPServer {
     /// A lane of this server's loop, in which clients' bytes are decrypted and parsed until a request is trusted. Nil
     /// does that at once.
     public var readingLane: Lane?
+    /// A request of up to so many bytes reaches `onAbandonedRequest` even if it was still waiting in that lane.
+    public var longestAbandonedRequest = 0
     /// Receives a complete request. If the future fails, `failureDocument` makes the response. If it never completes,
     /// the connection stays open, so a handler must limit its own waiting time.
     public typealias Handler = (Request) -> EventLoopFuture<Response>
@@ -150,6 +152,7 @@ public final class HTTPServer {
         // A local address stands for many clients.
         let sender = Sender(origin, connection: origin.isLocal ? served : nil)
         let reads = readingLane.map { PacedReads($0, sender: sender) }
+        reads?.bytesReadAtEnd = longestAbandonedRequest
         if let reads { try pipeline.addHandler(reads) }
         if usesTLS { try security?.prepare(channel) }
         let refusal = clients.refusal(of: origin, limits)

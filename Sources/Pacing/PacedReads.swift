@@ -16,6 +16,8 @@ public final class PacedReads: ChannelDuplexHandler {
 
     /// The client has proved who it is, so its bytes need not wait any more.
     public var isExempt = false
+    /// So many of the waiting bytes are passed on at once when the connection ends. The rest is dropped.
+    public var bytesReadAtEnd = 0
 
     private let lane: Lane
     private let sender: Sender
@@ -51,6 +53,16 @@ public final class PacedReads: ChannelDuplexHandler {
         if isExempt, waiting.isEmpty { return context.fireChannelRead(data) }
         waiting.append(unwrapInboundIn(data))
         proceed()
+    }
+
+    public func channelInactive(context: ChannelHandlerContext) {
+        var room = bytesReadAtEnd
+        while room > 0, var first = waiting.popFirst() {
+            let piece = first.readSlice(length: room) ?? first
+            room -= piece.readableBytes
+            context.fireChannelRead(wrapInboundOut(piece))
+        }
+        context.fireChannelInactive()
     }
 
     private func proceed(isInJob: Bool = false) {

@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Logging
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOEmbedded
+import Pacing
 import Testing
 
 @testable import HTTP
@@ -24,6 +26,34 @@ import Testing
         channel.pipeline.fireChannelRead(ByteBuffer(string: sent))
         channel.close(promise: nil)
         loop.run()
+        #expect(reported == expected)
+    }
+
+    @Test(arguments: [(10, 0), (4096, 1)])
+    func aShortRequestThatStillWaitedToBeReadIsReported(limit: Int, expected: Int) throws {
+        let loop = EmbeddedEventLoop()
+        let server = HTTPServer(eventLoop: loop, logger: Logger(label: "test")) { _ in
+            loop.makeSucceededFuture(.text(.ok, ""))
+        }
+        // The first piece takes so long that the second has to wait.
+        let used = NIOLockedValueBox(TimeAmount.zero)
+        let queue = WorkQueue(eventLoop: loop) {
+            used.withLockedValue { time in
+                time += .milliseconds(10)
+                return time
+            }
+        }
+        (server.readingLane, server.longestAbandonedRequest) = (queue.lane(.init()), limit)
+        var reported = 0
+        server.onAbandonedRequest = { _ in reported += 1 }
+        let channel = EmbeddedChannel(loop: loop)
+        try server.accept(channel)
+        try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()
+        for piece in ["GET / HTTP/1.1\r\n", "Host: localhost\r\n\r\n"] {
+            channel.pipeline.fireChannelRead(ByteBuffer(string: piece))
+        }
+        channel.close(promise: nil)
+        loop.advanceTime(by: .seconds(1))
         #expect(reported == expected)
     }
 }
