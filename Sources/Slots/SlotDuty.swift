@@ -17,9 +17,6 @@ struct SlotDuty {
         blocks = (nil, lastBlock)
     }
 
-    /// The slot of the group's last block.
-    var lastBlock: UInt32? { blocks.after }
-
     func contains(_ slot: UInt32) -> Bool {
         guard round.isEmpty || slot < since else { return round[Int(slot / TurnRecord.length) % round.count] }
         return [blocks.before, blocks.after].contains { $0.map(TurnRecord.start) == TurnRecord.start(of: slot) }

@@ -62,6 +62,8 @@ package struct SlotLedger: Sendable {
     private var group: GroupID?
     private var lastEntry: (index: LogIndex, term: Term)
     private var lastBlock: BlockID?
+    /// With a backlog it is ahead of the clock, and counting must not begin before it.
+    private var lastBlockSlot: UInt32
     /// When the last block or change of the region arrived. While those come, more may be on their way.
     private var lastNewsAt: UInt32
     private var withoutQuorumSince: UInt32?
@@ -77,10 +79,11 @@ package struct SlotLedger: Sendable {
         (present, lastNewsAt) = (start, start)
         (group, lastEntry) = (state.groupID, (state.index, state.term))
         service = state.region.isInService ? .on : .off
+        lastBlockSlot = state.head?.block.slot.slot ?? 0
         let head = state.headOfPresentService
         duty = SlotDuty(isSoleProducer: producers == .sole, lastBlock: head?.block.slot.slot)
         leadership = LeadershipChanges(after: head?.term)
-        if service == .on { next = (head?.block.slot.slot ?? start) &+ 1 }
+        if service == .on { next = (head?.block.slot.slot ?? max(start, lastBlockSlot)) &+ 1 }
     }
 
     /// Lists the gaps that another ledger has found in the entries before this one's first.
@@ -110,6 +113,7 @@ package struct SlotLedger: Sendable {
     mutating func restored(_ state: GroupState) {
         let continuesGroup = group.map { state.groupID?.supersedes($0) == true } ?? false
         (group, lastEntry) = (state.groupID, (state.index, state.term))
+        lastBlockSlot = state.head?.block.slot.slot ?? 0
         if continuesGroup, service != .off, state.region.activity != .active {
             service = .surviving
         } else {
@@ -122,6 +126,7 @@ package struct SlotLedger: Sendable {
         if duty.accepts(blockIn: slot) { miss(until: slot, horizon: slot) }
         accounts.set(slot, to: state)
         if slot >= accounts.openSince ?? 0 { accounts.closeGaps(at: place(slot, height: block.number)) }
+        lastBlockSlot = slot
         leadership.blockWasMade(in: slot)
         next = max(next ?? 0, slot &+ 1)
         (lastBlock, lastNewsAt, droppedHead, unconfirmedEnd) = (block.id, present, nil, nil)
@@ -169,8 +174,7 @@ package struct SlotLedger: Sendable {
             leadership.lastSlotWithoutQuorum = present
         }
         guard service != .off, log != .behind, present - lastNewsAt >= Self.patience else { return }
-        // With a backlog, the blocks from before a pause may be ahead of the clock.
-        if now.trustsClock { next = next ?? max(present, (duty.lastBlock ?? 0) &+ 1) }
+        if now.trustsClock { next = next ?? max(present, lastBlockSlot &+ 1) }
 
         let (byClock, byChain) = (Self.settled(at: present), Self.settled(at: min(head, present)))
         guard log != .complete else { return miss(until: now.trustsClock ? byClock : byChain, horizon: present) }

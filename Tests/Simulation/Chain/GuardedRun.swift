@@ -31,8 +31,7 @@ final class GuardedRun: PeerProgram {
     /// Of all processes so far.
     var slotBooks: [SlotBook] = []
     let broker: Broker?
-    /// The machine whose signer has failed first.
-    var hostOfFailedSigner: Int?
+    var firstFailedSignature: (host: Int, slot: BlockTimestamp)?
     /// The region has given way to a survivor, and stays standby until the operator has stopped that.
     var keepsRegionStandby = false
 

@@ -40,8 +40,8 @@ extension GuardedRun {
         var (delay, fails) = (machine.signingTime, false)
         if let trouble = plan.signerTrouble, timeline.time >= trouble.time.lowerBound {
             switch trouble.kind {
-            case .failsOnce: fails = hostOfFailedSigner == nil
-            case .failsForGood: fails = hostOfFailedSigner ?? machine.host == machine.host
+            case .failsOnce: fails = firstFailedSignature == nil
+            case .failsForGood: fails = firstFailedSignature?.host ?? machine.host == machine.host
             case .erratic where trouble.time.contains(timeline.time):
                 (delay, fails) = (chain.random.milliseconds(0...Self.keosdTimeout), chain.random.chance(1, in: 8))
                 machine.isNextSignatureLate = chain.random.chance(1, in: 10)
@@ -49,7 +49,7 @@ extension GuardedRun {
             }
         }
         if fails {
-            hostOfFailedSigner = hostOfFailedSigner ?? machine.host
+            firstFailedSignature = firstFailedSignature ?? (machine.host, machine.nodeos.pendingSlot)
             checkers.count("failed signatures")
         }
         machine.peer?.after(delay) { done($0, fails ? nil : Signature(for: request)) }
@@ -98,8 +98,11 @@ extension GuardedRun {
         let lost = turns.count * Turn.slots - chain.keptBlocks.count { turns.contains(Turn(containing: $0.slot)) }
         let changes = checkers.elections(since: trouble.time.lowerBound)
         let isOnce = trouble.kind == .failsOnce
+        // After a turn's last slot, nodeos may not ask again for so long that the missing block counts as overdue.
+        let endsTurn = firstFailedSignature.map { Turn(containing: $0.slot) != Turn(containing: $0.slot.next) } ?? false
+        let allowedChanges = isOnce ? 0...(endsTurn ? 1 : 0) : 1...1
         checkers.check(
-            lost <= (isOnce ? 1 : 5) && changes == (isOnce ? 0 : 1), "a failing signer",
+            lost <= (isOnce ? 1 : 5) && allowedChanges.contains(changes), "a failing signer",
             "it has cost \(lost) slots and \(changes) changes of leader")
     }
 }
