@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Keys
 import Leadership
 import ProducerHA
 import Raft
@@ -10,18 +9,6 @@ import Vocabulary
 /// The results of the local nodeos as the producer. Checks cannot see every cause of lost blocks, so results decide who
 /// leads: a peer that loses blocks hands over to one that is not known to lose as many.
 package struct ProductionRecord {
-    /// What the signature gate saw while slots stayed empty.
-    package enum EmptySlots: Hashable, Sendable {
-        case noRequest
-        case unknownKey(PublicKey)
-        case refused(PublicKey)
-        /// The gate signed, and no block followed.
-        case unused(PublicKey)
-
-        /// A nodeos that asks may only have to confirm its head, or to restore the queue's order.
-        fileprivate var toleratedSlots: Int { self == .noRequest ? 1 : 3 }
-    }
-
     package enum Shortfall: Hashable, Sendable {
         case emptySlots
         case failedTest
@@ -43,20 +30,26 @@ package struct ProductionRecord {
         }
     }
 
+    private struct Setback {
+        let shortfall: Shortfall
+        let term: Term
+        /// Neither nodeos nor the group's results have changed since, so another try would end alike.
+        var stillApplies = true
+        /// A production test would show the cause, or nodeos has restarted since.
+        var isTestable: Bool
+    }
+
     private static let retryInterval = Duration.seconds(60)
     /// One measurement can be wrong, and a clock may be stepped back at once.
     private static let clockPatience = Duration.seconds(2)
 
     /// Nil unless this peer leads, and the latest slots are empty.
-    package private(set) var emptySlots: EmptySlots?
+    package private(set) var emptySlots: ProductionFailure?
     /// Since nodeos was resumed, or since its last block.
-    fileprivate var lastRequest = EmptySlots.noRequest
+    private var lastRequest = ProductionFailure.noRequest
     /// Earlier slots may have belonged to another schedule, or were not nodeos's to fill.
     fileprivate var owesSlotsAfter = BlockTimestamp(slot: 0)
-    /// `stillApplies`: neither nodeos nor the group's results have changed since, so another try would end alike.
-    private var failure: (shortfall: Shortfall, term: Term, stillApplies: Bool)?
-    /// A production test would show the cause of `failure`, or nodeos has restarted since.
-    private var isFailureTestable = false
+    private var failure: Setback?
     private var restsSince: Instant?
     private var droppedInLastTurn = 0
     private var clockOffSince: Instant?
@@ -70,6 +63,8 @@ package struct ProductionRecord {
 
     package var hasFailure: Bool { failure != nil }
     var isClockOff: Bool { clockOffSince != nil }
+    /// A nodeos that asks may only have to confirm its head, or to restore the queue's order.
+    fileprivate var toleratedEmptySlots: Int { lastRequest == .noRequest ? 1 : 3 }
 
     var forOthers: LeadingRecord {
         LeadingRecord(failedInTerm: failure?.term, expectedLoss: UInt8(clamping: shortfall?.loss ?? 0))
@@ -86,19 +81,21 @@ package struct ProductionRecord {
     /// - Parameter isProved: false after a single late block. Only a second one shows that another try would fail, too.
     mutating func madeNoBlock(in term: Term, isProved: Bool) {
         if isProved { emptySlots = lastRequest }
-        failure = (.emptySlots, term, isProved || failure?.shortfall == .emptySlots)
-        switch lastRequest {
-        case .noRequest, .unknownKey: isFailureTestable = true
-        // A test ends before the signature.
-        case .refused, .unused: isFailureTestable = failure?.stillApplies == false
-        }
+        let stillApplies = isProved || failure?.shortfall == .emptySlots
+        let isTestable =
+            switch lastRequest {
+            case .noRequest, .unknownKey, .abandoned, .ownKey: true
+            // A test ends before the signature.
+            case .refused, .unused: !stillApplies
+            }
+        failure = Setback(shortfall: .emptySlots, term: term, stillApplies: stillApplies, isTestable: isTestable)
     }
 
-    mutating func failedTest(in term: Term) { (failure, isFailureTestable) = ((.failedTest, term, true), true) }
+    mutating func failedTest(in term: Term) { failure = Setback(shortfall: .failedTest, term: term, isTestable: true) }
 
     mutating func forgetFailedTest() { if failure?.shortfall == .failedTest { failure = nil } }
 
-    mutating func passedTest() { if isFailureTestable { failure = nil } }
+    mutating func passedTest() { if failure?.isTestable == true { failure = nil } }
 
     /// nodeos is no longer told to produce.
     mutating func stoppedProducing() { (emptySlots, lastRequest, droppedInLastTurn) = (nil, .noRequest, 0) }
@@ -107,7 +104,7 @@ package struct ProductionRecord {
     mutating func nodeosEnded() {
         stoppedProducing()
         failure?.stillApplies = false
-        isFailureTestable = true
+        failure?.isTestable = true
     }
 
     mutating func blockWasCommitted(isOwn: Bool) {
@@ -122,7 +119,7 @@ package struct ProductionRecord {
         let repeated = min(dropped, droppedInLastTurn)
         droppedInLastTurn = term == nil ? 0 : dropped
         if let term, repeated >= HandOverPolicy.worthwhileGain {
-            (failure, isFailureTestable) = ((.droppedBlocks(repeated), term, true), false)
+            failure = Setback(shortfall: .droppedBlocks(repeated), term: term, isTestable: false)
         }
         guard dropped < HandOverPolicy.worthwhileGain, case .droppedBlocks = failure?.shortfall else { return }
         if term != nil { failure = nil } else { failure?.stillApplies = false }
@@ -158,7 +155,7 @@ extension NodeosGuard {
         // An announced schedule may have begun.
         let hasLeftEmpty = ([turns.schedule] + (turns.active?.upcoming ?? [])).allSatisfy {
             overdue.hasLeftEmpty(
-                slots: record.lastRequest.toleratedSlots + 1, after: max(last, record.owesSlotsAfter), schedule: $0,
+                slots: record.toleratedEmptySlots + 1, after: max(last, record.owesSlotsAfter), schedule: $0,
                 at: facts.now, wallClock: facts.wallClock)
         }
         if hasLeftEmpty { noteMissingBlocks(isProved: true, facts) }

@@ -1,25 +1,15 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Keys
 import Raft
 
 /// What is proved about the local nodeos's ability to produce. In a test, nodeos tries to make a block, and the signature
 /// gate refuses. Its request alone shows that `producer-name`, `signature-provider` and the secret are right, and that
 /// none of nodeos's own limits stops it. A real block proves the same.
 package struct ProductionTest {
-    package enum Failure: Hashable, Sendable {
-        case noRequest
-        case unknownKey(PublicKey)
-        /// nodeos did not wait even `SigningWait.testDelay` for the response.
-        case abandoned(PublicKey)
-        /// nodeos has made the block without the gate.
-        case ownKey
-    }
-
     package enum Result: Hashable, Sendable {
         case passed
-        case failed(Failure)
+        case failed(ProductionFailure)
     }
 
     /// Why no test can be made.

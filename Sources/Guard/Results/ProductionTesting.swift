@@ -59,8 +59,8 @@ extension NodeosGuard {
 
     mutating func hinderTests(_ hindrance: ProductionTest.Hindrance?) {
         if hindrance == .turnedOff, productionTest.outerHindrance != .turnedOff {
-            // An operator who distrusts a failed test must be able to get rid of it.
-            record.forgetFailedTest()
+            // An operator who distrusts a failed test must be able to get rid of it. A rival block leaves no doubt.
+            if !productionTest.hasOwnKey { record.forgetFailedTest() }
             productionTest.forgetResults()
         }
         productionTest.outerHindrance = hindrance

@@ -25,10 +25,7 @@ extension NodeosAttachment {
         var document = StatusDocument.ProductionTest()
         switch nodeosGuard.productionTestResult {
         case .passed: document.proved = true
-        case .failed(.noRequest): document.failure = .init(requests: .missing, key: nil)
-        case .failed(.unknownKey(let key)): document.failure = .init(requests: .unknownKey, key: "\(key)")
-        case .failed(.abandoned(let key)): document.failure = .init(requests: .abandoned, key: "\(key)")
-        case .failed(.ownKey): document.failure = .init(requests: .ownKey, key: nil)
+        case .failed(let failure): document.failure = .init(failure)
         case nil: break
         }
         document.hindrance = nodeosGuard.hindranceToTest(facts).map {
@@ -45,5 +42,18 @@ extension NodeosAttachment {
         document.lastPassAt = nodeosGuard.productionTest.lastPass.map { UTCInstant(unixMilliseconds: $0) }
         document.lastBlockAt = nodeosGuard.productionTest.lastBlock.map { UTCInstant(unixMilliseconds: $0) }
         return document
+    }
+}
+
+extension StatusDocument.EmptySlots {
+    init(_ failure: ProductionFailure) {
+        switch failure {
+        case .noRequest: self.init(requests: .missing, key: nil)
+        case .unknownKey(let key): self.init(requests: .unknownKey, key: "\(key)")
+        case .refused(let key): self.init(requests: .refused, key: "\(key)")
+        case .unused(let key): self.init(requests: .unused, key: "\(key)")
+        case .abandoned(let key): self.init(requests: .abandoned, key: "\(key)")
+        case .ownKey: self.init(requests: .ownKey, key: nil)
+        }
     }
 }

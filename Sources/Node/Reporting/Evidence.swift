@@ -61,17 +61,6 @@ extension ClockLead {
     }
 }
 
-extension StatusDocument.EmptySlots {
-    fileprivate init(_ seen: ProductionRecord.EmptySlots) {
-        switch seen {
-        case .noRequest: self.init(requests: .missing, key: nil)
-        case .unknownKey(let key): self.init(requests: .unknownKey, key: "\(key)")
-        case .refused(let key): self.init(requests: .refused, key: "\(key)")
-        case .unused(let key): self.init(requests: .unused, key: "\(key)")
-        }
-    }
-}
-
 extension NodeosAttachment {
     func chainEvidence(_ readiness: Readiness, turns lastTurns: [StatusDocument.Turn]) -> StatusDocument.Chain {
         let (status, now, wall) = (status, Clock.now(), Clock.unixMilliseconds())

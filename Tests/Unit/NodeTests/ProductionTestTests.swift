@@ -35,7 +35,7 @@ private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_
     }
 
     @Test func theSecondMissIsAFailureThatSaysWhatWasSeen() {
-        let cases: [(SigningResponse?, ProductionTest.Failure)] = [
+        let cases: [(SigningResponse?, ProductionFailure)] = [
             (nil, .noRequest), (.wrongKey, .unknownKey(request.key)), (.refused(.abandoned), .abandoned(request.key)),
         ]
         for (response, failure) in cases {
