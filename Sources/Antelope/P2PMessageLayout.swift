@@ -35,13 +35,22 @@ public struct P2PMessageLayout {
         return layout.rewrittenUpTo == 0 ? nil : layout.rewritten + content[layout.rewrittenUpTo...]
     }
 
+    /// The chain that a handshake names, and the height of its sender's head; nil if it is malformed.
+    public static func head(inHandshake content: UnsafeRawBufferPointer) -> (chainID: Checksum256, height: UInt32)? {
+        var layout = Self(bytes: content)
+        guard let offset = try? layout.handshake(), let chainID = Checksum256(Array(content[2..<2 + 32])) else {
+            return nil
+        }
+        return (chainID, UInt32(littleEndian: content.loadUnaligned(fromByteOffset: offset, as: UInt32.self)))
+    }
+
     private init(bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
 
     // MARK: - Messages
 
     private mutating func message(_ type: P2PMessageType) throws(Mismatch) {
         switch type {
-        case .handshake: try handshake()
+        case .handshake: _ = try handshake()
         case .chainSize: try skip(2 * (4 + 32))
         case .goAway: try skip(4 + 32)
         case .time: try skip(4 * 8)
@@ -69,15 +78,19 @@ public struct P2PMessageLayout {
         }
     }
 
-    private mutating func handshake() throws(Mismatch) {
+    /// - Returns: the offset of the head's height.
+    private mutating func handshake() throws(Mismatch) -> Int {
         try skip(2 + 32 + 32)  // version, chain, node
         try publicKey()
         try skip(8 + 32)  // time, token
         try signature()
         try byteStrings(1)  // address
-        try skip(2 * (4 + 32))  // last irreversible block, head
+        try skip(4 + 32)  // last irreversible block
+        let head = offset
+        try skip(4 + 32)
         try byteStrings(2)  // system, agent
         try skip(2)  // generation
+        return head
     }
 
     private mutating func block() throws(Mismatch) {

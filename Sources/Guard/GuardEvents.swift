@@ -61,6 +61,8 @@ extension NodeosGuard {
         case linksLost
         /// The node id in nodeos's latest handshake.
         case greeted(as: String)
+        /// Repeat this every few seconds, as long as the link lasts.
+        case announced(AnnouncedHead)
     }
 
     /// What other parts of the peer ask for.
@@ -137,6 +139,7 @@ extension NodeosGuard {
             }
             proposeHeld(bytes, facts)
         case .greeted(let id): nodeosGreeted(as: id)
+        case .announced(let head): note(head, at: facts.now)
         case .linksLost: driveControl(.linksLost, facts)
         }
     }

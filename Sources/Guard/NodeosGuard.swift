@@ -76,6 +76,7 @@ package struct NodeosGuard {
     var agreedClock = AgreedClock()
     var soleCheck: SoleProducerCheck
     var votes = VoteWatch()
+    var announced: (head: AnnouncedHead, at: Instant)?
     package internal(set) var signedElsewhere = SignedElsewhereWatch()
     package internal(set) var turns = OwnTurns()
     package internal(set) var finalizer: FinalizerActivation?
@@ -125,7 +126,7 @@ package struct NodeosGuard {
         var wake = earlier(min(control.nextWake, routineDue), leaseEndsAt)
         wake = earlier(wake, earlier(signer?.nextWake, drain.nextWake))
         wake = earlier(wake, earlier(proofs.nextWake, survivorSearch.secondRequestAt))
-        wake = earlier(wake, baseSearch.activation?.deadline)
+        wake = earlier(wake, earlier(baseSearch.activation?.deadline, baseSearch.restEndsAt))
         switch phase {
         case .running: return wake
         case .stopping(let until): return earlier(wake, until)
@@ -168,6 +169,7 @@ package struct NodeosGuard {
         if isDue(proofs.nextWake) { advanceProofs(facts) }
         if isDue(survivorSearch.secondRequestAt) { repeatRequestForLostBlocks(facts) }
         if isDue(baseSearch.activation?.deadline) { endActivation(.refused(.busy)) }
+        if isDue(baseSearch.restEndsAt) { searchForBase(facts) }
         watchOwnSlots(facts)
         if isDue(routineDue) { runRoutine(facts) }
     }

@@ -87,11 +87,13 @@ public enum BaseChoice: Hashable, Sendable {
 }
 
 extension Replica {
+    /// Another region is known to have become active after this one.
+    public var wasOvertaken: Bool { state.region.superseded != nil || regions.activated(after: state.region) != nil }
+
     /// Chooses so that the next block has neither the height nor the slot of the provisional one, whether or not the
     /// activation is forced.
     public func base(at end: ChainEnd) -> BaseChoice {
         // The chain of a region that took over has decided about the block.
-        let wasOvertaken = state.region.superseded != nil || regions.activated(after: state.region) != nil
         guard let provisional = state.provisional, !wasOvertaken else { return .chainEnd }
         let block = provisional.block
         // nodeos takes the first slot after both its head and its clock (`calculate_pending_block_time`).

@@ -36,7 +36,7 @@ public struct Replica: Sendable {
     public internal(set) var state: GroupState
     public internal(set) var blocks: BlockIndex
     public let options: Options
-    public private(set) var regions: RegionWatch
+    public internal(set) var regions: RegionWatch
     /// The process is about to end: this peer neither leads nor produces any more.
     public private(set) var isShuttingDown = false
     /// The index of the newest snapshot.

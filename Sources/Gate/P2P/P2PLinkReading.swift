@@ -104,6 +104,7 @@ extension P2PLink {
             let frame = isStranger ? try P2PNodeID.marking(strangers: frame) : frame
             outsideNodeID = outsideNodeID ?? frame.nodeID.map(P2PNodeID.init)
             sawOutsideHandshake = true
+            noteHead(in: frame)
             becomeUp()
             var frames = traffic.marking(handshake: try P2PSessionOpening.limitingVersion(of: frame))
             if let notice = earlyNotice.take() { frames.writeBytes(notice) }
@@ -132,6 +133,14 @@ extension P2PLink {
         if frame.type == .goAway, frame.reportsDuplicate { isDuplicate = true }
         if frame.type == .goAway, frame.reportsWrongChain { isOfAnotherChain = true }
         return message.isRewritten ? .replace(frame.bytes) : .pass
+    }
+
+    private func noteHead(in handshake: P2PFrame) {
+        guard direction != .dialedIn,
+            let head = handshake.content.withUnsafeReadableBytes(P2PMessageLayout.head(inHandshake:)),
+            head.chainID == gate.facts.chainID
+        else { return }
+        announcedHead = AnnouncedHead(height: head.height, by: outsideAddress)
     }
 
     // MARK: - From the local nodeos

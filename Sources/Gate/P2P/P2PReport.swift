@@ -17,6 +17,7 @@ struct P2PReport: Sendable {
     var linkEvidence = P2PLinkEvidence()
     var finalizers: [StatusDocument.Finalizer] = []
     var ownFinalizerKeys: [FinalizerKey] = []
+    var announcedHead: AnnouncedHead?
 }
 
 /// What the checks need to know about the gate's links.
@@ -43,7 +44,8 @@ extension P2PGate {
                 },
                 peersOfOtherChains: peers.filter(\.isOfAnotherChain).map(\.address.description),
                 reachesNodeos: nodeos.isReachable || nodeos.isFirstWait || nodeos.backSince != nil),
-            finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key))
+            finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),
+            announcedHead: links.compactMap(\.announcedHead).max { $0.height < $1.height })
     }
 }
 

@@ -29,7 +29,7 @@ package struct Activation {
 
     /// - Parameters:
     ///   - isForced: the heads need not stand still, because another region that cannot be asked may still make blocks.
-    ///   - hasProducerEnded: the former producer is known to have ended, so heads that agree need not stand still.
+    ///   - hasProducerEnded: the former producer is known to have ended, so heads that agree need only a short rest.
     ///   - deadline: nil if the configuration files ask for it. It then lasts as long as they do.
     package init(_ change: RegionChange, isForced: Bool, hasProducerEnded: Bool, deadline: Instant?) {
         (self.change, self.isForced) = (change, isForced)
@@ -48,18 +48,25 @@ package struct BaseSearch {
         case otherNodeosProduces
         /// The log's block of this height may have been published, and nodeos's chain neither has it nor leads to it.
         case undecidedBlock(height: UInt32, chainEnd: UInt32)
+        /// This region or another one has committed the block of this height.
+        case lacksCommittedBlock(height: UInt32)
+        case chainIsLonger(AnnouncedHead)
     }
 
     package fileprivate(set) var activation: Activation?
     package fileprivate(set) var hindrance: Hindrance?
+    /// When the heads will have stood still for long enough, if the search waits for that.
+    fileprivate(set) var restEndsAt: Instant?
     fileprivate var progress = BootstrapProgress()
     fileprivate var fetching: (base: BlockID, chainID: Checksum256)?
 
     fileprivate var isForced: Bool { activation?.isForced == true }
 
-    /// All nodeos of the group are paused. If heads still move, somebody else makes blocks.
-    fileprivate func isChainAtRest(heads: Set<BlockID>, at now: Instant) -> Bool {
-        progress.areHeadsStable(now) || activation?.hasProducerEnded == true && heads.count == 1
+    /// All nodeos of the group are paused. If heads still move, somebody else makes blocks, or they are still on their way.
+    fileprivate mutating func isChainAtRest(heads: Set<BlockID>, at now: Instant) -> Bool {
+        let awaitsLastBlocks = activation?.hasProducerEnded == true && heads.count == 1
+        restEndsAt = progress.endOfRest(isShort: awaitsLastBlocks, at: now)
+        return restEndsAt == nil
     }
 }
 
@@ -81,7 +88,7 @@ extension NodeosGuard {
     /// Call this after anything that may have changed a nodeos's head, and once a second.
     mutating func searchForBase(_ facts: Facts) {
         endActivationIfObsolete(facts)
-        baseSearch.hindrance = nil
+        (baseSearch.hindrance, baseSearch.restEndsAt) = (nil, nil)
         guard isSearchingForBase(facts), status.condition == .well, let chainID = status.chainID else {
             baseSearch.progress = BootstrapProgress()
             return
@@ -92,7 +99,12 @@ extension NodeosGuard {
         guard let end = findChainEnd(on: chainID, facts) else { return }
         switch facts.replica.base(at: end) {
         case .chainEnd:
-            guard baseSearch.isForced || keepsCommittedBlocks(end.id, facts), baseSearch.fetching == nil else { break }
+            if let hindrance = hindrance(toStartingAt: end, isForced: baseSearch.isForced, facts) {
+                // While heads move, the blocks may still come.
+                if end.isAtRest { baseSearch.hindrance = hindrance }
+                break
+            }
+            guard baseSearch.fetching == nil else { break }
             baseSearch.fetching = (end.id, chainID)
             actions.append(.call(.base, .rawBlock(end.id)))
         case .provisional(let head): start(at: head.block.id, head.bytes, chainID: chainID, facts)
@@ -159,9 +171,27 @@ extension NodeosGuard {
         }.max { $0.blockNumber < $1.blockNumber }
     }
 
-    private func keepsCommittedBlocks(_ base: BlockID, _ facts: Facts) -> Bool {
-        guard let head = facts.state.head?.block else { return true }
-        return base == head.id || base.blockNumber > head.number
+    func hindrance(toStartingAt end: ChainEnd, isForced: Bool, _ facts: Facts) -> BaseSearch.Hindrance? {
+        if let lost = committedBlock(lostAt: end, isForced: isForced, facts) {
+            return .lacksCommittedBlock(height: lost.blockNumber)
+        }
+        // The nodes of a region that is given up have a longer chain.
+        return isForced ? nil : announcedHead(above: end.id.blockNumber, at: facts.now).map { .chainIsLonger($0) }
+    }
+
+    /// The committed block that a start at `end` would give up without the operator's consent. Force gives up only the blocks
+    /// of other regions, and own ones that the chain has replaced.
+    private func committedBlock(lostAt end: ChainEnd, isForced: Bool, _ facts: Facts) -> BlockID? {
+        let own = facts.state.head?.block.id
+        let isLost = { (id: BlockID) in end.id != id && end.id.blockNumber <= id.blockNumber }
+        let isReplaced = facts.replica.wasOvertaken || end.isFromOutside && end.id.blockNumber == own?.blockNumber
+        if let own, isLost(own), !(isForced && isReplaced) { return own }
+        guard !isForced else { return nil }
+        switch facts.replica.regions.continuation(of: facts.state) {
+        case .ownHead: return nil
+        case .block(let last): return isLost(last) ? last : nil
+        case .overtaken(_, let last): return end.id == own ? last : nil
+        }
     }
 
     mutating func baseWasFetched(_ result: Result<NodeosAnswer, NodeosFailure>, _ facts: Facts) {

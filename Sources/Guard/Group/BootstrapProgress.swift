@@ -7,6 +7,8 @@ import Raft
 struct BootstrapProgress {
     /// How long all heads must stand still: four slots.
     static let stableTime = Duration.seconds(2)
+    /// The longest time between two blocks of a running producer. It makes the last one of a turn almost a slot early.
+    static let longestGap = Duration.seconds(1)
     /// How long the leader waits for reports of connected peers.
     static let reportWait = Duration.seconds(5)
 
@@ -27,7 +29,13 @@ struct BootstrapProgress {
         stableSince = now
     }
 
-    func areHeadsStable(_ now: Instant) -> Bool { stableSince.map { now - $0 >= Self.stableTime } ?? false }
+    /// When the heads will have stood still for long enough; nil if they have.
+    func endOfRest(isShort: Bool, at now: Instant) -> Instant? {
+        let end = (stableSince ?? now) + (isShort ? Self.longestGap : Self.stableTime)
+        return now < end ? end : nil
+    }
+
+    func areHeadsStable(_ now: Instant) -> Bool { endOfRest(isShort: false, at: now) == nil }
     func isReportWaitOver(_ now: Instant) -> Bool { since.map { now - $0 >= Self.reportWait } ?? false }
 
     /// Whether a quorum of the other nodeos has a block above the leader's. A block that only one has may be one that it

@@ -48,9 +48,11 @@ package struct GuardReport: Hashable, Sendable {
     package var chain: Chain?
     /// Versions up to 0.2.0 report none, and so seem never to have failed.
     package var record = LeadingRecord()
+    /// See `AnnouncedHead`.
+    package var announcedHeight: UInt32?
 
-    package init(nodeos: Nodeos?, chain: Chain?, record: LeadingRecord) {
-        (self.nodeos, self.chain, self.record) = (nodeos, chain, record)
+    package init(nodeos: Nodeos?, chain: Chain?, record: LeadingRecord, announcedHeight: UInt32?) {
+        (self.nodeos, self.chain, self.record, self.announcedHeight) = (nodeos, chain, record, announcedHeight)
     }
 
     package init(withoutNodeos replica: Replica) {
@@ -69,6 +71,7 @@ extension NodeosGuard {
     package func report(votingKeys: [FinalizerKey], _ facts: Facts) -> GuardReport {
         var report = GuardReport(withoutNodeos: facts.replica)
         report.record = record.forOthers
+        report.announcedHeight = ownAnnouncedHead(at: facts.now)?.height
         report.nodeos = status.chainID.map {
             // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
             GuardReport.Nodeos(

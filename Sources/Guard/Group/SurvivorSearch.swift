@@ -49,13 +49,18 @@ extension NodeosGuard {
         }
         let isListening = facts.replica.listensToChain(at: facts.now) && facts.groupObstacle == .askingMembers
         if let block = survivorsBlock(isListening: isListening, facts), !isBetweenTurns(facts) {
-            return standBy(because: block, facts)
+            return standBy(because: "another nodeos signed block \(block.blockNumber)", facts)
         }
         guard isListening, isKnownPaused else { return survivorSearch.listening.stop() }
         switch survivorSearch.listening.step(committedHeight: facts.state.head?.block.number ?? 0, at: facts.now) {
         case .relink: actions.append(.relink)
         case .wait: break
-        case .done: actions.append(.perform(.listenedToChain))
+        case .done:
+            // The blocks may be slow, or reach only a follower, or nodeos may have asked a stranger for them.
+            if let head = announcedHead(above: facts.state.lastBlock?.block.number ?? 0, at: facts.now) {
+                return standBy(because: "\(head.source) says that another nodeos signed block \(head.height)", facts)
+            }
+            actions.append(.perform(.listenedToChain))
         }
     }
 
@@ -70,11 +75,11 @@ extension NodeosGuard {
         return isMadeElsewhere(head, facts) ? head : nil
     }
 
-    private mutating func standBy(because block: BlockID, _ facts: Facts) {
+    private mutating func standBy(because sign: String, _ facts: Facts) {
         let region = facts.state.region
         let absent = idList(facts.replica.possibleSurvivors.map(\.value))
         let reason =
-            "another nodeos signed block \(block.blockNumber) while peers were absent (\(absent)). When it is behind "
+            "\(sign) while peers were absent (\(absent)). When it is behind "
             + "its gates again or stopped, run prodha activate"
         let act = OperatorAct(
             operation: "survivor-\(region.epoch)", who: OperatorAct.prodha, from: "peer \(facts.id)", reason: reason,

@@ -54,6 +54,8 @@ package struct ProductionTest {
     private var attempt: Attempt?
     /// Each further test would make another rival block, so there is none until nodeos has restarted.
     private(set) var hasOwnKey = false
+    /// Such a block can outlast a restart in nodeos's data.
+    private(set) var hasMadeRival = false
 
     /// Nil while one of these producers is untested. A failure also stands after its producer has left the schedule.
     func result(for producers: [Name]) -> Result? {
@@ -91,7 +93,7 @@ package struct ProductionTest {
 
     /// nodeos has a block of this slot that is neither committed nor from outside.
     mutating func sawUnprovedBlock(in slot: BlockTimestamp) {
-        if let attempt, attempt.result == nil, slot >= attempt.slot { hasOwnKey = true }
+        if let attempt, attempt.result == nil, slot >= attempt.slot { (hasOwnKey, hasMadeRival) = (true, true) }
     }
 
     /// - Returns: nil if the attempt has decided nothing.

@@ -26,10 +26,12 @@ struct SurvivorAPI: APISection {
             throw refusal == .hasQuorum ? rejection(.busy, refusal.message) : memberRefused(refusal.message)
         }
         // The survivor keeps only the last block of its log.
-        if let attachment, let head = group.replica.state.head?.block,
-            attachment.status.head?.blockNumber ?? 0 < head.number || !attachment.status.isReachable
+        if let nodeos = attachment?.status, let head = group.replica.state.head?.block,
+            nodeos.head != head.id && nodeos.head?.blockNumber ?? 0 <= head.number || !nodeos.isReachable
         {
-            throw memberRefused("the nodeos of peer \(group.id) must run and have block \(head.number) first")
+            throw memberRefused(
+                "the nodeos of peer \(group.id) must run and have block \(head.number) first. If it stays on another block of "
+                    + "that height, start it from a snapshot")
         }
         // The request may have come over one of the links that end now, so the answer goes first.
         group.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(100)) {

@@ -72,6 +72,16 @@ extension BaseSearch.Hindrance {
             at block \(chainEnd), neither has it nor leads to it. Link nodeos to a node that has the chain's \
             last blocks
             """
+        case .lacksCommittedBlock(let height):
+            """
+            the region cannot start: block \(height) is committed, and no quorum of its nodeos has it. Link them to a node \
+            that has it, or start them from a snapshot of that node
+            """
+        case .chainIsLonger(let head):
+            """
+            the region cannot start: \(head.source) has announced block \(head.height), and nodeos has not got that far. \
+            Link nodeos to that node. If its blocks are not the chain's, take it out of nodeos.p2p.peers, or stop it
+            """
         }
     }
 }

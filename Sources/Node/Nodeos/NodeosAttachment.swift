@@ -99,6 +99,12 @@ final class NodeosAttachment {
         nodeosGuard.judgeIncoming(block.header, signature: block.signature, isFromStranger: block.isFromStranger, facts)
     }
 
+    /// Call this once a second.
+    func passOnHandshakes() {
+        if let id = p2p?.localNode { handle(.p2p(.greeted(as: id))) }
+        if let head = p2p?.announcedHead { handle(.p2p(.announced(head))) }
+    }
+
     /// Completes with `NodeosGuard.Action.drained`.
     func drain(for purpose: Drain.Purpose) -> EventLoopFuture<Void> {
         guard !nodeosGuard.hasStopped else { return done }

@@ -8,7 +8,6 @@ import Gate
 extension NodeosAttachment {
     /// Call this once a second.
     func reviewProductionTests(areOn: Bool, probe: NodeosProbe?) {
-        if let id = p2p?.localNode { handle(.p2p(.greeted(as: id))) }
         var hindrance: ProductionTest.Hindrance? {
             guard areOn else { return .turnedOff }
             guard let p2p else { return .noGates }

@@ -18,8 +18,9 @@ struct PeerReport {
     var chain: Chain?
     /// They follow `chain`.
     var departures: [Departures.Departure] = []
-    /// It follows `departures`, unless it is clean.
+    /// It follows `departures`, unless it is clean and nothing follows it.
     var record = LeadingRecord()
+    var announcedHeight: UInt32?
 
     typealias Chain = GuardReport.Chain
     typealias Nodeos = GuardReport.Nodeos
@@ -60,11 +61,12 @@ struct PeerReport {
             out.writeBytes(report)
         }
         chain?.write(to: &out)
-        let hasRecord = record != LeadingRecord()
+        let hasRecord = record != LeadingRecord() || announcedHeight != nil
         if chain != nil, !departures.isEmpty || hasRecord { Departures.write(departures, to: &out) }
         if chain != nil, hasRecord {
             // No leader has the term 0.
             out.writeMultipleIntegers(record.failedInTerm ?? 0, record.expectedLoss, endianness: .little)
+            if let announcedHeight { out.writeInteger(announcedHeight, endianness: .little) }
         }
         return Array(buffer: out)
     }
@@ -104,6 +106,7 @@ extension PeerReport {
         departures = Departures.read(from: &input)
         guard let (term, loss) = input.readMultipleIntegers(endianness: .little, as: (Term, UInt8).self) else { return }
         record = LeadingRecord(failedInTerm: term == 0 ? nil : term, expectedLoss: loss)
+        announcedHeight = input.readInteger(endianness: .little)
     }
 }
 

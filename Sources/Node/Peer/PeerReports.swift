@@ -43,7 +43,8 @@ final class PeerReports {
             edit: group.replica.flagReport, nodeos: ofGuard.nodeos,
             // Only first-hand reports: each peer hears the others itself.
             regions: beacon?.watch.heard.values.map { PeerReport.SecondHandReport($0, at: beginning) } ?? [],
-            chain: ofGuard.chain, departures: leaders.departures.latest, record: ofGuard.record)
+            chain: ofGuard.chain, departures: leaders.departures.latest, record: ofGuard.record,
+            announcedHeight: ofGuard.announcedHeight)
     }
 
     /// - Parameter peer: nil for all.

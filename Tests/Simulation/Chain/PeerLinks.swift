@@ -48,7 +48,9 @@ extension Peer {
             shelve(block)
         case .vote(let vote):
             links.votes.received(vote.parsed, signatureEnd: vote.signatureEnd, link: port.number, at: now)
-        case .handshake, .request, .transaction: break
+        case .handshake(let head):
+            if let node = port.far?.nodeos { handle(.p2p(.announced(.init(height: head.number, by: node.label)))) }
+        case .request, .transaction: break
         }
         nodeos.receive(message, over: port)
     }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Configuration
 import Testing
 import Vocabulary
@@ -22,6 +23,27 @@ import Vocabulary
             #expect(try await gate.status.peers.map(\.address) == list.map(\.description))
         }
         for fake in [node, former, kept, new] { await fake.stop() }
+    }
+
+    @Test func onlyADialledNodeOfTheSameChainAnnouncesAHead() async throws {
+        let (node, listed) = (try await FakeNode.start(), try await FakeNode.start())
+        // A handshake's mark fills its chain id and its heights.
+        let chain = try #require(Checksum256([UInt8](repeating: 1, count: 32)))
+        try await TestGate.run(node: node.port, peers: [listed.port], chainID: chain) { gate in
+            let dialled = try await listed.wire(0)
+            _ = try await node.wire(0)
+            try await dialled.send(Frames.handshake(2, asStranger: false))
+            _ = try await gate.link(node, 1)
+            try await eventually("both have greeted") {
+                try await gate.on { $0.links.count(where: \.sawOutsideHandshake) } == 2
+            }
+            #expect(try await gate.on { $0.report.announcedHead } == nil)
+            try await dialled.send(Frames.handshake(1, asStranger: false))
+            try await eventually("the owner knows it") {
+                try await gate.onHandle { $0.announcedHead?.height } == 0x0101_0101
+            }
+        }
+        for fake in [node, listed] { await fake.stop() }
     }
 
     @Test func aSilentLinkStaysOpenButDoesNotCountAsWorking() async throws {

@@ -1,12 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import ProducerHA
 import Raft
 import Testing
 
 @testable import Guard
 @testable import Node
+@testable import ProducerHA
 
 @Suite struct NodeosGuardTests {
     @Test func aPeerThatDoesNotLeadSignsNothing() throws {
@@ -36,6 +36,19 @@ import Testing
         let entry = Entry(index: 2, term: 1, kind: .block, payload: bytes)
         _ = peer.value.step(.group(.replica(.applied(entry, .accepted, block))), peer.facts)
         #expect(isShown())
+    }
+
+    @Test func aBlockFromATestStaysHiddenOnStandbyAfterNodeosHasRestarted() throws {
+        let peer = try GuardRig()
+        peer.groupState.region.activity = .standby
+        let (id, slot) = (BlockID(number: 200, digest: .zero), BlockTimestamp(slot: 200))
+        #expect(peer.value.mayShow(id, madeBy: nil, at: slot, peer.facts))
+        #expect(peer.value.standing(ofNamed: id, peer.facts) == .unproved)
+        peer.value.productionTest.begin(for: Name(rawValue: 1), in: slot, resumeDue: peer.facts.now)
+        peer.value.productionTest.sawUnprovedBlock(in: slot)
+        peer.value.nodeosEnded()
+        #expect(!peer.value.mayShow(id, madeBy: nil, at: slot, peer.facts))
+        #expect(peer.value.standing(ofNamed: id, peer.facts) == .doubtful)
     }
 
     @Test func aNewStatusIsRecordedAndPassedOn() throws {

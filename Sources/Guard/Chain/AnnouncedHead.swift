@@ -1,0 +1,40 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Raft
+
+/// The head that a listed node has named in a p2p handshake. It proves no block, but a sole producer that starts below it
+/// would sign published heights again. So it can keep the group from starting, and never lets it start.
+package struct AnnouncedHead: Hashable, Sendable {
+    /// It outlasts its link by so much, because links end whenever nodeos is to ask for blocks again.
+    fileprivate static let memory = Duration.seconds(15)
+
+    package let height: UInt32
+    /// For the operator.
+    package let source: String
+
+    package init(height: UInt32, by source: String) { (self.height, self.source) = (height, source) }
+
+    /// The head of a guarded nodeos can be one block that was never committed.
+    fileprivate func showsBlocks(above other: UInt32) -> Bool { height > other && height - other > 1 }
+}
+
+extension NodeosGuard {
+    mutating func note(_ head: AnnouncedHead, at now: Instant) {
+        if head.height >= ownAnnouncedHead(at: now)?.height ?? 0 { announced = (head, now) }
+    }
+
+    /// Among other producers, the chain grows without the group, and a height says nothing about its blocks.
+    func ownAnnouncedHead(at now: Instant) -> AnnouncedHead? {
+        guard producers == .all, let announced, now - announced.at < AnnouncedHead.memory else { return nil }
+        return announced.head
+    }
+
+    /// What the gate of any linked peer has heard of public blocks above this height.
+    func announcedHead(above height: UInt32, at now: Instant) -> AnnouncedHead? {
+        guard producers == .all else { return nil }
+        let reported = peers.sorted { $0.key < $1.key }.compactMap { peer, report in
+            report.announcedHeight.map { AnnouncedHead(height: $0, by: "a p2p peer of peer \(peer)") }
+        }
+        return ([ownAnnouncedHead(at: now)].compactMap(\.self) + reported).first { $0.showsBlocks(above: height) }
+    }
+}

@@ -1,0 +1,83 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import Testing
+
+@testable import Guard
+@testable import Node
+@testable import ProducerHA
+
+/// The group's own head is block 100.
+@Suite struct BaseSearchTests {
+    let peer: GuardRig
+    let own: BlockID
+
+    init() throws {
+        peer = try GuardRig()
+        own = try #require(peer.groupState.head?.block.id)
+    }
+
+    private func block(_ number: UInt32) -> BlockID { BlockID(number: number, digest: .zero) }
+
+    private func hindrance(at id: BlockID, isForced: Bool = false, isFromOutside: Bool = false) -> BaseSearch.Hindrance?
+    {
+        let end = ChainEnd(id, isFromOutside: isFromOutside, isAtRest: true, wallClock: 0)
+        return peer.value.hindrance(toStartingAt: end, isForced: isForced, peer.facts)
+    }
+
+    private func hearOfLaterRegion(endingAt head: BlockID) {
+        peer.facts.replica.regions = RegionWatch(others: ["west"])
+        let west = RegionReport(
+            name: "west", epoch: 9, activity: .standby, activatedEpoch: 8, isCurrent: true, head: head)
+        peer.facts.replica.regions.hear(west, from: PeerID(1), at: peer.facts.now)
+    }
+
+    @Test(arguments: [false, true]) func anAbandonedBlockNeverReplacesTheCommittedOne(isForced: Bool) {
+        for id in [block(99), block(100)] {
+            #expect(hindrance(at: id, isForced: isForced) == .lacksCommittedBlock(height: 100))
+        }
+        for id in [own, block(101)] { #expect(hindrance(at: id, isForced: isForced) == nil) }
+        #expect((hindrance(at: block(100), isForced: isForced, isFromOutside: true) == nil) == isForced)
+    }
+
+    @Test func onlyForceGivesUpAnotherRegionsBlocks() {
+        hearOfLaterRegion(endingAt: block(120))
+        #expect(hindrance(at: block(119)) == .lacksCommittedBlock(height: 120))
+        #expect(hindrance(at: block(119), isForced: true) == nil && hindrance(at: block(120)) == nil)
+        hearOfLaterRegion(endingAt: block(95))
+        #expect(hindrance(at: own) == .lacksCommittedBlock(height: 95))
+        #expect(hindrance(at: block(95), isForced: true) == nil)
+    }
+
+    @Test func aSoleProducerDoesNotStartBelowTheBlocksOfAListedNode() {
+        let head = AnnouncedHead(height: 110, by: "10.0.0.9:9876")
+        for head in [head, AnnouncedHead(height: 100, by: "10.0.0.2:9876")] {
+            _ = peer.value.step(.p2p(.announced(head)), peer.facts)
+        }
+        #expect(hindrance(at: block(108)) == .chainIsLonger(head))
+        #expect(hindrance(at: block(109)) == nil, "that node's last block may be uncommitted")
+        #expect(hindrance(at: block(108), isForced: true) == nil)
+        peer.facts.now = peer.facts.now + .seconds(15)
+        #expect(hindrance(at: block(108)) == nil, "the node is no longer linked")
+    }
+
+    @Test func theAnnouncedHeightFollowsAllThatReleasedVersionsRead() {
+        let plain = PeerReport(chain: .init(acceptsOtherProducers: false))
+        var longer = plain
+        longer.announcedHeight = 110
+        #expect(longer.encoded().starts(with: plain.encoded() + [0]), "no departures")
+        #expect([plain, longer].map { PeerReport(encoded: $0.encoded())?.announcedHeight } == [nil, 110])
+    }
+
+    @Test func aTakeOverWaitsWhileLateBlocksKeepArriving() {
+        var progress = BootstrapProgress()
+        var now = Instant(nanoseconds: 0)
+        for (height, gap) in [(101, 500), (102, 950), (103, 500)] as [(UInt32, Int)] {
+            progress.observe([block(height)], at: now)
+            now = now + .milliseconds(gap)
+            #expect(progress.endOfRest(isShort: true, at: now) != nil)
+        }
+        #expect(progress.endOfRest(isShort: true, at: now + .milliseconds(500)) == nil)
+    }
+}
