@@ -44,6 +44,11 @@ extension Facts {
             return "the finalizer policy is not known"
         }
         guard !machines.isEmpty else { return nil }
+        // As in `dependencies`, one peer without a broker is enough.
+        let brokers = candidates.flatMap { $0.evidence?.services ?? [] }.filter { $0.kind == .broker }
+        if let broker = brokers.first(where: { isPlaceUnknown($0.address) }) {
+            return "the broker at \(broker.address) may run there"
+        }
         let doubts: [String] = candidates.compactMap { status in
             guard let services = status.evidence?.services else {
                 return status.nodeos.map { _ in
@@ -51,11 +56,15 @@ extension Facts {
                 }
             }
             if let need = needForBlocks(of: status, on: machines) { return need.text }
-            return services.first { peers(at: $0.address).isEmpty && !isNumeric(host: host(of: $0.address)) }.map {
+            return services.first { isPlaceUnknown($0.address) }.map {
                 "the \($0.kind.rawValue) at \($0.address) may run there"
             }
         }
         return doubts.count == candidates.count ? doubts.first : nil
+    }
+
+    private func isPlaceUnknown(_ address: String) -> Bool {
+        peers(at: address).isEmpty && !isNumeric(host: host(of: address))
     }
 
     private func dies(_ address: String, with lost: Set<Int>) -> Bool {

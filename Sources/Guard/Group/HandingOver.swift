@@ -18,7 +18,7 @@ package enum NodeosFault: Hashable, Sendable {
 
 extension NodeosGuard {
     package func fault(_ facts: Facts) -> NodeosFault? {
-        let isOverdue = !commonLateness.isProved && isBlockOverdue(facts)
+        let isOverdue = isBlockOverdue(facts)
         guard isOverdue || !isHealthy(facts), !holdsSurvivorsBlock(facts) else { return nil }
         if let obstacle = obstacle(facts) { return .obstacle(obstacle) }
         if let blocks = lag(facts) { return .lag(blocks: blocks) }
@@ -35,7 +35,11 @@ extension NodeosGuard {
         result.expectedLoss = record.forOthers.expectedLoss
         result.isInTurn = turnEndsIn(facts) ?? .zero != .zero
         // Only the end of a turn shows whether blocks are still dropped, and a hand-over within it can cost more.
-        if case .droppedBlocks = record.shortfall, result.isInTurn { result.expectedLoss = 0 }
+        if case .droppedBlocks = record.shortfall, result.isInTurn || record.haveDropsCeased { result.expectedLoss = 0 }
+        if awaitsRecovery(facts) {
+            result.hasNodeosFault = false
+            if record.shortfall == .emptySlots { result.expectedLoss = 0 }
+        }
         return result
     }
 
@@ -45,7 +49,10 @@ extension NodeosGuard {
     }
 
     /// Must be called after anything that may have given a leader a reason to hand over.
-    mutating func reviewLeadership(_ facts: Facts) { if facts.isLeader { actions.append(.reviewLeadership) } }
+    mutating func reviewLeadership(_ facts: Facts) {
+        watchLateness(facts)
+        if facts.isLeader { actions.append(.reviewLeadership) }
+    }
 
     mutating func handOver(to successor: PeerID, _ reason: HandOverPolicy.Reason, _ facts: Facts) {
         let fault = fault(facts)
@@ -54,7 +61,7 @@ extension NodeosGuard {
             return beginDrain(for: .transfer(to: successor), facts)
         }
         let isOverdue = isBlockOverdue(facts)
-        if isOverdue { commonLateness.handedOver() }
+        if !status.isPortClosed { commonLateness.handedOver(in: facts.replica.raft.term, at: facts.now) }
         if isOverdue || onlyLacksBlocks(fault) {
             noteMissingBlocks(isProved: false, facts)
         }

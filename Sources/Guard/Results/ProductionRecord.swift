@@ -12,7 +12,7 @@ package struct ProductionRecord {
     package enum Shortfall: Hashable, Sendable {
         case emptySlots
         case failedTest
-        /// The chain has dropped at least so many blocks of each of two turns.
+        /// The chain has dropped at least so many blocks of two recent turns.
         case droppedBlocks(Int)
         /// This machine's clock is so far from the other peers'.
         case clock(Duration)
@@ -40,6 +40,8 @@ package struct ProductionRecord {
     }
 
     private static let retryInterval = Duration.seconds(60)
+    /// A loss repeats one that lies at most so many turns back.
+    private static let turnsRemembered = 3
     /// One measurement can be wrong, and a clock may be stepped back at once.
     private static let clockPatience = Duration.seconds(2)
 
@@ -51,7 +53,11 @@ package struct ProductionRecord {
     fileprivate var owesSlotsAfter = BlockTimestamp(slot: 0)
     private var failure: Setback?
     private var restsSince: Instant?
-    private var droppedInLastTurn = 0
+    /// In the latest turns that this peer has produced.
+    private var recentDrops: [Int] = []
+    /// In a row, whoever has produced them.
+    private var goodTurns = 0
+    private var retryAfterDrops = RetryPause()
     private var clockOffSince: Instant?
     private var clockShortfall: Shortfall?
 
@@ -62,6 +68,8 @@ package struct ProductionRecord {
     }
 
     package var hasFailure: Bool { failure != nil }
+    /// True a turn before the followers forget their own drops, which would else look like a reason to hand over.
+    var haveDropsCeased: Bool { goodTurns >= Self.turnsRemembered - 1 }
     var isClockOff: Bool { clockOffSince != nil }
     /// A nodeos that asks may only have to confirm its head, or to restore the queue's order.
     fileprivate var toleratedEmptySlots: Int { lastRequest == .noRequest ? 1 : 3 }
@@ -98,7 +106,7 @@ package struct ProductionRecord {
     mutating func passedTest() { if failure?.isTestable == true { failure = nil } }
 
     /// nodeos is no longer told to produce.
-    mutating func stoppedProducing() { (emptySlots, lastRequest, droppedInLastTurn) = (nil, .noRequest, 0) }
+    mutating func stoppedProducing() { (emptySlots, lastRequest, recentDrops) = (nil, .noRequest, []) }
 
     /// It may come back with another configuration. It has to prove that, but is worth a try.
     mutating func nodeosEnded() {
@@ -116,22 +124,28 @@ package struct ProductionRecord {
 
     /// - Parameter term: nil unless this peer has produced since before the turn.
     mutating func turnWasSettled(dropped: Int, ledIn term: Term?) {
-        let repeated = min(dropped, droppedInLastTurn)
-        droppedInLastTurn = term == nil ? 0 : dropped
+        let repeated = min(dropped, recentDrops.max() ?? 0)
+        recentDrops = term == nil ? [] : (recentDrops + [dropped]).suffix(Self.turnsRemembered)
+        goodTurns = dropped < HandOverPolicy.worthwhileGain ? min(goodTurns + 1, Self.turnsRemembered) : 0
         if let term, repeated >= HandOverPolicy.worthwhileGain {
             failure = Setback(shortfall: .droppedBlocks(repeated), term: term, isTestable: false)
         }
-        guard dropped < HandOverPolicy.worthwhileGain, case .droppedBlocks = failure?.shortfall else { return }
+        guard goodTurns == Self.turnsRemembered, case .droppedBlocks = failure?.shortfall else { return }
+        retryAfterDrops = RetryPause()
         if term != nil { failure = nil } else { failure?.stillApplies = false }
     }
 
     /// Call this once a second. A cause can end unseen, for example when a wallet is unlocked. So while no peer makes blocks,
-    /// a follower offers another try now and then: there is nothing to lose.
+    /// a follower offers another try now and then: there is nothing to lose. After dropped blocks, it waits longer.
     mutating func offerRetry(isLeader: Bool, isLeaderFailing: Bool = false, at now: Instant) {
         let makesNone = failure?.shortfall == .emptySlots || failure?.shortfall == .failedTest && isLeaderFailing
-        let rests = !isLeader && makesNone && failure?.stillApplies == true
+        let losesSome = if case .droppedBlocks = failure?.shortfall { true } else { false }
+        let rests = !isLeader && (makesNone || losesSome) && failure?.stillApplies == true
         restsSince = rests ? restsSince ?? now : nil
-        if now - (restsSince ?? now) >= Self.retryInterval { failure?.stillApplies = false }
+        guard now - (restsSince ?? now) >= (losesSome ? retryAfterDrops.length : Self.retryInterval) else { return }
+        failure?.stillApplies = false
+        restsSince = nil
+        if losesSome { retryAfterDrops.extend() }
     }
 
     /// Call this once a second.

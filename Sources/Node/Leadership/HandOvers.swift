@@ -87,7 +87,7 @@ extension ProductionRecord.Shortfall {
         switch self {
         case .emptySlots: NodeosFault.overdueBlock.text
         case .failedTest: "the local nodeos has failed its production test"
-        case .droppedBlocks(let count): "the chain has dropped \(count) or more blocks of each of its last two turns"
+        case .droppedBlocks(let count): "the chain has dropped \(count) or more blocks of two of its recent turns"
         case .clock(let offset): "its clock differs from the other peers' by \(Int(offset.inMilliseconds)) ms"
         }
     }

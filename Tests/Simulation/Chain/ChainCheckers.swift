@@ -251,7 +251,7 @@ final class ChainCheckers {
 
     func noteSettled(_ turn: Turn, dropped: Int) {
         guard dropped > 1, shortTurns.insert(turn).inserted else { return }
-        if plan.ownTurns.last(where: { $0 < turn }).map(shortTurns.contains) == true {
+        if plan.ownTurns.filter({ $0 < turn }).suffix(3).contains(where: shortTurns.contains) {
             repeatedLosses.append(turn.end)
         }
     }

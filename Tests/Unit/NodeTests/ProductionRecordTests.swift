@@ -27,7 +27,10 @@ import Testing
         #expect(record.forOthers == LeadingRecord())
     }
 
-    @Test(arguments: [([9], 0), ([9, 0, 9], 0), ([1, 1, 1], 0), ([9, 4], 4), ([9, 4, 0], 0)] as [([Int], UInt8)])
+    @Test(
+        arguments: [
+            ([9], 0), ([9, 0, 0, 9], 9), ([9, 0, 0, 0, 9], 0), ([1, 1, 1], 0), ([9, 4], 4), ([9, 4, 0, 1, 0], 0),
+        ] as [([Int], UInt8)])
     func droppedBlocksCountWhenTheyRepeat(turns: [Int], loss: UInt8) {
         var (leader, follower) = (ProductionRecord(), ProductionRecord())
         for dropped in turns {
@@ -48,15 +51,45 @@ import Testing
         #expect(losses == [0, 0, loss, 0])
     }
 
-    @Test func latenessIsCommonFromTheSecondTryUntilAWholeTurn() {
+    @Test func aPeerWhoseBlocksWereDroppedIsTriedEverMoreRarely() {
+        var record = ProductionRecord()
+        let minutes = (Int64(0)...80).filter { minute in
+            for _ in 1...2 { record.turnWasSettled(dropped: 3, ledIn: record.shortfall == nil ? 7 : nil) }
+            record.offerRetry(isLeader: false, at: at(60 * minute))
+            return record.shortfall == nil
+        }
+        #expect(minutes == [10, 31, 72])
+    }
+
+    @Test func latenessIsCommonOnceLeadershipHasGoneRound() {
         var lateness = CommonLateness()
-        lateness.handedOver()
-        #expect(!lateness.isProved)
-        lateness.handedOver()
-        for slot: UInt32 in 1...23 where slot != 12 { lateness.blockWasCommitted(in: BlockTimestamp(slot: slot)) }
-        #expect(lateness.isProved)
-        lateness.blockWasCommitted(in: BlockTimestamp(slot: 24))
-        #expect(!lateness.isProved)
+        lateness.handedOver(in: 5, at: at(0))
+        #expect(!lateness.isProved(in: 7, at: at(1)) && lateness.isProved(in: 8, at: at(1)))
+        #expect(!lateness.isProved(in: 8, at: at(600)))
+        lateness.handedOver(in: 8, at: at(600))
+        #expect(lateness.isProved(in: 11, at: at(1799)) && !lateness.isProved(in: 11, at: at(1800)))
+    }
+
+    @Test(arguments: [(false, 24), (true, 36)] as [(Bool, UInt32)])
+    func latenessEndsWithAWholeTurnWithoutAStall(stalls: Bool, end: UInt32) {
+        var lateness = CommonLateness()
+        lateness.handedOver(in: 5, at: at(0))
+        lateness.watch(hasFault: stalls, hasSuccessor: true, at: at(1))
+        let found = (UInt32(1)...50).first { slot in
+            if slot != 12 { lateness.blockWasCommitted(in: BlockTimestamp(slot: slot)) }
+            return !lateness.isProved(in: 8, at: at(2))
+        }
+        #expect(found == end)
+    }
+
+    @Test func commonLatenessExcusesOnlyAShortOrSharedFault() {
+        var lateness = CommonLateness()
+        lateness.handedOver(in: 5, at: at(0))
+        let verdicts = [true, false, false, true, true, true].enumerated().map { second, hasSuccessor in
+            lateness.watch(hasFault: true, hasSuccessor: hasSuccessor, at: at(Int64(second)))
+            return lateness.toleratesFault(in: 8, at: at(Int64(second)))
+        }
+        #expect(verdicts == [true, true, true, true, true, false])
     }
 
     @Test func aWrongClockIsRememberedAfterTheLeadersDeath() throws {
