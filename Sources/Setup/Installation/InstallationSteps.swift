@@ -67,9 +67,11 @@ struct InstallationSteps {
             ["prodha setup --install \(machine.name).tar --start"] + last)
     }
 
-    /// - Parameter preparation: what must be done when the other machines run, and before the group produces.
+    /// - Parameter preparation: what must be done before the group produces.
     func start(after old: Producer?, preparation: [SetupStep]) -> [SetupStep] {
-        let steps = [preface] + plan.machines.filter { $0 != old?.machine }.map { step(for: $0) } + preparation
+        let script = SetupStep(["If you have a failover script, switch it off for good."])
+        let others = plan.machines.filter { $0 != old?.machine }.map { step(for: $0) }
+        let steps = preparation + (old == nil ? [] : [script]) + [preface] + others
         let region = old?.machine.region ?? plan.regions[0].name
         let operators = plan.machines.first { $0.region == region && $0 != old?.machine } ?? plan.machines[0]
         let activate: ShellCommand = "prodha activate\(plan.configOption)"
