@@ -349,6 +349,12 @@ for target in compiled {
     target.swiftSettings = (target.swiftSettings ?? []) + strict
 }
 
+// No block waits for these layers, and their code is a large part of an idle peer's memory.
+let small: Set = ["API", "Checks", "Configuration", "Console", "Operations", "Setup", "prodha"]
+for target in layers where small.contains(target.name) {
+    target.swiftSettings?.append(.unsafeFlags(["-Osize"], .when(configuration: .release)))
+}
+
 if let library = prebuilt.first {
     for target in compiled {
         target.dependencies.removeAll { if case .productItem = $0 { true } else { false } }
