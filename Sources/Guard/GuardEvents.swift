@@ -139,7 +139,7 @@ extension NodeosGuard {
             }
             proposeHeld(bytes, facts)
         case .greeted(let id): nodeosGreeted(as: id)
-        case .announced(let head): note(head, at: facts.now)
+        case .announced(let head): announced.note(head, at: facts.now)
         case .linksLost: driveControl(.linksLost, facts)
         }
     }

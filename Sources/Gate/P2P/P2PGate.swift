@@ -67,6 +67,8 @@ final class P2PGate {
     private var uncheckedBytes = 0
     /// From the local nodeos's last handshake.
     var localNodeID: P2PNodeID?
+    /// Until the owner has read a report, even if the link ends before.
+    var announced = AnnouncementMemory(for: .seconds(3))
     var counters = StatusDocument.P2P()
     private(set) var turnedAway: UInt64 = 0
     /// Why hosts were refused since the last sweep or the end of a link. A flood then costs only the system's calls.

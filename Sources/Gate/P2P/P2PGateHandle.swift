@@ -107,7 +107,7 @@ public final class P2PGateHandle {
     public var localNode: String? { calls.report.localNode }
     /// The nodes at the other end of all links, and of the working ones that carry blocks.
     public var outsideNodes: (all: [String], withBlocks: [String]) { calls.report.outsideNodes }
-    /// The highest one on the present links.
+    /// The highest one on the present links, and on those that have just ended.
     package var announcedHead: AnnouncedHead? { calls.report.announcedHead }
     public var linkEvidence: P2PLinkEvidence { calls.report.linkEvidence }
     /// The finalizer keys with which the local nodeos has voted since the gate started.

@@ -123,6 +123,8 @@ extension P2PLink {
         }
         if let block = message.block {
             known.insert(block.id)
+            // A node that is in step sends no further handshakes.
+            if let head = announcedHead, block.id.blockNumber > head.height { announce(height: block.id.blockNumber) }
             return .queue(.block(block, frame: frame.bytes))
         }
         if let vote = message.vote {
@@ -140,7 +142,13 @@ extension P2PLink {
             let head = handshake.content.withUnsafeReadableBytes(P2PMessageLayout.head(inHandshake:)),
             head.chainID == gate.facts.chainID
         else { return }
-        announcedHead = AnnouncedHead(height: head.height, by: outsideAddress)
+        announce(height: head.height)
+    }
+
+    private func announce(height: UInt32) {
+        let head = AnnouncedHead(height: height, by: outsideAddress)
+        announcedHead = head
+        gate.announced.note(head, at: gate.now())
     }
 
     // MARK: - From the local nodeos

@@ -2,12 +2,9 @@
 
 import Raft
 
-/// The head that a listed node has named in a p2p handshake. It proves no block, but a sole producer that starts below it
+/// The head that a listed node has named in a p2p handshake, or has sent. It proves no block, but a sole producer that starts below it
 /// would sign published heights again. So it can keep the group from starting, and never lets it start.
 package struct AnnouncedHead: Hashable, Sendable {
-    /// It outlasts its link by so much, because links end whenever nodeos is to ask for blocks again.
-    fileprivate static let memory = Duration.seconds(15)
-
     package let height: UInt32
     /// For the operator.
     package let source: String
@@ -18,15 +15,25 @@ package struct AnnouncedHead: Hashable, Sendable {
     fileprivate func showsBlocks(above other: UInt32) -> Bool { height > other && height - other > 1 }
 }
 
-extension NodeosGuard {
-    mutating func note(_ head: AnnouncedHead, at now: Instant) {
-        if head.height >= ownAnnouncedHead(at: now)?.height ?? 0 { announced = (head, now) }
+/// Keeps the highest announcement for a while. Links end whenever nodeos is to ask for blocks again, and within milliseconds
+/// if the other node lacks the first block that nodeos asks for.
+package struct AnnouncementMemory {
+    private let length: Duration
+    private var highest: (head: AnnouncedHead, at: Instant)?
+
+    package init(for length: Duration) { self.length = length }
+
+    package mutating func note(_ new: AnnouncedHead, at now: Instant) {
+        if new.height >= head(at: now)?.height ?? 0 { highest = (new, now) }
     }
 
+    package func head(at now: Instant) -> AnnouncedHead? { highest.flatMap { now - $0.at < length ? $0.head : nil } }
+}
+
+extension NodeosGuard {
     /// Among other producers, the chain grows without the group, and a height says nothing about its blocks.
     func ownAnnouncedHead(at now: Instant) -> AnnouncedHead? {
-        guard producers == .all, let announced, now - announced.at < AnnouncedHead.memory else { return nil }
-        return announced.head
+        producers == .all ? announced.head(at: now) : nil
     }
 
     /// What the gate of any linked peer has heard of public blocks above this height.

@@ -39,7 +39,7 @@ extension NodeosGuard {
 
     private func isBeyondOwnBlocks(_ id: BlockID, at slot: BlockTimestamp?, _ facts: Facts) -> Bool {
         // The rest relies on the signature gate, past which a nodeos with its own key signs in a test.
-        guard !productionTest.hasMadeRival else { return false }
+        guard !productionTest.mayBeRival(in: slot) else { return false }
         guard let last = facts.state.lastBlock?.block else { return true }
         // The signature gate allows only one uncommitted block.
         if producers == .all, id.blockNumber > last.number &+ 1 { return true }

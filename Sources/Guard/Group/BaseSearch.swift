@@ -96,18 +96,15 @@ extension NodeosGuard {
         if facts.replica.need == .chain {
             return actions.append(.perform(.bootstrap(.init(chainID: chainID, base: nil))))
         }
-        guard let end = findChainEnd(on: chainID, facts) else { return }
+        guard var end = findChainEnd(on: chainID, facts) else { return }
         switch facts.replica.base(at: end) {
         case .chainEnd:
-            if let hindrance = hindrance(toStartingAt: end, isForced: baseSearch.isForced, facts) {
-                // While heads move, the blocks may still come.
-                if end.isAtRest { baseSearch.hindrance = hindrance }
-                break
-            }
-            guard baseSearch.fetching == nil else { break }
+            guard checkStart(at: end, facts), baseSearch.fetching == nil else { break }
             baseSearch.fetching = (end.id, chainID)
             actions.append(.call(.base, .rawBlock(end.id)))
-        case .provisional(let head): start(at: head.block.id, head.bytes, chainID: chainID, facts)
+        case .provisional(let head):
+            end.id = head.block.id
+            if checkStart(at: end, facts) { start(at: end.id, head.bytes, chainID: chainID, facts) }
         case .notYet: break
         case .undecidable(let height):
             baseSearch.hindrance = .undecidedBlock(height: height, chainEnd: end.id.blockNumber)
@@ -171,27 +168,20 @@ extension NodeosGuard {
         }.max { $0.blockNumber < $1.blockNumber }
     }
 
-    func hindrance(toStartingAt end: ChainEnd, isForced: Bool, _ facts: Facts) -> BaseSearch.Hindrance? {
-        if let lost = committedBlock(lostAt: end, isForced: isForced, facts) {
+    /// - Returns: whether nothing hinders it.
+    private mutating func checkStart(at end: ChainEnd, _ facts: Facts) -> Bool {
+        guard let hindrance = hindrance(toStartingAt: end, isForced: baseSearch.isForced, facts) else { return true }
+        // While heads move, the blocks may still come.
+        if end.isAtRest { baseSearch.hindrance = hindrance }
+        return false
+    }
+
+    package func hindrance(toStartingAt end: ChainEnd, isForced: Bool, _ facts: Facts) -> BaseSearch.Hindrance? {
+        if let lost = facts.replica.committedBlock(lostAt: end, isForced: isForced) {
             return .lacksCommittedBlock(height: lost.blockNumber)
         }
         // The nodes of a region that is given up have a longer chain.
         return isForced ? nil : announcedHead(above: end.id.blockNumber, at: facts.now).map { .chainIsLonger($0) }
-    }
-
-    /// The committed block that a start at `end` would give up without the operator's consent. Force gives up only the blocks
-    /// of other regions, and own ones that the chain has replaced.
-    private func committedBlock(lostAt end: ChainEnd, isForced: Bool, _ facts: Facts) -> BlockID? {
-        let own = facts.state.head?.block.id
-        let isLost = { (id: BlockID) in end.id != id && end.id.blockNumber <= id.blockNumber }
-        let isReplaced = facts.replica.wasOvertaken || end.isFromOutside && end.id.blockNumber == own?.blockNumber
-        if let own, isLost(own), !(isForced && isReplaced) { return own }
-        guard !isForced else { return nil }
-        switch facts.replica.regions.continuation(of: facts.state) {
-        case .ownHead: return nil
-        case .block(let last): return isLost(last) ? last : nil
-        case .overtaken(_, let last): return end.id == own ? last : nil
-        }
     }
 
     mutating func baseWasFetched(_ result: Result<NodeosAnswer, NodeosFailure>, _ facts: Facts) {
@@ -214,5 +204,22 @@ extension NodeosGuard {
         guard baseSearch.isForced || objection == nil else { return endActivation(.refused(.busy)) }
         change.base = bytes
         endActivation(.found(change))
+    }
+}
+
+extension Replica {
+    /// The committed block that a start at `end` would give up without the operator's consent. Force gives up only the blocks
+    /// of other regions, and own ones that the chain has replaced.
+    package func committedBlock(lostAt end: ChainEnd, isForced: Bool) -> BlockID? {
+        let own = state.head?.block.id
+        let isLost = { (id: BlockID) in end.id != id && end.id.blockNumber <= id.blockNumber }
+        let isReplaced = wasOvertaken || end.isFromOutside && end.id.blockNumber == own?.blockNumber
+        if let own, isLost(own), !(isForced && isReplaced) { return own }
+        guard !isForced else { return nil }
+        switch regions.continuation(of: state) {
+        case .ownHead: return nil
+        case .block(let last): return isLost(last) ? last : nil
+        case .overtaken(_, let last): return end.id == own ? last : nil
+        }
     }
 }

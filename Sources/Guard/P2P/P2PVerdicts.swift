@@ -64,7 +64,7 @@ extension NodeosGuard {
     /// nodeos may have made blocks irreversible that the chain lacks. After a change of the region, the log may lack the
     /// heights at which that would show, and nodeos would only seem to be behind. A superseded region compares nothing.
     private func isNodeosInDoubt(_ facts: Facts) -> Bool {
-        guard !productionTest.hasMadeRival else { return true }
+        guard !productionTest.mayHaveRival else { return true }
         let region = facts.state.region
         let mayHaveLostBlocks = producers == .all && region.activatedEpoch > 1
         let isCompared = status.condition == .well && region.superseded == nil

@@ -55,7 +55,18 @@ package struct ProductionTest {
     /// Each further test would make another rival block, so there is none until nodeos has restarted.
     private(set) var hasOwnKey = false
     /// Such a block can outlast a restart in nodeos's data.
-    private(set) var hasMadeRival = false
+    private var hasMadeRival = false
+    /// An attempt has ended without a request. So nodeos may have signed by itself unseen, or may do so when a late `resume`
+    /// arrives. Only a request for a later block of the chain disproves that.
+    private var isUnexplained = false
+
+    /// nodeos may have a block of the producer that has not passed the signature gate.
+    var mayHaveRival: Bool { hasMadeRival || isUnexplained }
+
+    /// - Parameter slot: nil if it is not known.
+    func mayBeRival(in slot: BlockTimestamp?) -> Bool {
+        mayHaveRival || attempt.map { $0.result == nil && slot ?? $0.slot >= $0.slot } ?? false
+    }
 
     /// Nil while one of these producers is untested. A failure also stands after its producer has left the schedule.
     func result(for producers: [Name]) -> Result? {
@@ -99,6 +110,7 @@ package struct ProductionTest {
     /// - Returns: nil if the attempt has decided nothing.
     mutating func end(isComplete: Bool, at now: Instant, wallClock: Int64) -> Result? {
         guard let attempt = attempt.take() else { return nil }
+        isUnexplained = attempt.result == nil
         guard !hasOwnKey else { return .failed(.ownKey) }
         let result = attempt.result ?? .failed(.noRequest)
         guard result != .passed else {
@@ -117,7 +129,7 @@ package struct ProductionTest {
     // MARK: - Other evidence
 
     mutating func madeBlock(of producer: Name, at now: Instant, wallClock: Int64) {
-        lastBlock = wallClock
+        (lastBlock, isUnexplained) = (wallClock, false)
         prove(producer, at: now)
     }
 
@@ -136,7 +148,10 @@ package struct ProductionTest {
         authorities = new
     }
 
-    mutating func forgetResults() { (results, misses, attempt, calm) = ([:], [:], nil, nil) }
+    mutating func forgetResults() {
+        if let attempt, attempt.result == nil { isUnexplained = true }
+        (results, misses, attempt, calm) = ([:], [:], nil, nil)
+    }
 
     /// It may come back with another configuration.
     mutating func nodeosEnded() {

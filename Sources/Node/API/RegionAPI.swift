@@ -2,6 +2,7 @@
 
 import API
 import Antelope
+import Gate
 import HTTP
 import NIOCore
 import ProducerHA
@@ -105,6 +106,8 @@ struct RegionAPI: APISection {
         if let hex = body.base {
             let (bytes, header) = try parseBase(hex)
             if !isForced { try requireContinuation(from: header) }
+            // A switch has stopped the other region at this very block.
+            if !isForced, body.switch == nil { try requireEndOfChain(at: header.id) }
             change.base = bytes
         } else if body.switch == nil || isForced, let bootstrap {
             // With a nodeos, the region starts at the chain's head. Only a rollback continues from the region's own.
@@ -219,6 +222,19 @@ struct RegionAPI: APISection {
         }
         do { return (bytes, try SignedBlock(checking: bytes).header) } catch {
             throw rejection(.malformedBlock, "base: \(error)")
+        }
+    }
+
+    /// Throws if others are known to have later blocks.
+    private func requireEndOfChain(at base: BlockID) throws {
+        let end = ChainEnd(base, isFromOutside: false, isAtRest: true, wallClock: 0)
+        if let lost = group.replica.committedBlock(lostAt: end, isForced: false) {
+            throw rejection(
+                .baseRefused, "another region has committed block \(lost.blockNumber): only a forced switch goes back")
+        }
+        guard let attachment else { return }
+        if let hindrance = attachment.nodeosGuard.hindrance(toStartingAt: end, isForced: false, attachment.facts) {
+            throw rejection(.baseRefused, hindrance.text)
         }
     }
 

@@ -149,6 +149,21 @@ extension Acceptance {
             }
         }
 
+        @Test func aBaseBelowAnotherRegionsHeadIsRefused() async throws {
+            try await withRegions { regions in
+                try await regions.start()
+                var chain = try Chain()
+                let blocks = try chain.next(3)
+                try await produces(regions.east)
+                try await regions.east.commit(blocks)
+                let before = try await epoch(regions.east)
+                try #require(try await post(regions.east, "deactivate", [:]).status == 200)
+                try await hears(regions.west, "standby", atLeast: before + 1)
+                try await post(regions.west, "activate", ["base": .string(blocks[1].hex)]).error(409, "base_refused")
+                try #require(try await post(regions.west, "activate", ["base": .string(blocks[2].hex)]).status == 200)
+            }
+        }
+
         /// A base that would undo what the region committed is refused unless it is forced.
         @Test func aBaseBelowTheHeadIsRefused() async throws {
             try await withRegions { regions in

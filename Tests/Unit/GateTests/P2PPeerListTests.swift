@@ -46,6 +46,21 @@ import Vocabulary
         for fake in [node, listed] { await fake.stop() }
     }
 
+    @Test func aDialledNodesLastBlockIsRememberedAfterItsLink() async throws {
+        let (node, listed) = (try await FakeNode.start(), try await FakeNode.start())
+        let height = Frames.id(Frames.blocks[5]).blockNumber
+        try await TestGate.run(node: node.port, peers: [listed.port]) { gate in
+            let (dialled, local) = (try await listed.wire(0), try await node.wire(0))
+            let start = try await gate.on { $0.now() }
+            try await dialled.send(Frames.handshake(0, asStranger: false) + Frames.block(5))
+            try await eventually("the block counts") { try await gate.on { $0.report.announcedHead?.height } == height }
+            await dialled.close()
+            try await local.closes()
+            #expect(try await gate.on { $0.announced.head(at: start)?.height } == height)
+        }
+        for fake in [node, listed] { await fake.stop() }
+    }
+
     @Test func aSilentLinkStaysOpenButDoesNotCountAsWorking() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in

@@ -1,12 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Raft
 import Testing
 
 @testable import Guard
 @testable import Node
 @testable import ProducerHA
+@testable import Raft
 
 /// The group's own head is block 100.
 @Suite struct BaseSearchTests {
@@ -60,6 +60,30 @@ import Testing
         #expect(hindrance(at: block(108), isForced: true) == nil)
         peer.facts.now = peer.facts.now + .seconds(15)
         #expect(hindrance(at: block(108)) == nil, "the node is no longer linked")
+    }
+
+    @Test(arguments: [101, 110] as [UInt32]) func aProvisionalBaseIsCheckedLikeAnyOther(announced: UInt32) throws {
+        let (earlier, region) = (try FakeGroup(activeAt: .other(99)).replica.state.head, peer.groupState.region)
+        var raft = peer.facts.replica.raft
+        raft.role = .leader
+        peer.facts.replica = Replica(
+            raft: raft, state: peer.groupState, blocks: BlockIndex(), lastSnapshot: 1,
+            options: peer.facts.replica.options)
+        peer.groupState.unsettle(to: earlier, as: .survival)
+        (peer.nodeosStatus.chainID, peer.nodeosStatus.head, peer.nodeosStatus.reportedHead) = (.zero, own, own)
+        peer.noteStatus()
+        peer.value.keep(peer.value.report(votingKeys: [], peer.facts), of: PeerID(2))
+        let head = AnnouncedHead(height: announced, by: "10.0.0.9:9876")
+        peer.value.announced.note(head, at: peer.facts.now)
+        let act = OperatorAct(operation: "a", who: "b", from: "c", reason: "", at: 0)
+        let change = RegionChange(
+            expects: region.epoch, epoch: region.epoch + 1, activity: .active, isPaused: false, act: act)
+        peer.value.begin(Activation(change, isForced: false, hasProducerEnded: false, deadline: nil), peer.facts)
+        peer.facts.now = peer.facts.now + .seconds(3)
+        peer.value.searchForBase(peer.facts)
+        let starts = peer.value.actions.contains { if case .activationEnded(_, .found) = $0 { true } else { false } }
+        #expect(starts == (announced == 101))
+        #expect(peer.value.baseSearch.hindrance == (starts ? nil : .chainIsLonger(head)))
     }
 
     @Test func theAnnouncedHeightFollowsAllThatReleasedVersionsRead() {

@@ -51,6 +51,21 @@ import Testing
         #expect(peer.value.standing(ofNamed: id, peer.facts) == .doubtful)
     }
 
+    @Test func aTestWithoutARequestLeavesNodeosInDoubtUntilOneComes() throws {
+        let peer = try GuardRig()
+        peer.groupState.region.activity = .standby
+        let (id, slot) = (BlockID(number: 200, digest: .zero), BlockTimestamp(slot: 200))
+        let request = SigningRequest(number: 1, digest: .zero, key: peer.key, connection: 1)
+        for asks in [false, true] {
+            peer.value.productionTest.begin(for: Name(rawValue: 1), in: slot, resumeDue: peer.facts.now)
+            #expect(!peer.value.mayShow(id, madeBy: nil, at: slot, peer.facts))
+            if asks { peer.value.productionTest.saw(request, .refused(.mayNotProduce(.productionTest))) }
+            peer.value.productionTestEnded(isComplete: false, peer.facts)
+            #expect(peer.value.mayShow(id, madeBy: nil, at: slot, peer.facts) == asks)
+            #expect(peer.value.standing(ofNamed: id, peer.facts) == (asks ? .unproved : .doubtful))
+        }
+    }
+
     @Test func aNewStatusIsRecordedAndPassedOn() throws {
         let peer = try GuardRig()
         let head = try #require(peer.groupState.head?.block)
