@@ -10,34 +10,65 @@ struct CommonLateness {
     private static let changesOfLeader: Term = 3
     /// Longer than a peer needs to report that its nodeos stalls, too.
     private static let patience = Duration.seconds(2)
+    /// After a stall, nodeos seems to lag until its head is read again. A real lag can cost the whole turn.
+    private static let patienceWithLag = NodeosTiming.infoInterval + .milliseconds(50)
+    /// A short incident moves leadership round, too. It is over after a turn's time without trouble.
+    private static let calmTime = Duration.seconds(6)
+    /// Trouble in so many periods of this length is lasting. Then calm proves nothing, as stalls may show only in turns.
+    private static let (lastingPeriods, period) = (3, Duration.seconds(15))
 
     /// Since the group was last well.
     private var firstHandOver: (term: Term, at: Instant)?
+    /// The changes of leader and the tolerated faults since then.
+    private var trouble: (latest: Instant, periods: Int, periodBegan: Instant)?
+    private var leader: PeerID?
     private var retry = RetryPause()
     /// Since when the local nodeos has had a fault, and another one none.
     private var worseSince: Instant?
+    private var lagsSince: Instant?
     /// Since the last whole turn.
     private var hasStalled = false
     private var run: (last: BlockTimestamp, length: UInt32)?
 
-    /// Leadership has gone round, and nobody has done better meanwhile.
+    /// Leadership has gone round, nobody has done better meanwhile, and the trouble goes on.
     func isProved(in term: Term, at now: Instant) -> Bool {
-        firstHandOver.map { term >= $0.term + Self.changesOfLeader && now - $0.at < retry.length } ?? false
+        guard let firstHandOver, let trouble, now - firstHandOver.at < retry.length else { return false }
+        let goesOn = trouble.periods == Self.lastingPeriods || now - trouble.latest < Self.calmTime
+        return goesOn && term >= firstHandOver.term + Self.changesOfLeader
     }
 
     func toleratesFault(in term: Term, at now: Instant) -> Bool {
         isProved(in: term, at: now) && now - (worseSince ?? now) < Self.patience
+            && now - (lagsSince ?? now) < Self.patienceWithLag
     }
 
     /// A leader calls this several times a second while `isProved`.
-    mutating func watch(hasFault: Bool, hasSuccessor: Bool, at now: Instant) {
-        if hasFault { hasStalled = true }
+    mutating func watch(hasFault: Bool, lags: Bool = false, hasSuccessor: Bool, at now: Instant) {
+        if hasFault {
+            hasStalled = true
+            noteTrouble(at: now)
+        }
+        lagsSince = lags ? lagsSince ?? now : nil
         worseSince = hasFault && hasSuccessor ? worseSince ?? now : nil
     }
 
-    mutating func stopWatching() { worseSince = nil }
+    mutating func stopWatching() { (worseSince, lagsSince) = (nil, nil) }
+
+    mutating func saw(leader new: PeerID, at now: Instant) {
+        if new != leader, firstHandOver != nil { noteTrouble(at: now) }
+        leader = new
+    }
+
+    private mutating func noteTrouble(at now: Instant) {
+        if let began = trouble?.periodBegan, now - began < Self.period {
+            trouble?.latest = now
+        } else {
+            trouble = (now, min((trouble?.periods ?? 0) + 1, Self.lastingPeriods), now)
+        }
+    }
 
     mutating func handedOver(in term: Term, at now: Instant) {
+        noteTrouble(at: now)
         if let firstHandOver {
             guard now - firstHandOver.at >= retry.length else { return }
             retry.extend()
@@ -61,13 +92,15 @@ extension NodeosGuard {
     }
 
     mutating func watchLateness(_ facts: Facts) {
+        if let leader = facts.replica.raft.leader { commonLateness.saw(leader: leader, at: facts.now) }
         guard facts.isLeader, commonLateness.isProved(in: facts.replica.raft.term, at: facts.now) else {
             return commonLateness.stopWatching()
         }
         // Between two turns, no block can show that nodeos has recovered.
         let hasFault = fault(facts) != nil || record.emptySlots != nil && isOwnSlot(facts)
         commonLateness.watch(
-            hasFault: hasFault, hasSuccessor: !facts.replica.peersWithHealthyNodeos.isEmpty, at: facts.now)
+            hasFault: hasFault, lags: lag(facts) != nil, hasSuccessor: !facts.replica.peersWithHealthyNodeos.isEmpty,
+            at: facts.now)
     }
 
     private func isOwnSlot(_ facts: Facts) -> Bool {

@@ -48,6 +48,7 @@ extension NodeosGuard {
 
     mutating func nodeosEnded() {
         record.nodeosEnded()
+        commonLateness = CommonLateness()
         productionTest.nodeosEnded()
     }
 

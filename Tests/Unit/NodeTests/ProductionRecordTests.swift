@@ -65,7 +65,10 @@ import Testing
         var lateness = CommonLateness()
         lateness.handedOver(in: 5, at: at(0))
         #expect(!lateness.isProved(in: 7, at: at(1)) && lateness.isProved(in: 8, at: at(1)))
-        #expect(!lateness.isProved(in: 8, at: at(600)))
+        #expect(!lateness.isProved(in: 8, at: at(6)))
+        lateness.saw(leader: PeerID(2), at: at(20))
+        lateness.saw(leader: PeerID(3), at: at(40))
+        #expect(lateness.isProved(in: 8, at: at(599)) && !lateness.isProved(in: 8, at: at(600)))
         lateness.handedOver(in: 8, at: at(600))
         #expect(lateness.isProved(in: 11, at: at(1799)) && !lateness.isProved(in: 11, at: at(1800)))
     }
