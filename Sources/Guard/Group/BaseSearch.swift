@@ -141,13 +141,17 @@ extension NodeosGuard {
         guard hasEnoughReports(others, facts) else { return nil }
         // A start below the chain's head would sign its last heights again. Among other producers, it would only lag.
         let ownHeight = status.head?.blockNumber ?? 0
-        if needsChainAtRest,
-            BootstrapProgress.isBehind(ownHeight: ownHeight, others: others.map(\.recentBlocks), quorum: facts.quorum)
-        {
+        let isBehind = BootstrapProgress.isBehind(
+            ownHeight: ownHeight, others: others.map(\.recentBlocks), quorum: facts.quorum)
+        let common = highestCommonBlock(with: others, quorum: facts.quorum)
+        // The block after the log's last one may be the group's own, which never leaves its nodeos.
+        let settledHeight = common.map { max($0.blockNumber, (facts.state.lastBlock?.block.number ?? 0) + 1) }
+        let awaitsBlock = settledHeight.map { baseSearch.progress.awaitsBlock(above: $0, at: now) } ?? false
+        if needsChainAtRest, isBehind || awaitsBlock {
             if baseSearch.progress.shouldRelink(now) { actions.append(.relink) }
             return nil
         }
-        guard let id = highestCommonBlock(with: others, quorum: facts.quorum) else { return nil }
+        guard let id = common else { return nil }
         let isOfOtherProducer = status.head == id && status.hasHead(ofOtherThan: producers)
         return ChainEnd(
             id, isFromOutside: isOfOtherProducer || isMadeElsewhere(id, facts),

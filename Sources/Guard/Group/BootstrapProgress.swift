@@ -14,6 +14,8 @@ struct BootstrapProgress {
 
     /// How long a nodeos that is behind may catch up by itself.
     static let catchUpTime = Duration.seconds(1)
+    /// How long a block that no quorum has may take to spread: the rest, `catchUpTime`, and a request on new links.
+    static let spreadTime = Duration.seconds(5)
     /// A start that takes longer is worth a warning.
     static let patience = Duration.seconds(10)
 
@@ -47,7 +49,12 @@ struct BootstrapProgress {
         }
     }
 
-    /// Call this while the leader's nodeos is behind. On a chain that stands still, Spring can end its synchronization one
+    /// Some nodeos has a higher block, which may be public. The wait ends, because it may also never have been published.
+    func awaitsBlock(above height: UInt32, at now: Instant) -> Bool {
+        heads.contains { $0.blockNumber > height } && now - (stableSince ?? now) < Self.spreadTime
+    }
+
+    /// Call this while a nodeos is behind. On a chain that stands still, Spring can end its synchronization one
     /// block short, and asks again only on new links.
     mutating func shouldRelink(_ now: Instant) -> Bool {
         let due = relinkDue ?? now + Self.catchUpTime
