@@ -43,15 +43,15 @@ public struct ChainPlan: Sendable {
     /// Empty if the group makes all blocks.
     var otherProducers: [Name]
     /// `enable-stale-production`. Without it, a nodeos produces only once it has seen a recent block.
-    let producesOnStaleHead: Bool
+    var producesOnStaleHead: Bool
     /// Two nodeos make different blocks for one slot. Empty blocks can have the same id.
     let blocksDiffer: Bool
     /// `keosd-provider-timeout`.
     let signingTimeout: Time
     /// One way between a producer and the rest of the network.
-    let distance: Time
+    var distance: Time
     /// How long Spring takes from accepting a block's header to applying the block.
-    let applyTime: Time
+    var applyTime: Time
 
     /// The order of the producers from a turn on, in ascending order of turns.
     var schedules: [(from: Turn, producers: [Name])]
@@ -64,6 +64,8 @@ public struct ChainPlan: Sendable {
     /// `nodeos.finalizer.delay`. Nil: only one nodeos has a finalizer key.
     var finalizerDelay: Time?
     var interlude: Interlude?
+    /// False: all nodes dial in, so no gate believes the head in a handshake.
+    var gatesDial = true
     var handicaps: Handicaps?
     var signerTrouble: SignerTrouble?
     var hasSilentSpare = false

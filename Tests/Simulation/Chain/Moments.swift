@@ -124,11 +124,32 @@ public struct Moment: Sendable, CustomStringConvertible {
             plan.giveHandicaps(.slowClock, from: turn.start + offset, hitsAll: false)
         },
         Moment("all-machines-are-late", on: [.savanna], at: [milliseconds(1100)], mostChanges: 4) { plan, length in
-            for round in 0..<10 {
-                let time = (turn + 3 * round).start + plan.signingTime(ofBlock: 3) + milliseconds(100)
-                plan.hitLeader(.nodeosHangs(length: length, isFrozen: false), at: time)
-            }
+            for round in 0..<10 { plan.stallLeader(for: length, afterBlock: 3, of: turn + 3 * round) }
             (plan.duration, plan.stallsCostABlock) = ((turn + 30).end, true)
+        },
+        Moment("hang-after-short-overload", on: [.savanna], at: [milliseconds(1100)], mostChanges: 4) { plan, length in
+            for block in [0, 4, 8] { plan.stallLeader(for: length, afterBlock: block, of: turn) }
+            plan.stallLeader(for: Turn.length, afterBlock: 3, of: turn + 3)
+            plan.duration = (turn + 5).end
+        },
+        Moment("lag-in-overload", on: [.savanna], at: [1250, 1750].map(milliseconds), mostChanges: 5) { plan, offset in
+            for round in 0..<4 { plan.stallLeader(for: milliseconds(1100), afterBlock: 3, of: turn + 3 * round) }
+            plan.hitLeader(.nodeosLags(length: offset + Turn.length), at: (turn + 12).start - offset)
+            plan.duration = (turn + 14).end
+        },
+        // After a production test, a nodeos asks for each block before its near neighbour has applied it.
+        Moment("last-block-is-missed", on: [.springBeforeSavanna], at: (0..<4).map { milliseconds(10_100 + 500 * $0) })
+        { plan, end in
+            plan.makeSole()
+            (plan.group.witnesses, plan.distance, plan.applyTime) = (1, milliseconds(1), milliseconds(20))
+            (plan.interlude, plan.duration) = (.formerProducer(until: end), (turn + 3).end)
+        },
+        // Only its blocks can show the survivor.
+        Moment("survivor-is-not-announced", at: [milliseconds(4000)], mostChanges: 2) { plan, absence in
+            plan.makeSole()
+            let start = turn.start + plan.signingTime(ofBlock: 3) + milliseconds(200)
+            plan.interlude = .survivor(from: start, othersReturnAt: start + absence, until: (turn + 4).end)
+            (plan.gatesDial, plan.duration) = (false, (turn + 9).end)
         },
         Moment("failed-spare-is-passed-over", at: [milliseconds(2000)]) { plan, offset in
             (plan.hasSilentSpare, plan.duration) = (true, (turn + 8).end)
@@ -163,8 +184,18 @@ extension ChainPlan {
         isStrict = true
     }
 
+    fileprivate mutating func makeSole() {
+        (otherProducers, schedules) = ([], [(Turn(number: 0), [Self.ownProducer])])
+        (group.producers, producesOnStaleHead, hasBlockLog) = (.sole, true, true)
+    }
+
     fileprivate mutating func cutOff(at time: Time, for length: Time) {
         faults.append(PlannedFault(at: time, kind: .chain(.cutOff(length: length))))
+    }
+
+    fileprivate mutating func stallLeader(for length: Time, afterBlock index: Int, of turn: Turn) {
+        let time = turn.start + signingTime(ofBlock: index) + milliseconds(100)
+        hitLeader(.nodeosHangs(length: length, isFrozen: false), at: time)
     }
 
     fileprivate mutating func hitFollower(_ fault: MachineFault, at time: Time) {

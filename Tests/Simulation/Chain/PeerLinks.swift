@@ -49,7 +49,8 @@ extension Peer {
         case .vote(let vote):
             links.votes.received(vote.parsed, signatureEnd: vote.signatureEnd, link: port.number, at: now)
         case .handshake(let head):
-            if let node = port.far?.nodeos { handle(.p2p(.announced(.init(height: head.number, by: node.label)))) }
+            guard run.plan.gatesDial, let node = port.far?.nodeos else { break }
+            handle(.p2p(.announced(.init(height: head.number, by: node.label))))
         case .request, .transaction: break
         }
         nodeos.receive(message, over: port)

@@ -59,7 +59,7 @@ extension GuardedRun {
                 group.start(host, after: (host == survivor ? end : back) - start)
             }
             spare.resume()
-            guard chain.random.pick([false, true]) else { return }
+            guard plan.gatesDial, chain.random.pick([false, true]) else { return }
             // Only one of the returning machines hears of the survivor's blocks, and it may not become the leader.
             let others = machines.compactMap(\.self).filter { $0.host != survivor }.dropFirst()
             for (nodeos, port) in chain.own where others.contains(where: { $0.nodeos === nodeos }) {
