@@ -327,7 +327,7 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: nodeos behind"
           description: "prodha doctor has the finding. Expected: nodeos is at the chain's head."
-          action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load"
+          action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still, restart nodeos on its machine"
       - alert: ProdhaP2PNodeUnreached
         expr: prodha_check_failed{check="p2p_node"} == 1
         for: 1m
@@ -367,14 +367,14 @@ groups:
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: cannot sign"
           description: "prodha doctor has the finding. Expected: every key of the signer makes a test signature."
-          action: "on its machine, start keosd and unlock its wallet; or correct nodeos.signer in its file, then: systemctl reload prodha@{{ $labels.peer }}"
+          action: "on its machine: cleos wallet unlock -n WALLET; if keosd does not answer, start it first; or correct nodeos.signer in its file, then: systemctl reload prodha@{{ $labels.peer }}"
       - alert: ProdhaWrongKey
         expr: prodha_check_failed{check="producer_key"} == 1
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "peer {{ $labels.region }}/{{ $labels.peer }}: wrong key"
-          description: "prodha doctor has the finding. Expected: the signer's keys satisfy the producer's active, pending and registered authority."
+          description: "prodha doctor has the finding. Expected: the signer's keys satisfy the producer's block signing authority, as scheduled and as registered."
           action: "on its machine, put the private key into a file, and run: prodha key add KEY_FILE --config its file (with --force if no peer has the key). By hand: add that key to nodeos.signer.keys in its file (public_key and key_file), then: systemctl reload prodha@{{ $labels.peer }}; if nodeos has no signature-provider for it, copy its KEOSD line with that key, and restart nodeos"
       - alert: ProdhaFinalizerKey
         expr: prodha_check_failed{check="finalizer_key"} == 1

@@ -26,8 +26,9 @@ public struct Symptom: Hashable, Sendable {
     var text: String
     /// For several peers, where "each of them" would read badly: "do not answer".
     var plural: String?
-    /// Nil for that of the check, as is `severity`.
+    /// Nil for that of the check, as are `label` and `severity`.
     var remedy: String?
+    var label: String?
     var severity: Check.Severity?
     /// Whom it is about, if a check of the group has seen it.
     var peer: Int?
@@ -40,7 +41,7 @@ public struct Symptom: Hashable, Sendable {
     var isExpected: Bool
 
     public init(
-        _ grammar: Grammar, _ text: String, plural: String? = nil, remedy: String? = nil,
+        _ grammar: Grammar, _ text: String, plural: String? = nil, remedy: String? = nil, label: String? = nil,
         severity: Check.Severity? = nil,
         involving involved: [Int] = [],
         relation: Relation = .usual, isExpected: Bool = false
@@ -49,6 +50,7 @@ public struct Symptom: Hashable, Sendable {
         self.text = printable(text, limit: Finding.longest)
         self.plural = plural.map { printable($0, limit: Finding.longest) }
         self.remedy = remedy
+        self.label = label
         self.severity = severity
         self.involved = involved
         self.relation = relation
@@ -122,6 +124,8 @@ public struct Finding: Hashable, Sendable {
     public var id: ID { ID(check: check.name, peer: peer) }
     /// Nil for a finding about the group.
     public var peer: Int? { symptom.peer }
+    /// The failure in two or three words.
+    public var label: String { symptom.label ?? check.label }
     /// The text without its subject: "has no vote".
     public var predicate: String { symptom.text }
 

@@ -105,7 +105,9 @@ extension Check {
 
     public static let localPeer = Check(
         "local_peer", .fault, label: "peer down", promise: "this machine's peer runs",
-        remedy: "systemctl start {service}; if it ends again, the reason is in: journalctl -u {service}", alert: nil
+        remedy:
+            "systemctl start {service}; if it ends again, the reason is in: journalctl -u {service}; if it is active, it hangs: systemctl restart {service}",
+        alert: nil
     ) { $0.withSurvey(\.localPeer) }
 
     /// A restart also helps a process that hangs.

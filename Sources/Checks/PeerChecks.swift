@@ -202,7 +202,8 @@ extension Check {
         },
         Check(
             "nodeos_head", .fault, label: "nodeos behind", promise: "nodeos is at the chain's head",
-            remedy: "wait until nodeos has caught up; if this lasts, check its p2p links and its load",
+            remedy:
+                "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still, restart nodeos on {host}",
             alert: Alert("ProdhaNodeosBehind"),
             explainedBy: [
                 .split,
@@ -226,7 +227,7 @@ extension Check {
         Check(
             "signer", .fault, label: "cannot sign", promise: "every key of the signer makes a test signature",
             remedy:
-                "on {host}, start keosd and unlock its wallet; or correct nodeos.signer in {file}, then: systemctl reload {service}",
+                "on {host}: cleos wallet unlock -n WALLET; if keosd does not answer, start it first; or correct nodeos.signer in {file}, then: systemctl reload {service}",
             alert: Alert("ProdhaSignerFails")
         ) { facts in
             guard facts.status.nodeos?.signer != nil else { return .skipped("there is no signature gate") }
@@ -236,14 +237,18 @@ extension Check {
             guard let test = facts.status.evidence?.chain?.signerTest else { return .skipped("not tested yet") }
             guard let problem = test.problem else { return .passed }
             let remote = facts.status.remoteKeosds
+            let unlock = remote.map { shell("cleos --wallet-url \("http://" + $0) wallet unlock -n WALLET") }
             let remedy =
-                "start the keosd at \(enumeration(remote)) and unlock its wallet; or on {host}, correct nodeos.signer in {file}, then: systemctl reload {service}"
-            return .its("signer fails: \(problem)", remedy: remote.isEmpty ? nil : remedy).from(
-                facts.sourcesOfSigner(problem))
+                "\(unlock.joined(separator: "; ")); if keosd does not answer, first start it or repair the network to it; or on {host}, correct nodeos.signer in {file}, then: systemctl reload {service}"
+            return .failed(
+                Symptom(
+                    .its, "signer fails: \(problem)", remedy: remote.isEmpty ? nil : remedy,
+                    severity: facts.losesTurnsForLackOfSigner ? .critical : nil
+                ).from(facts.sourcesOfSigner(problem)))
         },
         Check(
             "producer_key", .fault, label: "wrong key",
-            promise: "the signer's keys satisfy the producer's active, pending and registered authority",
+            promise: "the signer's keys satisfy the producer's block signing authority, as scheduled and as registered",
             remedy:
                 "on {host}, put the private key into a file, and run: prodha key add KEY_FILE --config {file} (with --force if no peer has the key). "
                 + "By hand: add that key to nodeos.signer.keys in {file} (public_key and key_file), "
@@ -257,8 +262,9 @@ extension Check {
                 guard chain.obstacle != .nodeosOtherProducers else { return .skipped("the producer is not known") }
                 guard let all = chain.authorities, !all.isEmpty else { return .skipped("the chain names no key") }
                 guard let unmet = all.first(where: { $0.weight < $0.threshold }) else { return .passed }
+                let place = unmet.stage == "registered" ? "table of producers" : "\(unmet.stage) schedule"
                 return .its(
-                    "signer lacks the \(unmet.stage) key of \(unmet.producer), \(enumeration(unmet.missingKeys))"
+                    "signer lacks the block signing key of \(unmet.producer) in the \(place), \(enumeration(unmet.missingKeys))"
                 ).from(unmet.missingKeys)
             }
         },
@@ -399,6 +405,12 @@ extension StatusDocument {
 }
 
 extension Facts {
+    /// Leadership then goes round, so the lost turns follow from no single peer's finding for long.
+    fileprivate var losesTurnsForLackOfSigner: Bool {
+        isInService && status.nodeos?.scheduled != false && all.count == members.count
+            && all.allSatisfy { $0.peer.witness == true || $0.evidence?.chain?.signerTest?.problem != nil }
+    }
+
     /// A peer does not report a keosd on loopback. It may be the one that other peers call on this machine, or one that
     /// gives another peer on this machine the same error.
     fileprivate func sourcesOfSigner(_ problem: String) -> [String] {

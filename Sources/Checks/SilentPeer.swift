@@ -111,6 +111,9 @@ extension Facts {
         case .absent where isIsolated:
             "peer \(status.peer.id) reaches no p2p node either, so check the network of \(host(of: status.peer.address)) first, and run prodha status on another machine; otherwise "
                 + Check.restartRemedy
+        case .absent where lacksQuorum:
+            "first run prodha status on the other machines: if they produce, repair the network of \(host(of: status.peer.address)), which is cut off; otherwise "
+                + Check.restartRemedy
         case .absent, .unlinked, .unasked: Check.restartRemedy
         }
     }

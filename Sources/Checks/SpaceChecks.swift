@@ -81,6 +81,7 @@ extension Facts {
             remedy: "on {host}, free space on that disk until it is less than \(limit) % full"
                 + (holdsStore ? ", but remove nothing in \(path)" : "")
                 + (hasStoppedNodeos ? "; then start nodeos" : ""),
+            label: hasStoppedProdha || disk.freeBytes < 1 << 20 ? "disk full" : nil,
             relation: hasStoppedNodeos || hasStoppedProdha ? .usual : .harmless)
     }
 }

@@ -125,7 +125,7 @@ struct SharedFinding {
     var peers: [Int] { all.compactMap(\.peer).sorted() }
     var sentence: String { first.sentence(about: peers) }
     /// "clock off (peer 2)".
-    var label: String { first.check.label + (peers.isEmpty ? "" : " (\(peerNames(peers)))") }
+    var label: String { first.label + (peers.isEmpty ? "" : " (\(peerNames(peers)))") }
 }
 
 extension [Finding] {

@@ -182,8 +182,8 @@ extension RegionView {
     func readinessText(of peer: PeerView) -> String {
         if let obstacle = results(of: peer).obstacle {
             let causes = results(of: peer).findings.filter { $0.severity >= .fault }.map(rootCause)
-            if let own = causes.first(where: { $0.peer == peer.id }) { return own.check.label }
-            return rootCause(of: obstacle).peer.map { "needs peer \($0)" } ?? obstacle.check.label
+            if let own = causes.first(where: { $0.peer == peer.id }) { return own.label }
+            return rootCause(of: obstacle).peer.map { "needs peer \($0)" } ?? obstacle.label
         }
         return isReady(peer) == nil ? "-" : peer.isWitness == true ? "witness" : "ready"
     }

@@ -49,8 +49,8 @@ public struct StatusScreen: Sendable {
             first.check == .safety
             ? finding("ALARM: " + sentence, style.alarm)
             : first.isExpected ? bullet(sentence) : finding(sentence, style.yellow)
-        let effects = cause.all.flatMap(region.findings.consequences).map(\.check.label).uniqued().filter {
-            $0 != first.check.label
+        let effects = cause.all.flatMap(region.findings.consequences).map(\.label).uniqued().filter {
+            $0 != first.label
         }
         if !effects.isEmpty, !first.isExpected { lines.append(style.dim(line(ofEffects: effects))) }
         lines += note(first.isExpected ? "next" : "remedy", first.remedy)

@@ -174,7 +174,31 @@ import Testing
     @Test func aLockedKeosdIsLookedForWhereItRuns() {
         var group = Group { $0.chain.signerTest = .init(problem: "locked") }
         group.peers[0].evidence?.services = [.init(.keosd, at: "10.0.0.9:8900")]
-        #expect(group.findings.first?.remedy.hasPrefix("start the keosd at 10.0.0.9:8900") == true)
+        #expect(group.findings.first?.remedy.hasPrefix("cleos --wallet-url http://10.0.0.9:8900 wallet unlock") == true)
+    }
+
+    @Test func theLossOfTheLastSignerIsCritical() {
+        var group = Group { $0.everywhere { $0.evidence?.chain?.signerTest = .init(problem: "locked") } }
+        #expect(group.findings.complaints.map(\.severity) == [.critical, .critical, .critical])
+        group.chain.signerTest = .init(problem: nil)
+        #expect(group.findings.complaints.map(\.severity) == [.fault, .fault])
+    }
+
+    @Test func aDiskWithoutFreeSpaceIsCalledFull() {
+        var group = Group { $0.peers[0].evidence?.disk?.freeBytes = 1 << 30 }
+        #expect(group.findings.first?.label == "disk nearly full")
+        group.peers[0].evidence?.diskBlocked = true
+        group.peers[0].evidence?.disk?.freeBytes = 4096
+        #expect(group.status.contains("disk full") && !group.status.contains("nearly"), "\(group.status)")
+    }
+
+    @Test func aMinorityIsToldThatItMayBeTheSideThatIsCutOff() {
+        var group = Group { $0.silence = .noAnswer(withinMS: 9) }
+        group.kill(3)
+        #expect(group.findings.first?.remedy.hasPrefix("on 10.0.0.3") == true)
+        group.kill(2)
+        group.loseLeader(1)
+        #expect(group.findings.first?.remedy.hasPrefix("first run prodha status on the other machines") == true)
     }
 
     @Test func theLossOfTheLastWayOutIsCritical() {

@@ -97,7 +97,7 @@ import Testing
         ("p2p_gate", "seed:9876", Group { $0.chain.linksPastGate = ["seed:9876"] }),
         ("signer", "locked", Group { $0.chain.signerTest = .init(problem: "locked") }),
         (
-            "producer_key", "pending key of bp, EOS8",
+            "producer_key", "block signing key of bp in the pending schedule, EOS8",
             Group {
                 $0.chain.authorities?.append(
                     .init(producer: "bp", stage: "pending", threshold: 2, weight: 1, missingKeys: ["EOS8"]))
