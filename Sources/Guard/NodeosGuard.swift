@@ -84,6 +84,7 @@ package struct NodeosGuard {
     // Results.
     package internal(set) var record = ProductionRecord()
     package internal(set) var productionTest = ProductionTest()
+    var stalledSync = StalledSync()
     var commonLateness = CommonLateness()
 
     // The group.
@@ -180,6 +181,7 @@ package struct NodeosGuard {
         agreedClock.update(wall: facts.wallClock, isOff: facts.isClockOff, at: facts.now)
         reviewRecord(facts)
         watchCalm(facts)
+        watchSync(facts)
         searchForBase(facts)
         readSchedule(at: facts.now)
         widenLogIfAllAgree(facts)

@@ -115,6 +115,8 @@ package struct ProductionRecord {
         failure?.isTestable = true
     }
 
+    mutating func signerRecovered() { if failure?.shortfall == .emptySlots { failure?.stillApplies = false } }
+
     mutating func blockWasCommitted(isOwn: Bool) {
         (emptySlots, lastRequest) = (nil, .noRequest)
         if isOwn { forgetFailedTest() }
@@ -135,7 +137,7 @@ package struct ProductionRecord {
         if term != nil { failure = nil } else { failure?.stillApplies = false }
     }
 
-    /// Call this once a second. A cause can end unseen, for example when a wallet is unlocked. So while no peer makes blocks,
+    /// Call this once a second. A cause can end unseen, for example when a machine is no longer overloaded. So while no peer makes blocks,
     /// a follower offers another try now and then: there is nothing to lose. After dropped blocks, it waits longer.
     mutating func offerRetry(isLeader: Bool, isLeaderFailing: Bool = false, at now: Instant) {
         let makesNone = failure?.shortfall == .emptySlots || failure?.shortfall == .failedTest && isLeaderFailing

@@ -42,6 +42,7 @@ extension NodeosGuard {
                 sawRequest(wasSigned: response.signature != nil, facts)
             case .askForHead(let question): driveControl(.confirm(question), facts)
             case .newConnection: driveControl(.signing(.newConnection), facts)
+            case .signerRecovered: record.signerRecovered()
             case .queueOrderWasJudged: tell(.queueOrderWasJudged)
             case .unusedSignature(let digest): tell(.unusedSignature(digest))
             }

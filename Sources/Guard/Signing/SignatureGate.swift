@@ -26,6 +26,8 @@ package struct SignatureGate {
         case failed(SigningRequest, reason: String)
         /// The gate signs with these from the next request on. The permit is not affected.
         case keysChanged([PublicKey])
+        /// The result of the checks' latest test signature.
+        case signerWasTested(works: Bool)
     }
 
     enum Action {
@@ -36,6 +38,7 @@ package struct SignatureGate {
         /// A request came on a connection that the gate did not expect.
         case newConnection
         case queueOrderWasJudged
+        case signerRecovered
         case unusedSignature(Checksum256)
     }
 
@@ -57,13 +60,14 @@ package struct SignatureGate {
 
     /// A signer may fail for so long before it counts as failing.
     private static let troubleGrace = Duration.seconds(1)
-    /// A peer that does not lead gets no requests, so it cannot notice that the trouble is over.
+    /// A peer that does not lead gets no requests, so it may not notice that the trouble is over.
     private static let troubleMemory = Duration.seconds(30)
 
     package private(set) var permit = SignaturePermit()
     package private(set) var trouble: Trouble?
     /// When a request failed for the first time since the last success, and for the last time.
     private var troubleSeen: (first: Instant, last: Instant)?
+    private var hasTestFailed = false
     private var audit = SignatureAudit()
     private(set) var keys: [PublicKey]
     /// Every key since the start. The permit knows a key by its place here, which a reload must not change.
@@ -103,6 +107,13 @@ package struct SignatureGate {
         case .keysChanged(let new):
             numberedKeys += new.filter { !numberedKeys.contains($0) }
             (keys, trouble) = (new, nil)
+        case .signerWasTested(let works):
+            // Only a change is news: a signer can pass every test, and still be too slow for nodeos.
+            if works, hasTestFailed, case .signer = trouble {
+                (trouble, troubleSeen) = (nil, nil)
+                actions.append(.signerRecovered)
+            }
+            hasTestFailed = !works
         }
         defer { actions = [] }
         return actions

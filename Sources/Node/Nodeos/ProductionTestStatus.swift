@@ -18,6 +18,7 @@ extension NodeosAttachment {
             return hasLinksPastGate ? .linksPastGate : nil
         }
         handle(.request(.hinderTests(hindrance)))
+        if let test = probe?.chain.signerTest { handle(.signing(.signerWasTested(works: test.problem == nil))) }
     }
 
     var productionTestStatus: StatusDocument.ProductionTest {

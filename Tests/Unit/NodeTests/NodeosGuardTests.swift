@@ -66,6 +66,38 @@ import Testing
         }
     }
 
+    @Test(arguments: [(112, 0, []), (500, 1, []), (113, 0, [10, 30, 70])] as [(UInt32, UInt32, [UInt32])])
+    func aNodeosThatStopsCatchingUpGetsNewLinks(furthest: UInt32, pace: UInt32, seconds: [UInt32]) throws {
+        let peer = try GuardRig()
+        var report = peer.value.report(votingKeys: [], peer.facts)
+        report.chain?.head = ChainHead(number: furthest, slot: BlockTimestamp(slot: furthest))
+        peer.value.keep(report, of: PeerID(2))
+        let found = (UInt32(0)...100).filter { second in
+            peer.nodeosStatus.head = BlockID(number: 100 + second * pace, digest: .zero)
+            (peer.facts.now, peer.value.actions) = (peer.facts.now + .seconds(1), [])
+            peer.value.watchSync(peer.facts)
+            return peer.value.actions.contains { if case .relink = $0 { true } else { false } }
+        }
+        #expect(found == seconds)
+    }
+
+    @Test func aPeerWhoseSignerWorksAgainOffersToLead() throws {
+        let peer = try GuardRig()
+        peer.value.signer?.confirmedPaused()
+        for _ in 1...2 {
+            peer.facts.now = peer.facts.now + .seconds(1)
+            let request = SigningRequest(number: 1, digest: .zero, key: peer.key, connection: 1)
+            for event in [SignatureGate.Event.requested(request), .failed(request, reason: "locked")] {
+                _ = peer.value.signer?.step(event, .init(obstacle: nil, isCommitting: false, now: peer.facts.now))
+            }
+        }
+        peer.value.record.madeNoBlock(in: 1, isProved: true)
+        for (works, isOver) in [(true, false), (false, false), (true, true)] {
+            peer.value.handle(.signerWasTested(works: works), peer.facts)
+            #expect(peer.isHealthy == isOver && (peer.value.record.shortfall == nil) == isOver)
+        }
+    }
+
     @Test func aNewStatusIsRecordedAndPassedOn() throws {
         let peer = try GuardRig()
         let head = try #require(peer.groupState.head?.block)
