@@ -201,6 +201,10 @@ extension Guarded {
                 let follower = try #require(chain.others(than: producer).first)
                 let info = try await producer.nodeos.info()
                 let others = chain.others(than: follower)
+                // On a busy machine, one of so many can exceed the 30 ms that Leap allows by default.
+                for machine in chain.machines {
+                    try await machine.nodeos.ask("/v1/producer/update_runtime_options", ["max_transaction_time": 450])
+                }
                 // No quorum: all must wait.
                 for machine in others { machine.send(SIGSTOP, to: .prodha) }
                 let port = follower.peer.apiPort
