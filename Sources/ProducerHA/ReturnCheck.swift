@@ -102,7 +102,7 @@ extension Replica {
     }
 
     /// A block since the return shows that a leader has made the check.
-    private var mayHaveSurvivor: Bool {
+    public var mayHaveSurvivor: Bool {
         let isProducing = producesSince == state.region.activatedEpoch && returnCheck.hasNewBlock
         return !isProducing && !possibleSurvivors.isEmpty
     }

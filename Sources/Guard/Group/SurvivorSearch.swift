@@ -13,13 +13,15 @@ struct SurvivorSearch {
 
     var listening = ChainListening()
     private var latestReturn: ReturnCheck.Return?
+    fileprivate var hasAskedForHeads = false
     fileprivate var survivedAt: Instant?
     fileprivate(set) var secondRequestAt: Instant?
 
     /// Each return needs a search of its own.
     mutating func follow(_ check: ReturnCheck) {
-        if check.latest != latestReturn { listening.stop() }
-        latestReturn = check.latest
+        guard check.latest != latestReturn else { return }
+        listening.stop()
+        (latestReturn, hasAskedForHeads) = (check.latest, false)
     }
 }
 
@@ -42,8 +44,18 @@ extension NodeosGuard {
         admitsUncommittedBlocks(facts) && survivorsBlock(isListening: true, facts) != nil
     }
 
+    /// The leader needs the heads of a follower's listed nodes, too. The gate may be pausing before it dials them again, for
+    /// example because they have dialled in.
+    private mutating func askListedNodesForHeads(_ facts: Facts) {
+        guard producers == .all, !facts.isLeader, !survivorSearch.hasAskedForHeads, facts.replica.mayHaveSurvivor
+        else { return }
+        survivorSearch.hasAskedForHeads = true
+        actions.append(.relink)
+    }
+
     /// Call this once a second.
     mutating func searchForSurvivor(_ facts: Facts) {
+        askListedNodesForHeads(facts)
         guard facts.isLeader, facts.replica.isCurrent(at: facts.now), !facts.replica.possibleSurvivors.isEmpty else {
             return survivorSearch.listening.stop()
         }

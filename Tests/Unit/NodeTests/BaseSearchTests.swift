@@ -86,6 +86,17 @@ import Testing
         #expect(peer.value.baseSearch.hindrance == (starts ? nil : .chainIsLonger(head)))
     }
 
+    @Test(arguments: [false, true]) func aReturningFollowerDialsAgainOnceIfAPeerIsAbsent(isAbsent: Bool) {
+        let (state, now) = (peer.groupState, peer.facts.now)
+        peer.facts.replica.returnCheck.begin(state, logEnd: 1, others: [PeerID(3)], isFirst: false, at: now)
+        if !isAbsent { peer.facts.replica.returnCheck.heard(PeerID(3)) }
+        for _ in 1...2 {
+            peer.value.survivorSearch.follow(peer.facts.replica.returnCheck)
+            peer.value.searchForSurvivor(peer.facts)
+        }
+        #expect(peer.value.actions.count { if case .relink = $0 { true } else { false } } == (isAbsent ? 1 : 0))
+    }
+
     @Test func theAnnouncedHeightFollowsAllThatReleasedVersionsRead() {
         let plain = PeerReport(chain: .init(acceptsOtherProducers: false))
         var longer = plain
