@@ -44,6 +44,12 @@ struct ChainSamples {
 
     mutating func forget(before slot: UInt32) { blocks.removeFirst(blocks.lastIndex { $0.slot < slot } ?? 0) }
 
+    /// Slots seem empty before this head, but it may be the end of another branch, which has blocks in them.
+    mutating func forgetIfGap(before new: Block) {
+        guard let head, head.mayPrecede(new), new.number - head.number < new.slot - head.slot else { return }
+        blocks = []
+    }
+
     func finding(at slot: UInt32) -> Finding {
         guard let head, head.slot >= slot else { return .unknown }
         let after = blocks.first { $0.slot >= slot } ?? head

@@ -232,7 +232,10 @@ package struct SlotLedger: Sendable {
     /// - Parameter isOwn: it is a block of the group's producer.
     mutating func saw(head: BlockID, slot: UInt32, isOwn: Bool) {
         chain.forget(before: next ?? slot)
-        chain.saw(head: .init(number: head.blockNumber, slot: slot), isPublic: !isOwn || head == lastBlock)
+        let (block, isPublic) = (ChainSamples.Block(number: head.blockNumber, slot: slot), !isOwn || head == lastBlock)
+        // A turn that began on an old block becomes the head only when it has overtaken the previous producer's branch.
+        if !isPublic, duty.round.contains(false) { chain.forgetIfGap(before: block) }
+        chain.saw(head: block, isPublic: isPublic)
     }
 
     private mutating func judgeByChain(until end: UInt32) {

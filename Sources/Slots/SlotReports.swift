@@ -24,13 +24,16 @@ extension SlotLedger {
 
     /// The turns that have ended, oldest first. One that has lost nothing so far appears when nodeos has verified it, or
     /// has had the time for that.
-    var endedTurns: [(turn: SettledTurn, isVerifying: Bool)] {
+    var endedTurns: [(turn: SettledTurn, isSettled: Bool)] {
         let shown = withUnconfirmed
         return shown.accounts.turns.filter { $0.end <= shown.next ?? .max }.compactMap { record in
             var turn = record.summary
             if record.end > next ?? .max { turn.kept = nil }
-            let isVerifying = !record.unverified.isEmpty && present - min(present, record.end) < Self.verifyingSlots
-            return isVerifying && !turn.isShort ? nil : (turn, isVerifying)
+            let isRecent = present - min(present, record.end) < Self.verifyingSlots
+            if isRecent, !record.unverified.isEmpty { return turn.isShort ? (turn, false) : nil }
+            // Only the group's first announcement is sent, so a peer that knows more gets the time to make it.
+            let staysUnknown = !isRecent && record.unverified.isEmpty && record.slots.contains(.unverifiable)
+            return (turn, turn.isShort || turn.kept != nil || staysUnknown)
         }
     }
 
@@ -74,7 +77,7 @@ extension SlotLedger {
     }
 }
 
-/// Picks each ended turn once. A turn that has lost nothing so far waits until it is known to be kept or dropped.
+/// Picks each ended turn once. A turn that has lost nothing so far waits for nodeos's answers about its blocks.
 struct TurnAnnouncements {
     /// In milliseconds since 1970. Turns before `oldest` have left the ledger.
     private var announced: Set<Int64> = []
@@ -86,7 +89,7 @@ struct TurnAnnouncements {
             oldest = max(oldest, BlockTimestamp(slot: first.start).unixMilliseconds)
         }
         announced = announced.filter { $0 >= oldest }
-        return ended.filter { !$0.isVerifying && ($0.turn.isShort || $0.turn.kept != nil) }.map(\.turn).filter {
+        return ended.filter(\.isSettled).map(\.turn).filter {
             $0.at.unixMilliseconds >= oldest && announced.insert($0.at.unixMilliseconds).inserted
         }
     }

@@ -298,6 +298,19 @@ import Testing
         try rig.commit(12...23, mayBeDropped: true)
         let isFork = rig.ledger.verified(Rig.id(23), chainHas: nil)
         #expect(!isFork && rig.ledger.unverified == nil && rig.counts.isEmpty && rig.turns == [[12, nil]])
+        rig.wait(until: 47)
+        #expect(rig.announced.isEmpty)
+        rig.wait(until: 48)
+        #expect(rig.announced.map(\.made) == [12])
+    }
+
+    @Test func aTurnThatOvertakesAnotherBranchHasMissedNoSlot() {
+        var rig = Rig()
+        rig.chain = Array(1...11)
+        rig.wait(until: 16, .withoutQuorum)
+        rig.chain = (1...40).filter { $0 < 7 || $0 > 11 }
+        rig.wait(until: 40, .withoutQuorum)
+        #expect(rig.counts.isEmpty && rig.turns == [[12, 12]])
     }
 
     @Test func aScheduleThatArrivesEarlyDoesNotApplyToThePresentSlot() {
