@@ -88,7 +88,7 @@ private final class Bench {
                 if response.signature == nil { owner.refusals += 1 }
                 port.respond(to: request, with: response)
             case .askForHead(let question): owner.questions.append(question)
-            case .newConnection, .queueOrderWasJudged, .unusedSignature: break
+            case .newConnection, .queueOrderWasJudged, .signerRecovered, .unusedSignature: break
             }
         }
     }
