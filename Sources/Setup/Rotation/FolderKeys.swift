@@ -129,9 +129,9 @@ public struct FolderKeys {
 
     private func steps(for key: AddedKey, file: String) -> [SetupStep] {
         let (option, isFile) = (all.plan.configOption, key.privateText != nil)
-        let additions = archives.map(\.machine).map { machine in
+        var additions = archives.map(\.machine).map { machine in
             SetupStep(
-                [isFile ? "Copy \(file) to \(machine.address.host), and run there:" : "On \(machine.address.host):"],
+                ["On \(machine.address.host):"],
                 on: machine,
                 ["prodha key add \(file)\(option)"] + (isFile ? ["rm \(file)"] : []))
         }
@@ -144,6 +144,8 @@ public struct FolderKeys {
         let last = SetupStep(
             ["Last, here, with the address of any nodeos of the chain in NODEOS_URL:"],
             [#"prodha setup --keep-key \#(key.publicKey) --directory \#(folder.path) --nodeos-url "${NODEOS_URL:?}""#])
+        let copy = isFile ? "First copy \(file) to each of these machines that does not have it. " : ""
+        if !additions.isEmpty { additions[0].text.insert(copy + "Do one machine after the other.", at: 0) }
         return additions + [registration] + removals + [last]
     }
 }
