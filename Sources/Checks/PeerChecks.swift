@@ -239,7 +239,7 @@ extension Check {
             let remote = facts.status.remoteKeosds
             let unlock = remote.map { shell("cleos --wallet-url \("http://" + $0) wallet unlock -n WALLET") }
             let remedy =
-                "\(unlock.joined(separator: "; ")); if keosd does not answer, first start it or repair the network to it; or on {host}, correct nodeos.signer in {file}, then: systemctl reload {service}"
+                "\(unlock.joined(separator: " && ")); if keosd does not answer, first start it or repair the network to it; or on {host}, correct nodeos.signer in {file}, then: systemctl reload {service}"
             return .failed(
                 Symptom(
                     .its, "signer fails: \(problem)", remedy: remote.isEmpty ? nil : remedy,

@@ -177,6 +177,9 @@ public struct RegionWatch: Sendable {
         absentAt = now
     }
 
+    /// A new process cannot know whether its leader was frozen meanwhile. Call this until it knows its group's state.
+    mutating func noticeStart(at now: Instant) { absentAt = now }
+
     /// Whether a block of the present term can be from before an absence of this peer.
     func mayPredateAbsence(_ region: RegionState, _ term: Term, at now: Instant) -> Bool {
         !isConfirmed(region, term) && absentAt.map { now - $0 < ReturnCheck.staleLinkTime } ?? false

@@ -318,6 +318,7 @@ public struct Replica: Sendable {
         for case let since? in [steppedAt, currentAt] {
             regions.noticeAbsence(since: since, shortest: raft.settings.heartbeatInterval * 2, at: now)
         }
+        if currentAt == nil { regions.noticeStart(at: now) }
         steppedAt = now
     }
 

@@ -19,15 +19,22 @@ package struct AnnouncedHead: Hashable, Sendable {
 /// if the other node lacks the first block that nodeos asks for.
 package struct AnnouncementMemory {
     private let length: Duration
-    private var highest: (head: AnnouncedHead, at: Instant)?
+    /// The highest one of each second, because a lower one may outlast a higher one.
+    private var seconds: [(head: AnnouncedHead, at: Instant)] = []
 
     package init(for length: Duration) { self.length = length }
 
     package mutating func note(_ new: AnnouncedHead, at now: Instant) {
-        if new.height >= head(at: now)?.height ?? 0 { highest = (new, now) }
+        seconds.removeAll { [length] in now - $0.at >= length }
+        guard let last = seconds.last, last.at.nanoseconds / 1_000_000_000 == now.nanoseconds / 1_000_000_000 else {
+            return seconds.append((new, now))
+        }
+        seconds[seconds.count - 1] = (new.height > last.head.height ? new : last.head, now)
     }
 
-    package func head(at now: Instant) -> AnnouncedHead? { highest.flatMap { now - $0.at < length ? $0.head : nil } }
+    package func head(at now: Instant) -> AnnouncedHead? {
+        seconds.filter { now - $0.at < length }.map(\.head).max { $0.height < $1.height }
+    }
 }
 
 extension NodeosGuard {

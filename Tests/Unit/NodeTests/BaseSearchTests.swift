@@ -97,6 +97,14 @@ import Testing
         #expect(peer.value.actions.count { if case .relink = $0 { true } else { false } } == (isAbsent ? 1 : 0))
     }
 
+    @Test func aLowerAnnouncementOutlastsAnEarlierHigherOne() {
+        var memory = AnnouncementMemory(for: .seconds(15))
+        let start = Instant(nanoseconds: 0)
+        memory.note(AnnouncedHead(height: 100, by: "a"), at: start)
+        memory.note(AnnouncedHead(height: 99, by: "b"), at: start + .seconds(10))
+        #expect([14, 15, 25].map { memory.head(at: start + .seconds($0))?.height } == [100, 99, nil])
+    }
+
     @Test func theAnnouncedHeightFollowsAllThatReleasedVersionsRead() {
         let plain = PeerReport(chain: .init(acceptsOtherProducers: false))
         var longer = plain

@@ -223,6 +223,17 @@ private struct CutOffLeader {
         #expect(trio.published[0].last == group.last.id && !trio.replicas[0].isRegionUnconfirmed)
     }
 
+    @Test func aPeerThatStartsAfterAFreezeDoesNotShowThatBlockEither() throws {
+        let group = try CutOffLeader(otherRegions: ["west"], isFrozen: true)
+        let (trio, term) = (group.trio, group.trio.replicas[0].raft.term)
+        (trio.now, trio.cut) = (trio.now + .seconds(11), [2])
+        trio.deliver()
+        try group.restart(2)
+        trio.cut = []
+        trio.lead(for: .seconds(2))
+        #expect(trio.replicas[2].raft.term == term && group.isProvisional(at: 2))
+    }
+
     @Test func aLeaderThatFreezesBeforeItsFirstCommitAsksAgain() throws {
         let group = try CutOffLeader(otherRegions: ["west"])
         let trio = group.trio
