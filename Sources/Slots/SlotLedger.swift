@@ -165,7 +165,10 @@ package struct SlotLedger: Sendable {
         // The clock may have been set back.
         lastNewsAt = min(lastNewsAt, present)
         let head = chain.head?.slot ?? 0
-        if let round = now.round, duty.follow(round, head: head, at: present) { next = next.map { max($0, present) } }
+        if let round = now.round, duty.follow(round, head: head, at: present) {
+            if now.log == .complete { missEndOfLastTurn() }
+            next = next.map { max($0, present) }
+        }
         if service == .surviving, now.isOtherRegionActive { restart(.off) }
         let log = service == .surviving ? .withoutQuorum : now.log
         withoutQuorumSince = log == .withoutQuorum ? min(withoutQuorumSince ?? present, present) : nil
@@ -183,6 +186,12 @@ package struct SlotLedger: Sendable {
         // A chain that moves will soon tell.
         let hasChainStopped = head < byClock
         if hasChainStopped, now.trustsClock, !now.isOtherRegionActive { unconfirmedEnd = byClock }
+    }
+
+    /// The schedule has changed. Empty slots that follow the group's last block in its turn were still the group's.
+    private mutating func missEndOfLastTurn() {
+        guard let next, next == lastBlockSlot &+ 1, case .empty(let block) = chain.finding(at: next) else { return }
+        miss(until: min(block, TurnRecord.end(of: lastBlockSlot)), horizon: present)
     }
 
     private static func settled(at slot: UInt32) -> UInt32 { slot - min(slot, patience) }

@@ -40,6 +40,8 @@ package struct SlotWatch {
     package private(set) var ledger: SlotLedger
     private var announcements = TurnAnnouncements()
     private var question: Question?
+    /// After this process has stood still, the leader's old messages arrive first, and make the log seem complete.
+    private var catchingUp: Range<UInt32> = 0..<0
 
     /// - Parameter start: the slot in which the peer started.
     package init(start: UInt32, _ replica: Replica) {
@@ -74,9 +76,13 @@ package struct SlotWatch {
             $0.report.activity == .active && $0.report.activatedEpoch >= replica.state.region.activatedEpoch
         }
         let producers = nodeos.producers
+        if Int(facts.slot) - Int(ledger.present) > SlotLedger.patience {
+            catchingUp = facts.slot..<UInt32(clamping: Int(facts.slot) + Int(SlotLedger.patience))
+        }
+        let log = Self.logState(of: replica, facts, isOtherRegionActive: isOtherRegionActive)
         ledger.tick(
             .init(
-                slot: facts.slot, log: Self.logState(of: replica, facts, isOtherRegionActive: isOtherRegionActive),
+                slot: facts.slot, log: catchingUp.contains(facts.slot) ? .behind : log,
                 round: producers == .all ? nil : nodeos.turns.schedule?.producers.map(producers.contains),
                 trustsClock: isClockRight && !isLagging, isOtherRegionActive: isOtherRegionActive))
         return announcements.due(in: ledger)
