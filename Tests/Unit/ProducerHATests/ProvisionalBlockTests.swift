@@ -224,7 +224,7 @@ private struct CutOffLeader {
     }
 
     @Test func aPeerThatStartsAfterAFreezeDoesNotShowThatBlockEither() throws {
-        let group = try CutOffLeader(otherRegions: ["west"], isFrozen: true)
+        let group = try CutOffLeader(otherRegions: ["west"], snapshotDistance: 1, isFrozen: true)
         let (trio, term) = (group.trio, group.trio.replicas[0].raft.term)
         (trio.now, trio.cut) = (trio.now + .seconds(11), [2])
         trio.deliver()

@@ -390,11 +390,13 @@ import Vocabulary
     @Test(arguments: [0, 19, 20, 21, 22, 3000]) func aRecentHeadBlockConfirmsTheRegion(age: UInt32) throws {
         let trio = try trio(returnGate: .seconds(10))
         trio.hear(Self.report(.standby, epoch: 1, activated: 0), at: 0)
+        trio.setWallClock(toSlot: 5000)
         guard case .committed? = try trio.answer(to: try Chain.block(on: nil, slot: 5000), at: 0) else {
             Issue.record("the block was not committed")
             return
         }
         trio.lead(for: .milliseconds(200))
+        trio.setWallClock(toSlot: 9000)
         trio.cut = [0]
         trio.elect(1)
         trio.lead(for: .milliseconds(1500))
