@@ -31,6 +31,7 @@ public struct RegionWatch: Sendable {
     private var confirmed: (term: Term, epoch: UInt64)?
     /// When this peer last found that it had known nothing of its group for longer than the return gate.
     private var absentAt: Instant?
+    private var startingAt: Instant?
     /// When it first found that. Answers to earlier questions no longer count.
     private var answersCountFrom: Instant?
 
@@ -178,11 +179,15 @@ public struct RegionWatch: Sendable {
     }
 
     /// A new process cannot know whether its leader was frozen meanwhile. Call this until it knows its group's state.
-    mutating func noticeStart(at now: Instant) { absentAt = now }
+    mutating func noticeStart(at now: Instant) { startingAt = now }
+
+    /// An operator's entry has come since, so the blocks behind it are newer than the start.
+    mutating func forgetStart() { startingAt = nil }
 
     /// Whether a block of the present term can be from before an absence of this peer.
     func mayPredateAbsence(_ region: RegionState, _ term: Term, at now: Instant) -> Bool {
-        !isConfirmed(region, term) && absentAt.map { now - $0 < ReturnCheck.staleLinkTime } ?? false
+        !isConfirmed(region, term)
+            && [absentAt, startingAt].contains { $0.map { now - $0 < ReturnCheck.staleLinkTime } ?? false }
     }
 
     /// Why the other regions keep this active region's leader from producing.

@@ -329,6 +329,7 @@ public struct Replica: Sendable {
         let (applied, isProvisional) = applyToState(entry, isFromPresentLeader: isFromPresentLeader, at: now)
         if entry.kind == .operation || entry.kind == .members { setPriority() }
         if entry.kind == .region { flags.follow(state) }
+        if entry.kind == .operation || entry.kind == .region, currentAt != nil { regions.forgetStart() }
         if entry.kind == .block, applied == .accepted, isFromPresentLeader {
             producesSince = state.region.activatedEpoch
             returnCheck.appliedBlock(at: entry.index, asLeader: raft.role == .leader, now: now)
