@@ -70,6 +70,8 @@ package struct SlotLedger: Sendable {
     /// The slots before these are judged by the chain, and shown as unconfirmed, because the log cannot tell.
     private var chainEnd: UInt32?
     private var unconfirmedEnd: UInt32?
+    /// The rest of the last turn before a change of schedule. The block of this height shows how much of it is empty.
+    private var openEnd: (height: UInt32, slots: Range<UInt32>)?
 
     /// - Parameters:
     ///   - start: the slot in which the peer started.
@@ -126,7 +128,7 @@ package struct SlotLedger: Sendable {
         if duty.accepts(blockIn: slot) { miss(until: slot, horizon: slot) }
         accounts.set(slot, to: state)
         if slot >= accounts.openSince ?? 0 { accounts.closeGaps(at: place(slot, height: block.number)) }
-        lastBlockSlot = slot
+        (lastBlockSlot, openEnd) = (slot, nil)
         leadership.blockWasMade(in: slot)
         next = max(next ?? 0, slot &+ 1)
         (lastBlock, lastNewsAt, droppedHead, unconfirmedEnd) = (block.id, present, nil, nil)
@@ -190,8 +192,13 @@ package struct SlotLedger: Sendable {
 
     /// The schedule has changed. Empty slots that follow the group's last block in its turn were still the group's.
     private mutating func missEndOfLastTurn() {
-        guard let next, next == lastBlockSlot &+ 1, case .empty(let block) = chain.finding(at: next) else { return }
-        miss(until: min(block, TurnRecord.end(of: lastBlockSlot)), horizon: present)
+        let end = TurnRecord.end(of: lastBlockSlot)
+        guard let next, next == lastBlockSlot &+ 1, next < end else { return }
+        switch chain.finding(at: next) {
+        case .empty(let block): miss(until: min(block, end), horizon: present)
+        case .ask: openEnd = lastBlock.map { ($0.blockNumber &+ 1, next..<end) }
+        case .filled, .unknown: break
+        }
     }
 
     private static func settled(at slot: UInt32) -> UInt32 { slot - min(slot, patience) }
@@ -265,6 +272,7 @@ package struct SlotLedger: Sendable {
 
     /// The height of a block whose slot the ledger needs to know. Report it with `found`.
     var wantedHeight: UInt32? {
+        if let openEnd { return openEnd.height }
         guard let next, let chainEnd, max(next, accounts.start) < chainEnd, duty.contains(next),
             case .ask(let height) = chain.finding(at: next)
         else { return nil }
@@ -273,6 +281,10 @@ package struct SlotLedger: Sendable {
 
     /// - Parameter slot: nil if nodeos keeps no such block. The rest of the turn is then not judged.
     mutating func found(height: UInt32, slot: UInt32?) {
+        if height == openEnd?.height, let slots = openEnd.take()?.slots {
+            for own in slots where own < slot ?? 0 { accounts.miss(own, because: cause(of: own, present)) }
+            return
+        }
         guard height == wantedHeight, let chainEnd else { return }
         if let slot { chain.add(.init(number: height, slot: slot)) } else { next = next.map(TurnRecord.end) }
         judgeByChain(until: chainEnd)

@@ -62,14 +62,19 @@ extension GuardedRun {
     /// Short turns excuse a change of leader. The chain says which are short, and not a ledger.
     func watchForShortTurns() {
         for turn in plan.ownTurns where !plan.expectsAllBlocks {
-            timeline.after(turn.end + milliseconds(4000)) { [self] in
-                let made = chain.committedBlocks.filter { Turn(containing: $0.slot) == turn }
-                for case let machine? in machines {
-                    let head = machine.nodeos.head
-                    guard let last = made.last, head.number > last.number + 1 else { continue }
-                    checkers.noteSettled(turn, dropped: made.count { !head.descends(from: $0) })
-                }
+            // A group that is cut off learns only later which of its blocks the chain has dropped.
+            for delay in [milliseconds(4000), milliseconds(10_000)] {
+                timeline.after(turn.end + delay) { [self] in noteDroppedBlocks(of: turn) }
             }
+        }
+    }
+
+    private func noteDroppedBlocks(of turn: Turn) {
+        let made = chain.committedBlocks.filter { Turn(containing: $0.slot) == turn }
+        for case let machine? in machines {
+            let head = machine.nodeos.head
+            guard let last = made.last, head.number > last.number + 1 else { continue }
+            checkers.noteSettled(turn, dropped: made.count { !head.descends(from: $0) })
         }
     }
 
