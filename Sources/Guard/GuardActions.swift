@@ -71,6 +71,7 @@ extension NodeosGuard {
         case stampedAhead(height: UInt32, seconds: Int64)
         case notCommitted(height: UInt32, CommitBlockReason)
         case signedElsewhere(BlockID)
+        case syncStalled(behindBy: Int64)
         case startsAt(height: UInt32)
         case cannotStartAt(height: UInt32, NodeosFailure)
         case finalizerIsActive

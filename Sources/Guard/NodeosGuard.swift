@@ -86,6 +86,8 @@ package struct NodeosGuard {
     package internal(set) var productionTest = ProductionTest()
     var stalledSync = StalledSync()
     var commonLateness = CommonLateness()
+    /// Since when nodeos has had a fault beside a healthy peer, while all stall.
+    var worseThanOthersSince: Instant?
 
     // The group.
     /// What the linked peers reported last.

@@ -71,7 +71,7 @@ package struct SlotLedger: Sendable {
     private var chainEnd: UInt32?
     private var unconfirmedEnd: UInt32?
     /// The rest of the last turn before a change of schedule. The block of this height shows how much of it is empty.
-    private var openEnd: (height: UInt32, slots: Range<UInt32>)?
+    private(set) var openEnd: (height: UInt32, slots: Range<UInt32>)?
 
     /// - Parameters:
     ///   - start: the slot in which the peer started.

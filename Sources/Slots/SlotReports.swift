@@ -89,7 +89,8 @@ struct TurnAnnouncements {
             oldest = max(oldest, BlockTimestamp(slot: first.start).unixMilliseconds)
         }
         announced = announced.filter { $0 >= oldest }
-        return ended.filter(\.isSettled).map(\.turn).filter {
+        let open = ledger.openEnd.map { BlockTimestamp(slot: $0.slots.upperBound - TurnRecord.length).unixMilliseconds }
+        return ended.filter { $0.isSettled && $0.turn.at.unixMilliseconds != open }.map(\.turn).filter {
             $0.at.unixMilliseconds >= oldest && announced.insert($0.at.unixMilliseconds).inserted
         }
     }

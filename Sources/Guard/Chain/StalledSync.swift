@@ -31,6 +31,8 @@ extension NodeosGuard {
         let furthest = peers.values.compactMap(\.chain?.head?.number).max() ?? 0
         let distance = Int64(furthest) - Int64(status.head?.blockNumber ?? furthest)
         let isBehind = isKnownPaused && !status.isDiverged && distance > HeadLag.toleratedBlocks
-        if stalledSync.shouldRelink(behindAt: isBehind ? status.head : nil, at: facts.now) { actions.append(.relink) }
+        guard stalledSync.shouldRelink(behindAt: isBehind ? status.head : nil, at: facts.now) else { return }
+        tell(.syncStalled(behindBy: distance))
+        actions.append(.relink)
     }
 }

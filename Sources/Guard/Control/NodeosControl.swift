@@ -147,6 +147,7 @@ public struct NodeosControl: Sendable {
     var infoCall: (id: CallID, sentAt: Instant)?
     var infoDue: Instant
     var infoFailures = 0
+    var stalls = Stalls()
     var linksLostAt: Instant?
     var confirmCall: (id: CallID, question: UInt64, sentAt: Instant)?
     var confirmWaiting: UInt64?

@@ -19,6 +19,7 @@ extension NodeosControl {
         }
         guard let call = infoCall, call.id == id else { return nil }
         infoCall = nil
+        stalls.callEnded(sentAt: call.sentAt, at: now)
         infoDue = call.sentAt + infoInterval(now)
         return call.sentAt
     }

@@ -50,8 +50,13 @@ package struct GuardReport: Hashable, Sendable {
     package var record = LeadingRecord()
     /// See `AnnouncedHead`.
     package var announcedHeight: UInt32?
+    /// See `Stalls`.
+    package var stallsRepeatedly = false
 
-    package init(nodeos: Nodeos?, chain: Chain?, record: LeadingRecord, announcedHeight: UInt32?) {
+    package init(
+        nodeos: Nodeos?, chain: Chain?, record: LeadingRecord, announcedHeight: UInt32?, stallsRepeatedly: Bool
+    ) {
+        self.stallsRepeatedly = stallsRepeatedly
         (self.nodeos, self.chain, self.record, self.announcedHeight) = (nodeos, chain, record, announcedHeight)
     }
 
@@ -71,6 +76,7 @@ extension NodeosGuard {
     package func report(votingKeys: [FinalizerKey], _ facts: Facts) -> GuardReport {
         var report = GuardReport(withoutNodeos: facts.replica)
         report.record = record.forOthers
+        report.stallsRepeatedly = control.stalls.areRepeated(at: facts.now)
         report.announcedHeight = ownAnnouncedHead(at: facts.now)?.height
         report.nodeos = status.chainID.map {
             // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.

@@ -18,7 +18,7 @@ package enum NodeosFault: Hashable, Sendable {
 
 extension NodeosGuard {
     package func fault(_ facts: Facts) -> NodeosFault? {
-        let isOverdue = isBlockOverdue(facts)
+        let isOverdue = !commonLateness.isProved && isBlockOverdue(facts)
         guard isOverdue || !isHealthy(facts), !holdsSurvivorsBlock(facts) else { return nil }
         if let obstacle = obstacle(facts) { return .obstacle(obstacle) }
         if let blocks = lag(facts) { return .lag(blocks: blocks) }
@@ -50,7 +50,7 @@ extension NodeosGuard {
 
     /// Must be called after anything that may have given a leader a reason to hand over.
     mutating func reviewLeadership(_ facts: Facts) {
-        watchLateness(facts)
+        watchStalls(facts)
         if facts.isLeader { actions.append(.reviewLeadership) }
     }
 
@@ -61,7 +61,7 @@ extension NodeosGuard {
             return beginDrain(for: .transfer(to: successor), facts)
         }
         let isOverdue = isBlockOverdue(facts)
-        if !status.isPortClosed { commonLateness.handedOver(in: facts.replica.raft.term, at: facts.now) }
+        if isOverdue { commonLateness.handedOver() }
         if isOverdue || onlyLacksBlocks(fault) {
             noteMissingBlocks(isProved: false, facts)
         }

@@ -62,12 +62,16 @@ package struct SignatureGate {
     private static let troubleGrace = Duration.seconds(1)
     /// A peer that does not lead gets no requests, so it may not notice that the trouble is over.
     private static let troubleMemory = Duration.seconds(30)
+    /// How old the result in `signerWasTested` can be.
+    private static let oldestTest = Duration.seconds(4)
 
     package private(set) var permit = SignaturePermit()
     package private(set) var trouble: Trouble?
     /// When a request failed for the first time since the last success, and for the last time.
     private var troubleSeen: (first: Instant, last: Instant)?
     private var hasTestFailed = false
+    /// A test has ended the trouble, and no real signature has followed yet.
+    private var hasRecovered = false
     private var audit = SignatureAudit()
     private(set) var keys: [PublicKey]
     /// Every key since the start. The permit knows a key by its place here, which a reload must not change.
@@ -85,7 +89,9 @@ package struct SignatureGate {
     var nextWake: Instant? { earlier(waiting?.nextCheck, audit.nextDue) }
 
     func isFailing(at now: Instant) -> Bool {
-        guard let trouble, let seen = troubleSeen, now - seen.last < Self.troubleMemory else { return false }
+        guard let trouble, let seen = troubleSeen, hasTestFailed || now - seen.last < Self.troubleMemory else {
+            return false
+        }
         return trouble == .wrongKey || seen.last - seen.first >= Self.troubleGrace
     }
 
@@ -108,9 +114,11 @@ package struct SignatureGate {
             numberedKeys += new.filter { !numberedKeys.contains($0) }
             (keys, trouble) = (new, nil)
         case .signerWasTested(let works):
-            // Only a change is news: a signer can pass every test, and still be too slow for nodeos.
-            if works, hasTestFailed, case .signer = trouble {
-                (trouble, troubleSeen) = (nil, nil)
+            // A short failure can lie between two tests. But a signer can also pass every test and fail nodeos, so a pass that
+            // is no change counts only once.
+            let isFirstPass = !hasRecovered && facts.now - (troubleSeen?.last ?? facts.now) >= Self.oldestTest
+            if works, hasTestFailed || isFirstPass, case .signer = trouble {
+                (trouble, troubleSeen, hasRecovered) = (nil, nil, true)
                 actions.append(.signerRecovered)
             }
             hasTestFailed = !works
@@ -187,7 +195,7 @@ package struct SignatureGate {
         }
         guard permit.signed(pending.call, signature) else { return waitOrRefuse(pending, .abandoned, facts) }
         audit.gave(signature, for: pending.call.digest, at: facts.now)
-        trouble = nil
+        (trouble, hasRecovered) = (nil, false)
         end(pending, .signed(signature), at: facts.now)
     }
 

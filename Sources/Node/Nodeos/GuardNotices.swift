@@ -45,6 +45,9 @@ extension NodeosAttachment {
                 the chain has built on block \(id.blockNumber) of this producer, which the group did not commit: another \
                 nodeos has the key. The group follows the chain; find that nodeos and stop it
                 """, ["block_num": .integer(Int64(id.blockNumber)), "block_id": .string(id.hex)], level: .critical)
+        case .syncStalled(let blocks):
+            logger.notice(
+                "nodeos has stopped catching up, \(blocks) blocks behind another peer, and gets new p2p links")
         case .startsAt(let height): logger.notice("the group starts at block \(height)")
         case .cannotStartAt(let height, let failure):
             logger.warning("the group cannot start at block \(height): \(failure)")

@@ -18,7 +18,7 @@ extension NodeosAttachment {
             return hasLinksPastGate ? .linksPastGate : nil
         }
         handle(.request(.hinderTests(hindrance)))
-        if let test = probe?.chain.signerTest { handle(.signing(.signerWasTested(works: test.problem == nil))) }
+        if let probe { handle(.signing(.signerWasTested(works: !probe.signerHasFailed))) }
     }
 
     var productionTestStatus: StatusDocument.ProductionTest {

@@ -50,7 +50,8 @@ extension RunningPeer: PeerLinksOwner {
         if let report = MessageReport(encoded: report) { return messages.hear(report, from: peer) }
         guard let report = PeerReport(encoded: report) else { return }
         let ofGuard = GuardReport(
-            nodeos: report.nodeos, chain: report.chain, record: report.record, announcedHeight: report.announcedHeight)
+            nodeos: report.nodeos, chain: report.chain, record: report.record, announcedHeight: report.announcedHeight,
+            stallsRepeatedly: report.stallsRepeatedly)
         node.keep(ofGuard, of: peer)
         for departure in report.departures { leaders.add(departure) }
         node.perform { replica, _ in

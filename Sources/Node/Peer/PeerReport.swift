@@ -21,6 +21,7 @@ struct PeerReport {
     /// It follows `departures`, unless it is clean and nothing follows it.
     var record = LeadingRecord()
     var announcedHeight: UInt32?
+    var stallsRepeatedly = false
 
     typealias Chain = GuardReport.Chain
     typealias Nodeos = GuardReport.Nodeos
@@ -61,11 +62,12 @@ struct PeerReport {
             out.writeBytes(report)
         }
         chain?.write(to: &out)
-        let hasRecord = record != LeadingRecord() || announcedHeight != nil
+        let hasRecord = record != LeadingRecord() || announcedHeight != nil || stallsRepeatedly
         if chain != nil, !departures.isEmpty || hasRecord { Departures.write(departures, to: &out) }
         if chain != nil, hasRecord {
             // No leader has the term 0.
             out.writeMultipleIntegers(record.failedInTerm ?? 0, record.expectedLoss, endianness: .little)
+            out.writeInteger(UInt8(stallsRepeatedly ? 1 : 0))
             if let announcedHeight { out.writeInteger(announcedHeight, endianness: .little) }
         }
         return Array(buffer: out)
@@ -106,6 +108,7 @@ extension PeerReport {
         departures = Departures.read(from: &input)
         guard let (term, loss) = input.readMultipleIntegers(endianness: .little, as: (Term, UInt8).self) else { return }
         record = LeadingRecord(failedInTerm: term == 0 ? nil : term, expectedLoss: loss)
+        stallsRepeatedly = input.readInteger(as: UInt8.self) == 1
         announcedHeight = input.readInteger(endianness: .little)
     }
 }

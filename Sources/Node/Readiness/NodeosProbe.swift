@@ -40,7 +40,7 @@ struct NodeosProbe: Sendable {
     private var provedKeys: [PublicKey] = []
     private var connectionsRound: UInt64?
     // A keosd may be slow once, and a link may open or close between the two looks at it. So both count the second time.
-    private var signerHasFailed = false
+    private(set) var signerHasFailed = false
     private var suspectedLinks: Set<String> = []
 
     init(producers: GuardedProducers, finalizerKey: FinalizerKey?, gatePort: Int?, keosd: HTTPClient) {

@@ -123,7 +123,7 @@ public struct Moment: Sendable, CustomStringConvertible {
         Moment("clock-is-slow", on: [.savanna], at: [milliseconds(-5000)]) { plan, offset in
             plan.giveHandicaps(.slowClock, from: turn.start + offset, hitsAll: false)
         },
-        Moment("all-machines-are-late", on: [.savanna], at: [milliseconds(1100)], mostChanges: 4) { plan, length in
+        Moment("all-machines-are-late", on: [.savanna], at: [milliseconds(1100)], mostChanges: 6) { plan, length in
             for round in 0..<10 { plan.stallLeader(for: length, afterBlock: 3, of: turn + 3 * round) }
             (plan.duration, plan.stallsCostABlock) = ((turn + 30).end, true)
         },

@@ -1,12 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Raft
 import Testing
 
 @testable import Guard
 @testable import Node
 @testable import ProducerHA
-@testable import Raft
 
 /// The group's own head is block 100.
 @Suite struct BaseSearchTests {
@@ -64,11 +64,7 @@ import Testing
 
     @Test(arguments: [101, 110] as [UInt32]) func aProvisionalBaseIsCheckedLikeAnyOther(announced: UInt32) throws {
         let (earlier, region) = (try FakeGroup(activeAt: .other(99)).replica.state.head, peer.groupState.region)
-        var raft = peer.facts.replica.raft
-        raft.role = .leader
-        peer.facts.replica = Replica(
-            raft: raft, state: peer.groupState, blocks: BlockIndex(), lastSnapshot: 1,
-            options: peer.facts.replica.options)
+        peer.becomeLeader()
         peer.groupState.unsettle(to: earlier, as: .survival)
         (peer.nodeosStatus.chainID, peer.nodeosStatus.head, peer.nodeosStatus.reportedHead) = (.zero, own, own)
         peer.noteStatus()

@@ -2,12 +2,12 @@
 
 import Antelope
 import Keys
-import Raft
 import Testing
 
 @testable import Guard
 @testable import Node
 @testable import ProducerHA
+@testable import Raft
 
 /// A guard whose facts and whose knowledge of nodeos a test sets. At first nodeos is healthy and paused, and the group's
 /// head is block 100.
@@ -47,6 +47,13 @@ final class GuardRig {
 
     var isHealthy: Bool { value.isHealthy(facts) }
     var couldTakeOver: Bool { value.couldTakeOver(facts) }
+
+    func becomeLeader() {
+        var raft = facts.replica.raft
+        raft.role = .leader
+        facts.replica = Replica(
+            raft: raft, state: groupState, blocks: BlockIndex(), lastSnapshot: 1, options: facts.replica.options)
+    }
 
     func noteStatus() { value.noteStatus(nodeosStatus, facts) }
 

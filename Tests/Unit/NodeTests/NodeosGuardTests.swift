@@ -81,7 +81,7 @@ import Testing
         #expect(found == seconds)
     }
 
-    @Test func aPeerWhoseSignerWorksAgainOffersToLead() throws {
+    @Test(arguments: [false, true]) func aPeerWhoseSignerWorksAgainOffersToLead(wasBrief: Bool) throws {
         let peer = try GuardRig()
         peer.value.signer?.confirmedPaused()
         for _ in 1...2 {
@@ -92,7 +92,9 @@ import Testing
             }
         }
         peer.value.record.madeNoBlock(in: 1, isProved: true)
-        for (works, isOver) in [(true, false), (false, false), (true, true)] {
+        let later = wasBrief ? [(4, true, true)] : [(60, false, false), (0, true, true)]
+        for (seconds, works, isOver) in [(0, true, false)] + later {
+            peer.facts.now = peer.facts.now + .seconds(seconds)
             peer.value.handle(.signerWasTested(works: works), peer.facts)
             #expect(peer.isHealthy == isOver && (peer.value.record.shortfall == nil) == isOver)
         }

@@ -61,38 +61,51 @@ import Testing
         #expect(minutes == [10, 31, 72])
     }
 
-    @Test func latenessIsCommonOnceLeadershipHasGoneRound() {
+    @Test func latenessIsCommonFromTheSecondTryUntilAWholeTurn() {
         var lateness = CommonLateness()
-        lateness.handedOver(in: 5, at: at(0))
-        #expect(!lateness.isProved(in: 7, at: at(1)) && lateness.isProved(in: 8, at: at(1)))
-        #expect(!lateness.isProved(in: 8, at: at(6)))
-        lateness.saw(leader: PeerID(2), at: at(20))
-        lateness.saw(leader: PeerID(3), at: at(40))
-        #expect(lateness.isProved(in: 8, at: at(599)) && !lateness.isProved(in: 8, at: at(600)))
-        lateness.handedOver(in: 8, at: at(600))
-        #expect(lateness.isProved(in: 11, at: at(1799)) && !lateness.isProved(in: 11, at: at(1800)))
+        lateness.handedOver()
+        #expect(!lateness.isProved)
+        lateness.handedOver()
+        for slot: UInt32 in 1...23 where slot != 12 { lateness.blockWasCommitted(in: BlockTimestamp(slot: slot)) }
+        #expect(lateness.isProved)
+        lateness.blockWasCommitted(in: BlockTimestamp(slot: 24))
+        #expect(!lateness.isProved)
     }
 
-    @Test(arguments: [(false, 24), (true, 36)] as [(Bool, UInt32)])
-    func latenessEndsWithAWholeTurnWithoutAStall(stalls: Bool, end: UInt32) {
-        var lateness = CommonLateness()
-        lateness.handedOver(in: 5, at: at(0))
-        lateness.watch(hasFault: stalls, hasSuccessor: true, at: at(1))
-        let found = (UInt32(1)...50).first { slot in
-            if slot != 12 { lateness.blockWasCommitted(in: BlockTimestamp(slot: slot)) }
-            return !lateness.isProved(in: 8, at: at(2))
-        }
-        #expect(found == end)
+    /// A character is a second: `x` with a late call, `.` with a prompt one.
+    @Test(arguments: [
+        ("xxxx.", false), ("x.x", true), ("x.xxx.........", true), ("x.x..........", false), ("x..........x", false),
+    ])
+    func stallsCountWhileTheyRepeat(calls: String, areRepeated: Bool) {
+        #expect(stalls(calls).areRepeated(at: at(Int64(calls.count))) == areRepeated)
     }
 
-    @Test func commonLatenessExcusesOnlyAShortOrSharedFault() {
-        var lateness = CommonLateness()
-        lateness.handedOver(in: 5, at: at(0))
-        let verdicts = [true, false, false, true, true, true].enumerated().map { second, hasSuccessor in
-            lateness.watch(hasFault: true, hasSuccessor: hasSuccessor, at: at(Int64(second)))
-            return lateness.toleratesFault(in: 8, at: at(Int64(second)))
+    private func stalls(_ calls: String) -> Stalls {
+        var stalls = Stalls()
+        for (second, call) in zip(Int64(1)..., calls) {
+            stalls.callEnded(sentAt: at(call == "x" ? second - 1 : second), at: at(second))
         }
-        #expect(verdicts == [true, true, true, true, true, false])
+        return stalls
+    }
+
+    @Test(arguments: [("x.x", true, 5), ("x.x", false, 3), ("..x", true, 3)] as [(String, Bool, Int64)])
+    func aLeaderWaitsForItsNodeosOnlyIfAllStall(own: String, spareStalls: Bool, leavesAt: Int64) throws {
+        let rig = try GuardRig()
+        rig.becomeLeader()
+        rig.nodeosStatus.chainID = .zero
+        var report = rig.value.report(votingKeys: [], rig.facts)
+        report.stallsRepeatedly = spareStalls
+        rig.value.keep(report, of: PeerID(2))
+        rig.facts.replica.peersWithHealthyNodeos = [PeerID(2)]
+        (rig.value.control.stalls, rig.value.control.unhealthySince) = (stalls(own), at(0))
+        let found = (Int64(3)...9).first { second in
+            rig.facts.now = at(second)
+            rig.value.reviewLeadership(rig.facts)
+            return rig.value.handOverFacts(rig.facts).hasNodeosFault
+        }
+        #expect(found == leavesAt)
+        let sent = PeerReport(chain: .init(acceptsOtherProducers: true), stallsRepeatedly: spareStalls)
+        #expect(PeerReport(encoded: sent.encoded())?.stallsRepeatedly == spareStalls)
     }
 
     @Test func aWrongClockIsRememberedAfterTheLeadersDeath() throws {

@@ -1,0 +1,62 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+
+/// Notices a nodeos that stalls again and again, whether it produces or not. The peers tell each other, because such a nodeos
+/// seems healthy between two stalls.
+struct Stalls: Sendable {
+    /// A `get_info` that takes a whole slot.
+    private static let shortest = Duration.milliseconds(500)
+    /// The longest time between two stalls that belong together.
+    private static let memory = Duration.seconds(10)
+
+    private var latest: (endedAt: Instant, isRepeated: Bool)?
+    private var isStalled = false
+
+    func areRepeated(at now: Instant) -> Bool {
+        latest.map { $0.isRepeated && now - $0.endedAt < Self.memory } ?? false
+    }
+
+    mutating func callEnded(sentAt: Instant, at now: Instant) {
+        let isLate = now - sentAt >= Self.shortest
+        if isLate {
+            let isRepeated = latest.map { isStalled ? $0.isRepeated : sentAt - $0.endedAt < Self.memory } ?? false
+            latest = (now, isRepeated)
+        }
+        isStalled = isLate
+    }
+}
+
+extension NodeosGuard {
+    /// Longer than a peer needs to report that its nodeos does not answer either.
+    private static let patienceWithStall = Duration.seconds(2)
+
+    /// The local nodeos stalls like that of every successor, so a hand-over would only cost a further block.
+    func awaitsRecovery(_ facts: Facts) -> Bool {
+        doAllStall(facts) && facts.now - (worseThanOthersSince ?? facts.now) < Self.patienceWithStall
+    }
+
+    /// Call this several times a second.
+    mutating func watchStalls(_ facts: Facts) {
+        let isWorse = doAllStall(facts) && !facts.replica.peersWithHealthyNodeos.isEmpty && isFailingNow(facts)
+        worseThanOthersSince = isWorse ? worseThanOthersSince ?? facts.now : nil
+    }
+
+    private func doAllStall(_ facts: Facts) -> Bool {
+        facts.isLeader && !status.isPortClosed && control.stalls.areRepeated(at: facts.now)
+            && facts.replica.peersWithHealthyNodeos.allSatisfy { peers[$0]?.stallsRepeatedly == true }
+    }
+
+    /// Between two turns, no block can show that empty slots are over.
+    private func isFailingNow(_ facts: Facts) -> Bool {
+        fault(facts) != nil || record.emptySlots != nil && isOwnSlot(facts)
+    }
+
+    private func isOwnSlot(_ facts: Facts) -> Bool {
+        guard producers != .all, let last = BlockTimestamp(containingUnixMilliseconds: facts.wallClock) else {
+            return true
+        }
+        return turns.schedule?.nextSlot(of: producers.contains, after: last)?.slot == last.slot &+ 1
+    }
+}
