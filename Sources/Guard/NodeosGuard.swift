@@ -76,7 +76,7 @@ package struct NodeosGuard {
     var agreedClock = AgreedClock()
     var soleCheck: SoleProducerCheck
     var votes = VoteWatch()
-    var announced = AnnouncementMemory(for: .seconds(15))
+    var announced = RecentMaximum<AnnouncedHead>(over: .seconds(15))
     package internal(set) var signedElsewhere = SignedElsewhereWatch()
     package internal(set) var turns = OwnTurns()
     package internal(set) var finalizer: FinalizerActivation?

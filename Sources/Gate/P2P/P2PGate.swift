@@ -68,7 +68,7 @@ final class P2PGate {
     /// From the local nodeos's last handshake.
     var localNodeID: P2PNodeID?
     /// Until the owner has read a report, even if the link ends before.
-    var announced = AnnouncementMemory(for: .seconds(3))
+    var announced = RecentMaximum<AnnouncedHead>(over: .seconds(3))
     var counters = StatusDocument.P2P()
     private(set) var turnedAway: UInt64 = 0
     /// Why hosts were refused since the last sweep or the end of a link. A flood then costs only the system's calls.

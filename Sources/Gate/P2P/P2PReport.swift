@@ -35,7 +35,7 @@ extension P2PGate {
         let working = links.filter {
             $0.isUp && $0.traffic.carries(.signedBlock) && $0.outside?.isUnresponsive == false
         }
-        let heads = links.map(\.announcedHead) + [announced.head(at: now())]
+        let heads = links.map(\.announcedHead) + [announced.value(at: now())]
         return P2PReport(
             status: status, turnedAway: turnedAway, nodeosClockOffset: nodeosClockOffset, localNode: localNodeID?.short,
             outsideNodes: (links.compactMap(\.outsideNodeID?.short), working.compactMap(\.outsideNodeID?.short)),
@@ -46,7 +46,7 @@ extension P2PGate {
                 peersOfOtherChains: peers.filter(\.isOfAnotherChain).map(\.address.description),
                 reachesNodeos: nodeos.isReachable || nodeos.isFirstWait || nodeos.backSince != nil),
             finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),
-            announcedHead: heads.compactMap(\.self).max { $0.height < $1.height })
+            announcedHead: heads.compactMap(\.self).max())
     }
 }
 

@@ -4,43 +4,26 @@ import Raft
 
 /// The head that a listed node has named in a p2p handshake, or has sent. It proves no block, but a sole producer that starts below it
 /// would sign published heights again. So it can keep the group from starting, and never lets it start.
-package struct AnnouncedHead: Hashable, Sendable {
+///
+/// It must outlast its link: links end whenever nodeos is to ask for blocks again, and within milliseconds if the other node
+/// lacks the first block that nodeos asks for.
+package struct AnnouncedHead: Hashable, Comparable, Sendable {
     package let height: UInt32
     /// For the operator.
     package let source: String
 
     package init(height: UInt32, by source: String) { (self.height, self.source) = (height, source) }
 
+    package static func < (a: Self, b: Self) -> Bool { (a.height, a.source) < (b.height, b.source) }
+
     /// The head of a guarded nodeos can be one block that was never committed.
     fileprivate func showsBlocks(above other: UInt32) -> Bool { height > other && height - other > 1 }
-}
-
-/// Keeps the highest announcement for a while. Links end whenever nodeos is to ask for blocks again, and within milliseconds
-/// if the other node lacks the first block that nodeos asks for.
-package struct AnnouncementMemory {
-    private let length: Duration
-    /// The highest one of each second, because a lower one may outlast a higher one.
-    private var seconds: [(head: AnnouncedHead, at: Instant)] = []
-
-    package init(for length: Duration) { self.length = length }
-
-    package mutating func note(_ new: AnnouncedHead, at now: Instant) {
-        seconds.removeAll { [length] in now - $0.at >= length }
-        guard let last = seconds.last, last.at.nanoseconds / 1_000_000_000 == now.nanoseconds / 1_000_000_000 else {
-            return seconds.append((new, now))
-        }
-        seconds[seconds.count - 1] = (new.height > last.head.height ? new : last.head, now)
-    }
-
-    package func head(at now: Instant) -> AnnouncedHead? {
-        seconds.filter { now - $0.at < length }.map(\.head).max { $0.height < $1.height }
-    }
 }
 
 extension NodeosGuard {
     /// Among other producers, the chain grows without the group, and a height says nothing about its blocks.
     func ownAnnouncedHead(at now: Instant) -> AnnouncedHead? {
-        producers == .all ? announced.head(at: now) : nil
+        producers == .all ? announced.value(at: now) : nil
     }
 
     /// What the gate of any linked peer has heard of public blocks above this height.

@@ -10,22 +10,13 @@ package struct P2PNodeosClock {
     static let period = Duration.seconds(15)
     static let memory = Duration.seconds(60)
 
-    private var current: (largest: Int64, since: Instant)?
-    private var largestBefore: Int64?
+    private var samples = RecentMaximum<Int64>(over: period)
 
     package init() {}
 
-    package mutating func saw(ahead: Int64, at now: Instant) {
-        if let (largest, since) = current, now - since < Self.period {
-            current = (max(largest, ahead), since)
-        } else {
-            largestBefore = current.flatMap { now - $0.since < Self.period * 2 ? $0.largest : nil }
-            current = (ahead, now)
-        }
-    }
+    package mutating func saw(ahead: Int64, at now: Instant) { samples.note(ahead, at: now) }
 
     package func ahead(at now: Instant) -> Int64? {
-        guard let current, now - current.since < Self.memory else { return nil }
-        return max(current.largest, largestBefore ?? .min)
+        samples.lastNotedAt.flatMap { now - $0 < Self.memory ? samples.value(at: $0) : nil }
     }
 }

@@ -34,7 +34,11 @@ extension NodeosGuard {
 
     /// The local nodeos stalls like that of every successor, so a hand-over would only cost a further block.
     func awaitsRecovery(_ facts: Facts) -> Bool {
-        doAllStall(facts) && facts.now - (worseThanOthersSince ?? facts.now) < Self.patienceWithStall
+        guard doAllStall(facts) else { return false }
+        // A nodeos that has begun its turn on an old block does not recover from that.
+        let isOnOldBranch =
+            isOwnSlot(facts) && chainHead(facts)?.slot == facts.state.head?.block.slot && lag(facts) != nil
+        return !isOnOldBranch && facts.now - (worseThanOthersSince ?? facts.now) < Self.patienceWithStall
     }
 
     /// Call this several times a second.

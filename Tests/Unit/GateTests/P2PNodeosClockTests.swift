@@ -19,8 +19,8 @@ import Testing
     @Test func aClockThatWasSetIsSoonRightAndASilentOneIsUnknown() {
         var clock = P2PNodeosClock()
         clock.saw(ahead: 9000, at: start)
-        for second in [10, 20, 30, 40] { clock.saw(ahead: 0, at: start + .seconds(second)) }
-        #expect(clock.ahead(at: start + .seconds(40)) == 0)
-        #expect(clock.ahead(at: start + .seconds(100)) == nil)
+        for second in [10, 20] { clock.saw(ahead: 0, at: start + .seconds(second)) }
+        #expect(clock.ahead(at: start + .seconds(20)) == 0)
+        #expect(clock.ahead(at: start + .seconds(80)) == nil)
     }
 }

@@ -56,7 +56,7 @@ import Vocabulary
             try await eventually("the block counts") { try await gate.on { $0.report.announcedHead?.height } == height }
             await dialled.close()
             try await local.closes()
-            #expect(try await gate.on { $0.announced.head(at: start)?.height } == height)
+            #expect(try await gate.on { $0.announced.value(at: start)?.height } == height)
         }
         for fake in [node, listed] { await fake.stop() }
     }

@@ -94,11 +94,11 @@ import Testing
     }
 
     @Test func aLowerAnnouncementOutlastsAnEarlierHigherOne() {
-        var memory = AnnouncementMemory(for: .seconds(15))
+        var memory = RecentMaximum<AnnouncedHead>(over: .seconds(15))
         let start = Instant(nanoseconds: 0)
         memory.note(AnnouncedHead(height: 100, by: "a"), at: start)
         memory.note(AnnouncedHead(height: 99, by: "b"), at: start + .seconds(10))
-        #expect([14, 15, 25].map { memory.head(at: start + .seconds($0))?.height } == [100, 99, nil])
+        #expect([14, 15, 25].map { memory.value(at: start + .seconds($0))?.height } == [100, 99, nil])
     }
 
     @Test func theAnnouncedHeightFollowsAllThatReleasedVersionsRead() {
