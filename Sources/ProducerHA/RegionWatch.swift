@@ -31,9 +31,10 @@ public struct RegionWatch: Sendable {
     private var confirmed: (term: Term, epoch: UInt64)?
     /// When this peer last found that it had known nothing of its group for longer than the return gate.
     private var absentAt: Instant?
-    private var startingAt: Instant?
     /// When it first found that. Answers to earlier questions no longer count.
     private var answersCountFrom: Instant?
+    /// The last moment at which this new process did not know its group's state yet.
+    private var startingAt: Instant?
 
     public init(others: [String] = [], returnGate: Duration? = nil) {
         self.others = others

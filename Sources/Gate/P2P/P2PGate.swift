@@ -67,7 +67,7 @@ final class P2PGate {
     private var uncheckedBytes = 0
     /// From the local nodeos's last handshake.
     var localNodeID: P2PNodeID?
-    /// Until the owner has read a report, even if the link ends before.
+    /// Keeps announced heads long enough for the owner to read them, even if their links end at once.
     var announced = RecentMaximum<AnnouncedHead>(over: .seconds(3))
     var counters = StatusDocument.P2P()
     private(set) var turnedAway: UInt64 = 0

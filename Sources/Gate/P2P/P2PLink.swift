@@ -48,7 +48,7 @@ final class P2PLink {
     var isOfAnotherChain = false
     /// From the other node's first handshake.
     var outsideNodeID: P2PNodeID?
-    /// Only of a node that was dialled. Whoever dials in may only share a listed node's address.
+    /// Nil unless the gate has dialled the node. One that dials in may be a stranger at a listed node's address.
     var announcedHead: AnnouncedHead?
 
     /// What the other node sent before nodeos was connected: its handshake and what came with it.

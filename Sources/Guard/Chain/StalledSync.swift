@@ -6,12 +6,11 @@ import Raft
 /// Notices a paused nodeos that has stopped catching up. Leap drops the blocks that arrive while it produces, as it may have
 /// done just before its pause, and then waits for them until its link ends.
 struct StalledSync {
-    /// Twice the time after which nodeos itself gives up a source that sends nothing.
-    private static let firstWait = Duration.seconds(10)
-    /// New links may not help, and they disturb the other nodes.
-    private static let longestWait = Duration.seconds(320)
+    /// Twice the time after which nodeos itself gives up a source that sends nothing. It grows, because new links may
+    /// not help, and they disturb the other nodes.
+    private static let firstWait = RetryPause(length: .seconds(10), longest: .seconds(320))
 
-    private var stall: (head: BlockID, since: Instant, wait: Duration)?
+    private var stall: (head: BlockID, since: Instant, wait: RetryPause)?
 
     /// - Parameter head: nil unless nodeos is far behind.
     mutating func shouldRelink(behindAt head: BlockID?, at now: Instant) -> Bool {
@@ -19,8 +18,9 @@ struct StalledSync {
             stall = head.map { ($0, now, Self.firstWait) }
             return false
         }
-        guard now - last.since >= last.wait else { return false }
-        stall = (last.head, now, min(last.wait * 2, Self.longestWait))
+        guard now - last.since >= last.wait.length else { return false }
+        stall?.since = now
+        stall?.wait.extend()
         return true
     }
 }

@@ -40,6 +40,8 @@ package struct ProductionRecord {
     }
 
     private static let retryInterval = Duration.seconds(60)
+    /// It grows, so that leadership comes to rest if all peers go on losing some blocks.
+    private static let firstRetryAfterDrops = RetryPause(length: .seconds(600), longest: .seconds(6 * 3600))
     /// A loss repeats one that lies at most so many turns back.
     private static let turnsRemembered = 3
     /// One measurement can be wrong, and a clock may be stepped back at once.
@@ -53,11 +55,11 @@ package struct ProductionRecord {
     fileprivate var owesSlotsAfter = BlockTimestamp(slot: 0)
     private var failure: Setback?
     private var restsSince: Instant?
-    /// In the latest turns that this peer has produced.
+    /// How many blocks the chain has dropped of each of this peer's latest turns.
     private var recentDrops: [Int] = []
-    /// In a row, whoever has produced them.
+    /// How many turns in a row the chain has kept, whichever peer made them.
     private var goodTurns = 0
-    private var retryAfterDrops = RetryPause()
+    private var retryAfterDrops = firstRetryAfterDrops
     private var clockOffSince: Instant?
     private var clockShortfall: Shortfall?
 
@@ -133,7 +135,7 @@ package struct ProductionRecord {
             failure = Setback(shortfall: .droppedBlocks(repeated), term: term, isTestable: false)
         }
         guard goodTurns == Self.turnsRemembered, case .droppedBlocks = failure?.shortfall else { return }
-        retryAfterDrops = RetryPause()
+        retryAfterDrops = Self.firstRetryAfterDrops
         if term != nil { failure = nil } else { failure?.stillApplies = false }
     }
 

@@ -65,7 +65,13 @@ package struct ProductionTest {
 
     /// - Parameter slot: nil if it is not known.
     func mayBeRival(in slot: BlockTimestamp?) -> Bool {
-        mayHaveRival || attempt.map { $0.result == nil && slot ?? $0.slot >= $0.slot } ?? false
+        mayHaveRival || couldAttemptMakeBlock(in: slot)
+    }
+
+    /// A test is running, and nodeos has not asked the gate for a signature yet.
+    private func couldAttemptMakeBlock(in slot: BlockTimestamp?) -> Bool {
+        guard let attempt, attempt.result == nil else { return false }
+        return slot.map { $0 >= attempt.slot } ?? true
     }
 
     /// Nil while one of these producers is untested. A failure also stands after its producer has left the schedule.
@@ -104,7 +110,7 @@ package struct ProductionTest {
 
     /// nodeos has a block of this slot that is neither committed nor from outside.
     mutating func sawUnprovedBlock(in slot: BlockTimestamp) {
-        if let attempt, attempt.result == nil, slot >= attempt.slot { (hasOwnKey, hasMadeRival) = (true, true) }
+        if couldAttemptMakeBlock(in: slot) { (hasOwnKey, hasMadeRival) = (true, true) }
     }
 
     /// - Returns: nil if the attempt has decided nothing.
@@ -149,7 +155,7 @@ package struct ProductionTest {
     }
 
     mutating func forgetResults() {
-        if let attempt, attempt.result == nil { isUnexplained = true }
+        if couldAttemptMakeBlock(in: nil) { isUnexplained = true }
         (results, misses, attempt, calm) = ([:], [:], nil, nil)
     }
 
