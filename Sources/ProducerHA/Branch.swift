@@ -6,12 +6,17 @@ import Antelope
 /// an operator sets a block of another branch as the head. Every index keyed by height must follow it.
 public struct Branch: Sendable {
     private var head: UInt32?
+    /// The blocks from this height on were set as bases, and the log has built on none of them.
+    private var givenFrom: UInt32?
     /// Another region may have gone on without the blocks from this height on; nil if none has.
     public var lostFrom: UInt32?
 
     public init() {}
 
-    public mutating func applied(_ number: UInt32) { head = max(head ?? 0, number) }
+    public mutating func applied(_ number: UInt32) {
+        if number > head ?? 0 { givenFrom = nil }
+        head = max(head ?? 0, number)
+    }
 
     /// Applies an entry that concerns earlier blocks. Blocks that another region went on without stay in the index
     /// until this region continues from the other one's blocks.
@@ -27,9 +32,14 @@ public struct Branch: Sendable {
         let below = block.previous.blockNumber
         defer { head = block.number }
         guard let head else { return lost }
-        // The blocks between the head and the new base are unknown. Only the other regions can say where they begin.
-        guard below <= head else { return lost ?? (turn.isBlind ? 0 : nil) }
+        guard below <= head else {
+            defer { givenFrom = block.number }
+            // The blocks between the head and the new base are unknown. Only the other regions can say where they begin,
+            // and they say nothing of an earlier base, which may be of a branch that they have given up.
+            return [lost ?? (turn.isBlind ? 0 : nil), givenFrom].compactMap(\.self).min()
+        }
         let (own, parent) = (try id(block.number), try id(below))
+        if own != block.id { givenFrom = min(givenFrom ?? .max, block.number) }
         if own == block.id || parent == block.previous { return min(lost ?? .max, block.number) }
         if let lost, lost <= block.number { return lost }
         // The base is on another branch, and nobody knows where that branch begins.

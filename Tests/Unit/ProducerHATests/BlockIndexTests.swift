@@ -94,6 +94,20 @@ import Vocabulary
         blocks.append(number: try Chain.ref(base).number, index: 10_000)
     }
 
+    @Test(arguments: [1, 2], [false, true])
+    func aFarBaseKeepsAnEarlierOneOnlyIfTheLogBuiltOnIt(place: Int, wasBuiltOn: Bool) throws {
+        let chain = try Self.chain(8)
+        let (own, given) = (chain[0].block, chain[place].block)
+        var blocks = BlockIndex()
+        blocks.append(number: own.number, index: 1)
+        blocks.remember(own.id)
+        try Self.give(chain[place].bytes, lostFrom: nil, to: &blocks, asking: nil)
+        if wasBuiltOn { blocks.append(number: given.number + 1, index: 10_001) }
+        try Self.give(chain[7].bytes, lostFrom: nil, to: &blocks, asking: nil)
+        #expect(blocks.index(ofHeight: own.number) == 1)
+        #expect((blocks.index(ofHeight: given.number) != nil) == wasBuiltOn)
+    }
+
     /// A new base, perhaps chosen by an operator, may be on any branch. The result is the same whether the IDs are
     /// cached or read from the log.
     @Test func blocksThatMayNotBeAncestorsOfANewBaseAreForgotten() throws {
