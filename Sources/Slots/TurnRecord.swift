@@ -39,7 +39,7 @@ package struct TurnRecord: Sendable {
     package let start: UInt32
     package private(set) var slots = [Slot](repeating: .notJudged, count: Int(length))
     /// A block can be committed after its slot was counted as lost, and then be dropped. It counts once.
-    private var counted: Set<UInt32> = []
+    private var counted: [UInt32: MissedSlotCause] = [:]
 
     init(containing slot: UInt32) { start = Self.start(of: slot) }
 
@@ -49,9 +49,10 @@ package struct TurnRecord: Sendable {
 
     /// - Returns: whether the slot is lost, for the first time.
     mutating func set(_ slot: UInt32, to state: Slot) -> Bool {
-        slots[Int(slot - start)] = state
-        guard case .lost = state else { return false }
-        return counted.insert(slot).inserted
+        // Only proof that the chain has a late block undoes a loss.
+        slots[Int(slot - start)] = state == .unverifiable ? counted[slot].map(Slot.lost) ?? state : state
+        guard case .lost(let cause) = state else { return false }
+        return counted.updateValue(cause, forKey: slot) == nil
     }
 
     /// Oldest first.

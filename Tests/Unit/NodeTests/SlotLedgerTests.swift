@@ -331,6 +331,14 @@ import Testing
         #expect(rig.counts.isEmpty)
     }
 
+    @Test func aLateBlockThatNobodyCanVerifyLeavesItsSlotLost() throws {
+        var rig = Rig()
+        rig.wait(until: 19)
+        try rig.commit([12], mayBeDropped: true)
+        _ = rig.ledger.verified(Rig.id(12), chainHas: nil)
+        #expect(rig.ledger.accounts.turns.last?.slots.first == .lost(.production))
+    }
+
     @Test func aBlockThatComesLateAndIsDroppedCountsOnce() throws {
         var rig = Rig()
         rig.wait(until: 19)
