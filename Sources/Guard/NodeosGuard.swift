@@ -174,6 +174,7 @@ package struct NodeosGuard {
         if isDue(baseSearch.activation?.deadline) { endActivation(.refused(.busy)) }
         if isDue(baseSearch.restEndsAt) { searchForBase(facts) }
         watchOwnSlots(facts)
+        reportChangeOfStalls(at: facts.now)
         if isDue(routineDue) { runRoutine(facts) }
     }
 

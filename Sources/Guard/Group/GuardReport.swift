@@ -51,12 +51,12 @@ package struct GuardReport: Hashable, Sendable {
     /// See `AnnouncedHead`.
     package var announcedHeight: UInt32?
     /// See `Stalls`.
-    package var stallsRepeatedly = false
+    package var isStalling = false
 
     package init(
-        nodeos: Nodeos?, chain: Chain?, record: LeadingRecord, announcedHeight: UInt32?, stallsRepeatedly: Bool
+        nodeos: Nodeos?, chain: Chain?, record: LeadingRecord, announcedHeight: UInt32?, isStalling: Bool
     ) {
-        self.stallsRepeatedly = stallsRepeatedly
+        self.isStalling = isStalling
         (self.nodeos, self.chain, self.record, self.announcedHeight) = (nodeos, chain, record, announcedHeight)
     }
 
@@ -68,6 +68,7 @@ package struct GuardReport: Hashable, Sendable {
 /// What the other peers have been told of the things that cannot wait for the next report.
 struct ReportedState {
     fileprivate var couldTakeOver = false
+    fileprivate var isStalling = false
     fileprivate var head: BlockID?
 }
 
@@ -76,7 +77,7 @@ extension NodeosGuard {
     package func report(votingKeys: [FinalizerKey], _ facts: Facts) -> GuardReport {
         var report = GuardReport(withoutNodeos: facts.replica)
         report.record = record.forOthers
-        report.stallsRepeatedly = control.stalls.areRepeated(at: facts.now)
+        report.isStalling = isStalling(at: facts.now)
         report.announcedHeight = ownAnnouncedHead(at: facts.now)?.height
         report.nodeos = status.chainID.map {
             // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
@@ -90,7 +91,14 @@ extension NodeosGuard {
         return report
     }
 
-    mutating func noteReportToAll(_ facts: Facts) { reported.couldTakeOver = couldTakeOver(facts) }
+    mutating func noteReportToAll(_ facts: Facts) {
+        (reported.couldTakeOver, reported.isStalling) = (couldTakeOver(facts), isStalling(at: facts.now))
+    }
+
+    /// No status of nodeos shows that a call is late.
+    mutating func reportChangeOfStalls(at now: Instant) {
+        if isStalling(at: now) != reported.isStalling { actions.append(.sendReport(to: nil)) }
+    }
 
     mutating func reportWhatCannotWait(_ facts: Facts) {
         // Otherwise, for up to a second, leadership could go to a peer whose nodeos has just ended.

@@ -3,19 +3,24 @@
 import Antelope
 import Raft
 
-/// Notices a nodeos that stalls again and again, whether it produces or not. The peers tell each other, because such a nodeos
-/// seems healthy between two stalls.
+/// Notices a nodeos that stalls, whether it produces or not. The peers tell each other, because such a nodeos seems healthy
+/// until a call has timed out, and between two stalls.
 struct Stalls: Sendable {
     /// A `get_info` that takes a whole slot.
-    private static let shortest = Duration.milliseconds(500)
+    static let shortest = Duration.milliseconds(500)
+    /// After a common stall, each nodeos lags behind another one for a moment.
+    private static let catchingUp = Duration.seconds(1)
     /// The longest time between two stalls that belong together.
     private static let memory = Duration.seconds(10)
 
     private var latest: (endedAt: Instant, isRepeated: Bool)?
     private var isStalled = false
 
-    func areRepeated(at now: Instant) -> Bool {
-        latest.map { $0.isRepeated && now - $0.endedAt < Self.memory } ?? false
+    /// nodeos is in a stall, is catching up after one, or keeps having them.
+    /// - Parameter waitingSince: when the call was sent that nodeos has not answered yet.
+    func areGoingOn(waitingSince: Instant?, at now: Instant) -> Bool {
+        if let waitingSince, now - waitingSince >= Self.shortest { return true }
+        return latest.map { now - $0.endedAt < ($0.isRepeated ? Self.memory : Self.catchingUp) } ?? false
     }
 
     mutating func callEnded(sentAt: Instant, at now: Instant) {
@@ -31,6 +36,10 @@ struct Stalls: Sendable {
 extension NodeosGuard {
     /// Longer than a peer needs to report that its nodeos does not answer either.
     private static let patienceWithStall = Duration.seconds(2)
+
+    func isStalling(at now: Instant) -> Bool {
+        control.stalls.areGoingOn(waitingSince: control.infoCall?.sentAt, at: now)
+    }
 
     /// The local nodeos stalls like that of every successor, so a hand-over would only cost a further block.
     func awaitsRecovery(_ facts: Facts) -> Bool {
@@ -48,8 +57,8 @@ extension NodeosGuard {
     }
 
     private func doAllStall(_ facts: Facts) -> Bool {
-        facts.isLeader && !status.isPortClosed && control.stalls.areRepeated(at: facts.now)
-            && facts.replica.peersWithHealthyNodeos.allSatisfy { peers[$0]?.stallsRepeatedly == true }
+        facts.isLeader && !status.isPortClosed && isStalling(at: facts.now)
+            && facts.replica.peersWithHealthyNodeos.allSatisfy { peers[$0]?.isStalling == true }
     }
 
     /// Between two turns, no block can show that empty slots are over.

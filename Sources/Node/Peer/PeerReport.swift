@@ -21,7 +21,7 @@ struct PeerReport {
     /// It follows `departures`, unless it is clean and nothing follows it.
     var record = LeadingRecord()
     var announcedHeight: UInt32?
-    var stallsRepeatedly = false
+    var isStalling = false
 
     typealias Chain = GuardReport.Chain
     typealias Nodeos = GuardReport.Nodeos
@@ -62,12 +62,12 @@ struct PeerReport {
             out.writeBytes(report)
         }
         chain?.write(to: &out)
-        let hasRecord = record != LeadingRecord() || announcedHeight != nil || stallsRepeatedly
+        let hasRecord = record != LeadingRecord() || announcedHeight != nil || isStalling
         if chain != nil, !departures.isEmpty || hasRecord { Departures.write(departures, to: &out) }
         if chain != nil, hasRecord {
             // No leader has the term 0.
             out.writeMultipleIntegers(record.failedInTerm ?? 0, record.expectedLoss, endianness: .little)
-            out.writeInteger(UInt8(stallsRepeatedly ? 1 : 0))
+            out.writeInteger(UInt8(isStalling ? 1 : 0))
             if let announcedHeight { out.writeInteger(announcedHeight, endianness: .little) }
         }
         return Array(buffer: out)
@@ -108,7 +108,7 @@ extension PeerReport {
         departures = Departures.read(from: &input)
         guard let (term, loss) = input.readMultipleIntegers(endianness: .little, as: (Term, UInt8).self) else { return }
         record = LeadingRecord(failedInTerm: term == 0 ? nil : term, expectedLoss: loss)
-        stallsRepeatedly = input.readInteger(as: UInt8.self) == 1
+        isStalling = input.readInteger(as: UInt8.self) == 1
         announcedHeight = input.readInteger(endianness: .little)
     }
 }

@@ -44,7 +44,7 @@ final class PeerReports {
             // Only first-hand reports: each peer hears the others itself.
             regions: beacon?.watch.heard.values.map { PeerReport.SecondHandReport($0, at: beginning) } ?? [],
             chain: ofGuard.chain, departures: leaders.departures.latest, record: ofGuard.record,
-            announcedHeight: ofGuard.announcedHeight, stallsRepeatedly: ofGuard.stallsRepeatedly)
+            announcedHeight: ofGuard.announcedHeight, isStalling: ofGuard.isStalling)
     }
 
     /// - Parameter peer: nil for all.

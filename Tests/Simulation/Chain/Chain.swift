@@ -171,6 +171,8 @@ final class Chain {
                 port.cutUntil = now + length
             }
         case .allLag(let length): for (_, port) in own { port.far?.stalledUntil = now + length }
+        case .allNodeosStall(let length):
+            for (nodeos, _) in own { nodeos.hang(for: length + random.milliseconds(0...20), isFrozen: true) }
         case .allNodeosRestart(let fromSnapshot):
             for (nodeos, _) in own where nodeos.isRunning {
                 nodeos.stop()

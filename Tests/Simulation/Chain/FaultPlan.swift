@@ -16,6 +16,7 @@ enum ChainFault: Sendable {
     /// Nothing from the network reaches them for a time, and then all of it does.
     case allLag(length: Time)
     case allNodeosRestart(fromSnapshot: Bool)
+    case allNodeosStall(length: Time)
     /// Strangers send forged blocks and votes, and old blocks, and close their links.
     case strangers(length: Time, atLeaderOnly: Bool)
 }
@@ -86,7 +87,8 @@ struct PlannedFault: Sendable, CustomStringConvertible {
     var mayMoveLeadership: Bool {
         switch kind {
         case .chain(.absentProducer), .chain(.backlog), .chain(.strangers), .chain(.lateBlocks): false
-        case .chain(.cutOff), .chain(.allLag), .chain(.allNodeosRestart), .machine, .group: true
+        case .chain(.cutOff), .chain(.allLag), .chain(.allNodeosRestart), .chain(.allNodeosStall), .machine, .group:
+            true
         }
     }
 }

@@ -127,6 +127,14 @@ public struct Moment: Sendable, CustomStringConvertible {
             for round in 0..<10 { plan.stallLeader(for: length, afterBlock: 3, of: turn + 3 * round) }
             (plan.duration, plan.stallsCostABlock) = ((turn + 30).end, true)
         },
+        Moment("all-stall-before-turn", on: [.savanna], at: (0..<8).map { milliseconds(70 * $0) }, mostChanges: 0) {
+            plan, offset in
+            for start in [-7000, -3500].map(milliseconds) { plan.stallAll(at: turn.start + start + offset) }
+        },
+        Moment("all-stall-in-turn", on: [.leap, .savanna], at: (0..<8).map { milliseconds(70 * $0) }) { plan, offset in
+            for start in [2000, 7000, 14_000].map(milliseconds) { plan.stallAll(at: turn.start + start + offset) }
+            plan.duration = (turn + 5).end
+        },
         Moment("hang-after-short-overload", on: [.savanna], at: [milliseconds(1100)], mostChanges: 4) { plan, length in
             for block in [0, 4, 8] { plan.stallLeader(for: length, afterBlock: block, of: turn) }
             plan.stallLeader(for: Turn.length, afterBlock: 3, of: turn + 3)
@@ -191,6 +199,10 @@ extension ChainPlan {
 
     fileprivate mutating func cutOff(at time: Time, for length: Time) {
         faults.append(PlannedFault(at: time, kind: .chain(.cutOff(length: length))))
+    }
+
+    fileprivate mutating func stallAll(at time: Time) {
+        faults.append(PlannedFault(at: time, kind: .chain(.allNodeosStall(length: milliseconds(1400)))))
     }
 
     fileprivate mutating func stallLeader(for length: Time, afterBlock index: Int, of turn: Turn) {

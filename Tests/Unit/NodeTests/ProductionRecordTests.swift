@@ -74,10 +74,13 @@ import Testing
 
     /// A character is a second: `x` with a late call, `.` with a prompt one.
     @Test(arguments: [
-        ("xxxx.", false), ("x.x", true), ("x.xxx.........", true), ("x.x..........", false), ("x..........x", false),
+        ("x", true), ("xxxx.", false), ("x.x", true), ("x.xxx.........", true), ("x.x..........", false),
+        ("x..........x", false),
     ])
-    func stallsCountWhileTheyRepeat(calls: String, areRepeated: Bool) {
-        #expect(stalls(calls).areRepeated(at: at(Int64(calls.count))) == areRepeated)
+    func stallsCountWhileTheyLastOrRepeat(calls: String, areGoingOn: Bool) {
+        let (now, later) = (at(Int64(calls.count)), at(Int64(calls.count) + 1))
+        #expect(stalls(calls).areGoingOn(waitingSince: now, at: now) == areGoingOn)
+        #expect(stalls(calls).areGoingOn(waitingSince: now, at: later))
     }
 
     private func stalls(_ calls: String) -> Stalls {
@@ -88,13 +91,13 @@ import Testing
         return stalls
     }
 
-    @Test(arguments: [("x.x", true, 5), ("x.x", false, 3), ("..x", true, 3)] as [(String, Bool, Int64)])
+    @Test(arguments: [("x.x", true, 5), ("x.x", false, 3), (".x.", true, 3)] as [(String, Bool, Int64)])
     func aLeaderWaitsForItsNodeosOnlyIfAllStall(own: String, spareStalls: Bool, leavesAt: Int64) throws {
         let rig = try GuardRig()
         rig.becomeLeader()
         rig.nodeosStatus.chainID = .zero
         var report = rig.value.report(votingKeys: [], rig.facts)
-        report.stallsRepeatedly = spareStalls
+        report.isStalling = spareStalls
         rig.value.keep(report, of: PeerID(2))
         rig.facts.replica.peersWithHealthyNodeos = [PeerID(2)]
         (rig.value.control.stalls, rig.value.control.unhealthySince) = (stalls(own), at(0))
@@ -104,8 +107,8 @@ import Testing
             return rig.value.handOverFacts(rig.facts).hasNodeosFault
         }
         #expect(found == leavesAt)
-        let sent = PeerReport(chain: .init(acceptsOtherProducers: true), stallsRepeatedly: spareStalls)
-        #expect(PeerReport(encoded: sent.encoded())?.stallsRepeatedly == spareStalls)
+        let sent = PeerReport(chain: .init(acceptsOtherProducers: true), isStalling: spareStalls)
+        #expect(PeerReport(encoded: sent.encoded())?.isStalling == spareStalls)
     }
 
     @Test func aWrongClockIsRememberedAfterTheLeadersDeath() throws {
