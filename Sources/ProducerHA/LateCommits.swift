@@ -83,7 +83,7 @@ extension Replica {
 
     private func isLate(_ new: Head, isFromPresentLeader: Bool, at now: Instant) -> Bool {
         guard !regions.others.isEmpty else { return false }
-        if let successor = regions.activated(after: state.region) { return !successor.includes(new.block) }
+        if let successor = regions.activated(after: state) { return !successor.includes(new.block) }
         let isNew = isFromPresentLeader && !regions.mayPredateAbsence(state.region, raft.term, at: now)
         guard let returnGate = regions.returnGate, !isNew else { return false }
         return !regions.isFresh(new, returnGate, at: now)
@@ -103,7 +103,7 @@ extension Replica {
         let since = releaseQueue.since ?? now
         releaseQueue.since = since
         let region = state.region
-        if let successor = regions.activated(after: region) {
+        if let successor = regions.activated(after: state) {
             if successor.includes(last.block) { release() }
             return
         }
@@ -117,7 +117,7 @@ extension Replica {
     /// fork point can lie above the block, if it is the second to take over.
     var successorWithoutLateBlock: RegionReport? {
         guard let last = releaseQueue.blocks.last, let proposed, proposed.head == last else { return nil }
-        return proposed.region.superseded == nil ? regions.activated(after: proposed.region) : nil
+        return proposed.region.superseded == nil ? regions.activated(after: proposed) : nil
     }
 
     private mutating func release() {

@@ -88,7 +88,7 @@ public enum BaseChoice: Hashable, Sendable {
 
 extension Replica {
     /// Another region is known to have become active after this one.
-    public var wasOvertaken: Bool { state.region.superseded != nil || regions.activated(after: state.region) != nil }
+    public var wasOvertaken: Bool { state.region.superseded != nil || regions.activated(after: state) != nil }
 
     /// Chooses so that the next block has neither the height nor the slot of the provisional one, whether or not the
     /// activation is forced.

@@ -67,14 +67,23 @@ public struct RegionWatch: Sendable {
     }
 
     /// The region that was activated later than this active one, and therefore replaces it.
-    public func superseder(of region: RegionState) -> RegionReport? {
-        guard region.activity == .active else { return nil }
-        return activated(after: region)
+    public func superseder(of state: GroupState) -> RegionReport? {
+        guard state.region.activity == .active else { return nil }
+        return activated(after: state)
     }
 
     /// The region that became active last, if that was after this one.
-    func activated(after region: RegionState) -> RegionReport? {
-        activatedLast { $0.activatedEpoch > region.activatedEpoch }
+    func activated(after state: GroupState) -> RegionReport? {
+        activatedLast { $0.activatedEpoch > state.region.activatedEpoch || Self.hasGoneFurther($0, thanNew: state) }
+    }
+
+    /// Every group that starts active begins with epoch 1, so that epoch does not say which was later. One that has made no
+    /// block gives way to one that has stopped above its base.
+    private static func hasGoneFurther(_ report: RegionReport, thanNew state: GroupState) -> Bool {
+        guard state.region.activatedEpoch == 1, report.activatedEpoch == 1, report.activity != .active,
+            let base = state.lastBlock, base.index == state.region.activatedAt
+        else { return false }
+        return report.head?.blockNumber ?? 0 > base.block.number
     }
 
     /// The most recently activated region that took over without some of our blocks. nil while this region is active,
@@ -145,15 +154,15 @@ public struct RegionWatch: Sendable {
     }
 
     public func continuation(of state: GroupState) -> Continuation {
-        guard let later = activated(after: state.region), let head = later.head, head != state.head?.block.id else {
+        guard let later = activated(after: state), let head = later.head, head != state.head?.block.id else {
             return .ownHead
         }
         return head.blockNumber > state.head?.block.number ?? 0 ? .block(head) : .overtaken(by: later.name, at: head)
     }
 
     /// The region is active, but another one was activated later or with the same epoch.
-    public func isContested(_ region: RegionState) -> Bool {
-        region.activity == .active && (superseder(of: region) != nil || isInConflict(region))
+    public func isContested(_ state: GroupState) -> Bool {
+        state.region.activity == .active && (superseder(of: state) != nil || isInConflict(state.region))
     }
 
     /// Another region is active with the same epoch, so neither supersedes the other.
@@ -173,10 +182,12 @@ public struct RegionWatch: Sendable {
     /// - Parameters:
     ///   - presentAt: when the peer was last known to be present.
     ///   - shortest: a time that can pass between two such moments of a peer that is well.
-    mutating func noticeAbsence(since presentAt: Instant, shortest: Duration, at now: Instant) {
-        guard let returnGate, now.passed(since: presentAt) > max(returnGate, shortest) else { return }
+    /// - Returns: whether it was away.
+    mutating func noticeAbsence(since presentAt: Instant, shortest: Duration, at now: Instant) -> Bool {
+        guard let returnGate, now.passed(since: presentAt) > max(returnGate, shortest) else { return false }
         if absentAt.map({ $0 <= presentAt }) ?? true { (confirmed, answersCountFrom) = (nil, now) }
         absentAt = now
+        return true
     }
 
     /// A new process cannot know whether its leader was frozen meanwhile. Call this until it knows its group's state.
@@ -192,10 +203,10 @@ public struct RegionWatch: Sendable {
     }
 
     /// Why the other regions keep this active region's leader from producing.
-    func obstacle(_ region: RegionState, term: Term) -> CanProduceReason? {
+    func obstacle(_ state: GroupState, term: Term) -> CanProduceReason? {
         guard !others.isEmpty else { return nil }
-        if isContested(region) { return .regionsInConflict }
-        return returnGate == nil || isConfirmed(region, term) ? nil : .regionUnconfirmed
+        if isContested(state) { return .regionsInConflict }
+        return returnGate == nil || isConfirmed(state.region, term) ? nil : .regionUnconfirmed
     }
 
     /// Checks whether the leader can be sure that no other region took over while this one was silent. The result holds
@@ -211,7 +222,7 @@ public struct RegionWatch: Sendable {
             let isOld = activation?.term != term
             activation = (region.activatedEpoch, term, isOld ? leads.since : now)
         }
-        guard !isConfirmed(region, term), !isContested(region), let since = activation?.since else {
+        guard !isConfirmed(region, term), !isContested(state), let since = activation?.since else {
             return
         }
         // An operator's confirmation is used up by the next block.

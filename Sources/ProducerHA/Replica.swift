@@ -71,7 +71,9 @@ public struct Replica: Sendable {
     var releaseQueue: ReleaseQueue
     /// What the store has of a provisional block, once the writes so far are done.
     private var storedDoubt: Doubt?
-    private var steppedAt: Instant?
+    var steppedAt: Instant?
+    /// This leader was frozen with an uncommitted block. Only a new term tells every peer that the block is late.
+    private var mustResign = false
     var actions: [Action] = []
     /// The entry of the last change of members that was passed to the core.
     private var membersInCore: LogIndex
@@ -116,7 +118,7 @@ public struct Replica: Sendable {
         case .active: if state.region.isPaused { return .regionPaused }
         }
         if let obstacle = obstacleOfFiles() { return obstacle }
-        if let obstacle = regions.obstacle(state.region, term: raft.term) { return obstacle }
+        if let obstacle = regions.obstacle(state, term: raft.term) { return obstacle }
         switch raft.lease(at: now) {
         case .held: break
         case .notLeader: return .noLeader
@@ -168,7 +170,7 @@ public struct Replica: Sendable {
     /// This peer leads an active region, and does not know yet whether another one has taken over.
     public var isRegionUnconfirmed: Bool {
         raft.role == .leader && state.region.activity == .active
-            && regions.obstacle(state.region, term: raft.term) == .regionUnconfirmed
+            && regions.obstacle(state, term: raft.term) == .regionUnconfirmed
     }
 
     /// A region that is known to have taken over from the old region of this switch since it began.
@@ -183,7 +185,7 @@ public struct Replica: Sendable {
         guard region.epoch > 0 else { return nil }
         // A region that took over from the head could sign the height of a provisional block again.
         let isEndOpen =
-            state.provisional != nil && region.activity != .active && regions.activated(after: region) == nil
+            state.provisional != nil && region.activity != .active && regions.activated(after: state) == nil
         return RegionReport(
             name: name, epoch: region.epoch, activity: region.activity, activatedEpoch: region.activatedEpoch,
             isCurrent: isCurrent(at: now) && !isEndOpen, head: state.head?.block.id, inherited: region.inherited)
@@ -212,6 +214,8 @@ public struct Replica: Sendable {
     // MARK: - What happens
 
     public mutating func step(_ event: Event, at now: Instant) -> [Action] {
+        noticeAbsence(at: now)
+        if exchange(&mustResign, with: false) { drive(.resign, at: now) }
         if case .received(_, let peer) = event { returnCheck.heard(peer) }
         if case .linkDown(let peer) = event { returnCheck.lostLink(to: peer, at: now) }
         switch event {
@@ -316,7 +320,9 @@ public struct Replica: Sendable {
     private mutating func noticeAbsence(at now: Instant) {
         // The later moment comes first, so that a freeze within a longer absence counts as a new one.
         for case let since? in [steppedAt, currentAt] {
-            regions.noticeAbsence(since: since, shortest: raft.settings.heartbeatInterval * 2, at: now)
+            let wasAway = regions.noticeAbsence(since: since, shortest: raft.settings.heartbeatInterval * 2, at: now)
+            guard wasAway, since == steppedAt, !regions.others.isEmpty else { continue }
+            mustResign = proposed?.lastBlock?.index ?? 0 > raft.commitIndex
         }
         if currentAt == nil { regions.noticeStart(at: now) }
         steppedAt = now
@@ -390,7 +396,7 @@ public struct Replica: Sendable {
             let record = Record.leftBehind(by: successor, lostFrom: region.lostFrom(after: successor), at: wall)
             propose(Proposal(kind: .operation, payload: record.encoded()), at: now)
         }
-        let fencing = regions.superseder(of: region)
+        let fencing = regions.superseder(of: proposed)
         guard let superseder = fencing ?? successorWithoutLateBlock else { return }
         let change = RegionChange(
             expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: region.isPaused,

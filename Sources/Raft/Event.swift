@@ -24,7 +24,7 @@ public enum Event: Sendable {
     case requestLeadership
     /// Do not lead any more. A transfer that is under way may finish first.
     case retire
-    /// Let a new term begin. Some peers get their vote only then.
+    /// Let a new term begin. Some peers get their vote only then, or learn that an entry is old.
     case resign
     /// The leader stands for the next term at once, in which more peers have a vote. Ignored unless it holds the lease
     /// and everything is committed.
@@ -78,7 +78,7 @@ public enum LossReason: Hashable, Sendable {
     case handOverFailed
     /// Its disk is full.
     case storageBlocked
-    /// It has no nodeos, and the peers that have one need a new term.
+    /// See `Event.resign`.
     case resigned
     /// It stands for the next term, in which more peers have a vote.
     case renewed

@@ -70,7 +70,7 @@ final class RegionService {
 
     /// Announces the beginning and the end of a conflict between two active regions.
     func announceConflict() {
-        let isContested = group.replica.regions.isContested(group.replica.state.region)
+        let isContested = group.replica.regions.isContested(group.replica.state)
         guard isContested != isInConflict else { return }
         isInConflict = isContested
         let message =

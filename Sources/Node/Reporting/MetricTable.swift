@@ -35,7 +35,7 @@ extension Scrape {
             },
             Metric("prodha_in_maintenance", "1 if this peer is in maintenance.") { $0.replica.isInMaintenance($0.id) },
             Metric("prodha_regions_in_conflict", "1 if this active region conflicts with another activation.") {
-                $0.replica.regions.isContested($0.replica.state.region)
+                $0.replica.regions.isContested($0.replica.state)
             },
             Metric("prodha_regions_heard", "Other regions heard in the last 3 s.") {
                 $0.replica.regionsHeard(at: $0.now)

@@ -48,6 +48,12 @@ private struct CutOffLeader {
         trio.step(0, .tick)
     }
 
+    /// A leader of a released version keeps its term.
+    func freezeWithoutResigning() {
+        trio.now = trio.now + .seconds(11)
+        trio.replicas[0].steppedAt = trio.now
+    }
+
     func survive() {
         pass(.seconds(60))
         trio.perform(trio.replicas[0].survive(Self.act, at: trio.now), 0)
@@ -209,11 +215,36 @@ private struct CutOffLeader {
         #expect(try trio.answer(to: group.lastBytes, at: 0) == .refused(.init(.regionStandby)))
     }
 
+    @Test func aFrozenLeaderLeavesItsUncommittedBlockToTheNextTerm() throws {
+        let group = try CutOffLeader(otherRegions: ["west"], isFrozen: true)
+        let trio = group.trio
+        trio.now = trio.now + .seconds(11)
+        trio.deliver()
+        #expect(trio.replicas[0].raft.role != .leader && group.state.lastBlock?.block == group.head)
+        group.regainQuorum(after: .zero)
+        #expect((0..<3).allSatisfy(group.isProvisional))
+    }
+
+    @Test(arguments: [false, true]) func aNewRegionGivesWayToOneThatStoppedAboveItsBase(isAbove: Bool) throws {
+        let trio = try Trio(awaitsBootstrap: true, otherRegions: ["west"], returnGate: .seconds(10))
+        trio.elect(0)
+        let base = try Chain.block(on: nil, slot: 1)
+        trio.bootstrap(0, .init(chainID: .zero, base: base))
+        trio.lead(for: .seconds(2))
+        let last = try Chain.ref(isAbove ? Chain.block(on: Chain.ref(base), slot: 2) : base).id
+        trio.hear(
+            RegionReport(name: "west", epoch: 2, activity: .standby, activatedEpoch: 1, isCurrent: true, head: last),
+            at: 0)
+        let leader = trio.replicas[0]
+        #expect(leader.obstacle(at: trio.now) == (isAbove ? .regionStandby : nil))
+        #expect(leader.regions.continuation(of: leader.state) == (isAbove ? .block(last) : .ownHead))
+    }
+
     @Test func aFrozenRegionDoesNotShowTheBlockWhoseAnswersWaitedForIt() throws {
         let group = try CutOffLeader(otherRegions: ["west"], isFrozen: true)
         let trio = group.trio
         let ticket = try trio.commit(group.lastBytes, at: 0)
-        trio.now = trio.now + .seconds(11)
+        group.freezeWithoutResigning()
         trio.deliver()
         #expect(trio.replicas[0].raft.role == .leader && (0..<3).allSatisfy(group.isProvisional))
         #expect(trio.answers[ticket] == .refused(.leadershipLost))
@@ -226,7 +257,8 @@ private struct CutOffLeader {
     @Test func aPeerThatStartsAfterAFreezeDoesNotShowThatBlockEither() throws {
         let group = try CutOffLeader(otherRegions: ["west"], snapshotDistance: 1, isFrozen: true)
         let (trio, term) = (group.trio, group.trio.replicas[0].raft.term)
-        (trio.now, trio.cut) = (trio.now + .seconds(11), [2])
+        group.freezeWithoutResigning()
+        trio.cut = [2]
         trio.deliver()
         try group.restart(2)
         trio.cut = []
