@@ -75,7 +75,7 @@ import Testing
     /// A character is a second: `x` with a late call, `.` with a prompt one.
     @Test(arguments: [
         ("x", true), ("xxxx.", false), ("x.x", true), ("x.xxx.........", true), ("x.x..........", false),
-        ("x..........x", false),
+        ("x..........x.", false),
     ])
     func stallsCountWhileTheyLastOrRepeat(calls: String, areGoingOn: Bool) {
         let (now, later) = (at(Int64(calls.count)), at(Int64(calls.count) + 1))

@@ -101,9 +101,10 @@ import Vocabulary
         var blocks = BlockIndex()
         blocks.append(number: own.number, index: 1)
         blocks.remember(own.id)
-        try Self.give(chain[place].bytes, lostFrom: nil, to: &blocks, asking: nil)
+        blocks.follow(ChainTurn(discardsOrphans: false, base: chain[place].bytes))
+        blocks.append(number: given.number, index: 10_000)
         if wasBuiltOn { blocks.append(number: given.number + 1, index: 10_001) }
-        try Self.give(chain[7].bytes, lostFrom: nil, to: &blocks, asking: nil)
+        blocks.follow(ChainTurn(discardsOrphans: false, base: chain[7].bytes))
         #expect(blocks.index(ofHeight: own.number) == 1)
         #expect((blocks.index(ofHeight: given.number) != nil) == wasBuiltOn)
     }
