@@ -74,16 +74,16 @@ public struct RegionWatch: Sendable {
 
     /// The region that became active last, if that was after this one.
     func activated(after state: GroupState) -> RegionReport? {
-        activatedLast { $0.activatedEpoch > state.region.activatedEpoch || Self.hasGoneFurther($0, thanNew: state) }
+        activatedLast { $0.activatedEpoch > state.region.activatedEpoch || Self.hasGoneFurther($0, than: state) }
     }
 
-    /// Every group that starts active begins with epoch 1, so that epoch does not say which was later. One that has made no
-    /// block gives way to one that has stopped above its base.
-    private static func hasGoneFurther(_ report: RegionReport, thanNew state: GroupState) -> Bool {
+    /// Every group that starts active begins with epoch 1, so that epoch does not say which was later. One that is not
+    /// producing gives way to one that has stopped at a higher block.
+    private static func hasGoneFurther(_ report: RegionReport, than state: GroupState) -> Bool {
         guard state.region.activatedEpoch == 1, report.activatedEpoch == 1, report.activity != .active,
-            let base = state.lastBlock, base.index == state.region.activatedAt
+            let last = state.lastBlock, state.region.activity != .active || last.index == state.region.activatedAt
         else { return false }
-        return report.head?.blockNumber ?? 0 > base.block.number
+        return report.head?.blockNumber ?? 0 > last.block.number
     }
 
     /// The most recently activated region that took over without some of our blocks. nil while this region is active,
@@ -94,7 +94,11 @@ public struct RegionWatch: Sendable {
 
     private func activatedLast(where isIncluded: (RegionReport) -> Bool) -> RegionReport? {
         heard.values.map(\.report).filter(isIncluded)
-            .max { ($0.activatedEpoch, $1.name) < ($1.activatedEpoch, $0.name) }
+            .max {
+                ($0.activatedEpoch, $0.head?.blockNumber ?? 0, $1.name) < (
+                    $1.activatedEpoch, $1.head?.blockNumber ?? 0, $0.name
+                )
+            }
     }
 
     /// What is known of the named region, or else of the most recently activated one.

@@ -58,7 +58,7 @@ public struct Replica: Sendable {
     /// The activation since which this process has seen its region produce.
     private(set) var producesSince: UInt64?
     /// When this peer last had current knowledge of its region.
-    private var currentAt: Instant?
+    var currentAt: Instant?
     /// The time of the first step.
     private var startedAt: Instant?
     var pendingBootstrap: Bootstrap?
@@ -72,8 +72,8 @@ public struct Replica: Sendable {
     /// What the store has of a provisional block, once the writes so far are done.
     private var storedDoubt: Doubt?
     var steppedAt: Instant?
-    /// This leader was frozen with an uncommitted block. Only a new term tells every peer that the block is late.
-    private var mustResign = false
+    /// This leader was away with an uncommitted block. Only a new term tells every peer that the block is late.
+    var mustResign = false
     var actions: [Action] = []
     /// The entry of the last change of members that was passed to the core.
     private var membersInCore: LogIndex
@@ -321,8 +321,9 @@ public struct Replica: Sendable {
         // The later moment comes first, so that a freeze within a longer absence counts as a new one.
         for case let since? in [steppedAt, currentAt] {
             let wasAway = regions.noticeAbsence(since: since, shortest: raft.settings.heartbeatInterval * 2, at: now)
-            guard wasAway, since == steppedAt, !regions.others.isEmpty else { continue }
-            mustResign = proposed?.lastBlock?.index ?? 0 > raft.commitIndex
+            guard wasAway, !regions.others.isEmpty, let block = proposed?.lastBlock?.index else { continue }
+            // A block that is only now being proposed is new.
+            if raft.commitIndex < block, block <= raft.lastIndex { mustResign = true }
         }
         if currentAt == nil { regions.noticeStart(at: now) }
         steppedAt = now

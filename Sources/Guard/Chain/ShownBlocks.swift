@@ -28,7 +28,8 @@ extension NodeosGuard {
         let state = facts.state
         let height = height(of: id, facts)
         return ShownBlock(
-            isCommitted: committedIDs[id.blockNumber] == id && ![.orphaned, .maybeOrphaned].contains(height),
+            isCommitted: committedIDs[id.blockNumber] == id && ![.orphaned, .maybeOrphaned].contains(height)
+                && !facts.replica.mayHaveLost(height: id.blockNumber),
             // The first block of a chain has no producer.
             isPublic: id.blockNumber == 1 || producer.map { !producers.contains($0) } == true
                 || publicBlocks.isInChain(id),

@@ -140,7 +140,7 @@ extension LossReason {
         case .stalled: "one slow peer stalled commits; a new term can go on without it"
         case .handOverFailed: "it had given up its lease, and its successor did not take over"
         case .storageBlocked: "its disk is full or hangs"
-        case .resigned: "the other peers need a new term, because it is a witness or was frozen"
+        case .resigned: "the other peers need a new term, because it is a witness or was away"
         case .renewed: "it begins a new term, in which another peer has its vote"
         case .retired: "it is shutting down"
         case .writesLost: "its disk has lost writes"

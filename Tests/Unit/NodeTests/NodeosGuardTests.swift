@@ -38,6 +38,15 @@ import Testing
         #expect(isShown())
     }
 
+    @Test func aLostBlockIsHiddenAmongOtherProducersToo() throws {
+        let (producer, id) = (Name(rawValue: 1), BlockID(number: 100, digest: .zero))
+        let peer = try GuardRig(producers: .only([producer]))
+        _ = peer.value.step(.group(.replica(.passedOver(id))), peer.facts)
+        let west = RegionReport(name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true)
+        peer.groupState.region.superseded = .init(by: west, lostFrom: 100, head: id, at: 0)
+        #expect(!peer.value.mayShow(id, madeBy: producer, at: nil, peer.facts))
+    }
+
     @Test func aBlockFromATestStaysHiddenOnStandbyAfterNodeosHasRestarted() throws {
         let peer = try GuardRig()
         peer.groupState.region.activity = .standby

@@ -20,7 +20,11 @@ private struct CutOffLeader {
         trio.elect(0)
         trio.lead(for: .milliseconds(1500))
         trio.setWallClock(toSlot: 5000)
-        trio.hear(Self.standby, at: 0)
+        for name in otherRegions {
+            var report = Self.standby
+            report.name = name
+            trio.hear(report, at: 0)
+        }
         let first = try Chain.block(on: nil, slot: 5000)
         head = try Chain.ref(first)
         _ = try trio.answer(to: first, at: 0)
@@ -51,7 +55,9 @@ private struct CutOffLeader {
     /// A leader of a released version keeps its term.
     func freezeWithoutResigning() {
         trio.now = trio.now + .seconds(11)
-        trio.replicas[0].steppedAt = trio.now
+        // A report makes it notice its absence, and is no step.
+        _ = trio.replicas[0].hear(Self.standby, from: PeerID(4), age: .seconds(11), at: trio.now)
+        (trio.replicas[0].mustResign, trio.replicas[0].currentAt) = (false, trio.now)
     }
 
     func survive() {
@@ -215,10 +221,25 @@ private struct CutOffLeader {
         #expect(try trio.answer(to: group.lastBytes, at: 0) == .refused(.init(.regionStandby)))
     }
 
-    @Test func aFrozenLeaderLeavesItsUncommittedBlockToTheNextTerm() throws {
+    @Test func ofTwoRegionsThatStartedActiveTheHigherOneWasActiveLast() throws {
+        let group = try CutOffLeader(otherRegions: ["north", "west"], isFrozen: true)
+        try group.change(.standby)
+        let next = try Chain.ref(Chain.block(on: group.last, slot: 5002))
+        let end = try Chain.ref(Chain.block(on: next, slot: 5003))
+        for (name, head) in [("north", next.id), ("west", end.id)] {
+            group.trio.hear(
+                RegionReport(name: name, epoch: 2, activity: .standby, activatedEpoch: 1, isCurrent: true, head: head),
+                at: 0)
+        }
+        #expect(group.trio.replicas[0].regions.continuation(of: group.state) == .block(end.id))
+    }
+
+    @Test(arguments: [false, true]) func anAbsentLeaderLeavesItsUncommittedBlockToTheNextTerm(keptRunning: Bool) throws
+    {
         let group = try CutOffLeader(otherRegions: ["west"], isFrozen: true)
         let trio = group.trio
         trio.now = trio.now + .seconds(11)
+        if keptRunning { trio.replicas[0].steppedAt = trio.now }
         trio.deliver()
         #expect(trio.replicas[0].raft.role != .leader && group.state.lastBlock?.block == group.head)
         group.regainQuorum(after: .zero)
