@@ -6,31 +6,43 @@ import Raft
 /// Notices a nodeos that stalls, whether it produces or not. The peers tell each other, because such a nodeos seems healthy
 /// until a call has timed out, and between two stalls.
 struct Stalls: Sendable {
+    private struct Episodes {
+        /// The longest time between two episodes that belong together.
+        let memory: Duration
+        var latest: (endedAt: Instant, isRepeated: Bool)?
+        var isOpen = false
+
+        func areRepeated(at now: Instant) -> Bool { latest.map { $0.isRepeated && now - $0.endedAt < memory } ?? false }
+
+        mutating func note(_ isOn: Bool, since start: Instant, at now: Instant) {
+            if isOn { latest = (now, latest.map { isOpen ? $0.isRepeated : start - $0.endedAt < memory } ?? false) }
+            isOpen = isOn
+        }
+    }
+
     /// A `get_info` that takes a whole slot.
     static let shortest = Duration.milliseconds(500)
     /// After a common stall, each nodeos lags behind another one for a moment.
     private static let catchingUp = Duration.seconds(1)
-    /// The longest time between two stalls that belong together.
-    private static let memory = Duration.seconds(10)
 
-    private var latest: (endedAt: Instant, isRepeated: Bool)?
-    private var isStalled = false
+    private var own = Episodes(memory: .seconds(10))
+    /// Stalls of all nodeos at once.
+    private var common = Episodes(memory: .seconds(600))
 
     /// nodeos is in a stall, is catching up after one, or keeps having them.
     /// - Parameter waitingSince: when the call was sent that nodeos has not answered yet.
     func areGoingOn(waitingSince: Instant?, at now: Instant) -> Bool {
         if let waitingSince, now - waitingSince >= Self.shortest { return true }
-        return latest.map { now - $0.endedAt < ($0.isRepeated ? Self.memory : Self.catchingUp) } ?? false
+        return own.areRepeated(at: now) || own.latest.map { now - $0.endedAt < Self.catchingUp } ?? false
     }
 
     mutating func callEnded(sentAt: Instant, at now: Instant) {
-        let isLate = now - sentAt >= Self.shortest
-        if isLate {
-            let isRepeated = latest.map { isStalled ? $0.isRepeated : sentAt - $0.endedAt < Self.memory } ?? false
-            latest = (now, isRepeated)
-        }
-        isStalled = isLate
+        own.note(now - sentAt >= Self.shortest, since: sentAt, at: now)
     }
+
+    func tendToBeCommon(at now: Instant) -> Bool { common.areRepeated(at: now) }
+
+    mutating func note(doAllStall: Bool, at now: Instant) { common.note(doAllStall, since: now, at: now) }
 }
 
 extension NodeosGuard {
@@ -43,22 +55,31 @@ extension NodeosGuard {
 
     /// The local nodeos stalls like that of every successor, so a hand-over would only cost a further block.
     func awaitsRecovery(_ facts: Facts) -> Bool {
-        guard doAllStall(facts) else { return false }
+        guard let patience = patience(facts) else { return false }
         // A nodeos that has begun its turn on an old block does not recover from that.
         let isOnOldBranch =
             isOwnSlot(facts) && chainHead(facts)?.slot == facts.state.head?.block.slot && lag(facts) != nil
-        return !isOnOldBranch && facts.now - (worseThanOthersSince ?? facts.now) < Self.patienceWithStall
+        return !isOnOldBranch && facts.now - (worseThanOthersSince ?? facts.now) < patience
     }
 
     /// Call this several times a second.
     mutating func watchStalls(_ facts: Facts) {
-        let isWorse = doAllStall(facts) && !facts.replica.peersWithHealthyNodeos.isEmpty && isFailingNow(facts)
+        let others = peers.values.lazy.filter { $0.nodeos != nil }
+        let doAllStall = isStalling(at: facts.now) && !others.isEmpty && others.allSatisfy(\.isStalling)
+        control.stalls.note(doAllStall: doAllStall, at: facts.now)
+        let isWorse = patience(facts) != nil && !facts.replica.peersWithHealthyNodeos.isEmpty && isFailingNow(facts)
         worseThanOthersSince = isWorse ? worseThanOthersSince ?? facts.now : nil
     }
 
-    private func doAllStall(_ facts: Facts) -> Bool {
-        facts.isLeader && !status.isPortClosed && isStalling(at: facts.now)
+    /// How long a fault must last beside a healthy peer; nil if nothing suggests that the successors stall, too.
+    private func patience(_ facts: Facts) -> Duration? {
+        guard facts.isLeader, !status.isPortClosed else { return nil }
+        let isNoneBetter =
+            isStalling(at: facts.now)
             && facts.replica.peersWithHealthyNodeos.allSatisfy { peers[$0]?.isStalling == true }
+        if isNoneBetter { return Self.patienceWithStall }
+        // A block is overdue before the spares can have noticed their own stall.
+        return control.stalls.tendToBeCommon(at: facts.now) ? Stalls.shortest : nil
     }
 
     /// Between two turns, no block can show that empty slots are over.

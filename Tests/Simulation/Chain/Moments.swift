@@ -135,6 +135,12 @@ public struct Moment: Sendable, CustomStringConvertible {
             for start in [2000, 7000, 14_000].map(milliseconds) { plan.stallAll(at: turn.start + start + offset) }
             plan.duration = (turn + 5).end
         },
+        Moment(
+            "all-stall-in-each-turn", on: [.savanna], at: (0..<4).map { milliseconds(2000 + 125 * $0) }, mostChanges: 2
+        ) { plan, offset in
+            for round in 0..<6 { plan.stallAll(at: (turn + 3 * round).start + offset) }
+            plan.duration = (turn + 17).end
+        },
         Moment("hang-after-short-overload", on: [.savanna], at: [milliseconds(1100)], mostChanges: 4) { plan, length in
             for block in [0, 4, 8] { plan.stallLeader(for: length, afterBlock: block, of: turn) }
             plan.stallLeader(for: Turn.length, afterBlock: 3, of: turn + 3)
