@@ -40,9 +40,7 @@ extension Facts {
 
     /// Why it cannot be known whether these peers would go on.
     func doubt(about candidates: [StatusDocument], losing lost: Set<Int>, machines: Set<Int>) -> String? {
-        if !finalizerKeys(of: lost).isEmpty, !isAmongOthers, finalizerPolicy == nil {
-            return "the finalizer policy is not known"
-        }
+        if let doubt = doubtAboutFinality(losing: lost) { return doubt }
         guard !machines.isEmpty else { return nil }
         // As in `dependencies`, one peer without a broker is enough.
         let brokers = candidates.flatMap { $0.evidence?.services ?? [] }.filter { $0.kind == .broker }
@@ -107,17 +105,32 @@ extension Facts {
         }
     }
 
+    /// `needForVotes` counts on the keys that it does not see. They may be those of a nodeos that has stopped voting.
+    private func doubtAboutFinality(losing lost: Set<Int>) -> String? {
+        guard !finalizerKeys(of: lost).isEmpty, !isAmongOthers else { return nil }
+        guard let policy = finalizerPolicy else { return "the finalizer policy is not known" }
+        let silent = all.filter { status in
+            guard !lost.contains(status.peer.id), let nodeos = status.nodeos else { return false }
+            let hasStopped = nodeos.finalizers?.isEmpty == false && finalizerKeys(of: [status.peer.id]).isEmpty
+            return hasStopped || nodeos.distance ?? 0 > Margin.blocks
+        }.map(\.peer.id)
+        let seen = finalizerKeys(of: Set(members).subtracting(lost).subtracting(silent))
+        guard let first = silent.min(), !policy.isReached(by: { start in seen.contains { $0.starts(with: start) } })
+        else { return nil }
+        return "the nodeos of peer \(first) does not vote, and finality may need its key"
+    }
+
     private func needForVotes(of candidates: [StatusDocument], on lost: Set<Int>) -> Dependency? {
         let (gone, left) = (finalizerKeys(of: lost), finalizerKeys(of: Set(members).subtracting(lost)))
         guard !gone.isEmpty else { return nil }
         if !isAmongOthers, let policy = finalizerPolicy {
             // A key that is not seen here votes elsewhere, unless it may be that of a nodeos that is down.
             let isComplete = all.count == members.count && all.allSatisfy { $0.nodeos?.reachable != false }
-            let voting = policy.finalizers.filter { entry in
-                let isEntry = { (key: String) in key.starts(with: entry.keyStart) }
+            let isReached = policy.isReached { start in
+                let isEntry = { (key: String) in key.starts(with: start) }
                 return left.contains(where: isEntry) || !gone.contains(where: isEntry) && isComplete
             }
-            guard voting.reduce(0, { $0 + Double($1.weight) }) < Double(policy.threshold) else { return nil }
+            guard !isReached else { return nil }
             return Dependency(
                 duty: .finality,
                 text: "the other finalizer keys do not reach the threshold, and nodeos stops at max-reversible-blocks",
@@ -134,5 +147,12 @@ extension Facts {
             remedy:
                 "give each nodeos a finalizer key of its own, register it with regfinkey, and set nodeos.finalizer in every file"
         )
+    }
+}
+
+extension StatusDocument.FinalizerPolicy {
+    /// - Parameter votes: gets the start of a key.
+    fileprivate func isReached(by votes: (String) -> Bool) -> Bool {
+        finalizers.filter { votes($0.keyStart) }.reduce(0) { $0 + Double($1.weight) } >= Double(threshold)
     }
 }

@@ -68,7 +68,24 @@ extension Spoil {
             try await scene.restart(machine, environment: clock.environment) { _ in }
             try await scene.act("transfer", "--to", "\(machine.peer.id)")
             try clock.set(secondsAhead: seconds)
+            try await restartIfStuck(machine, in: scene, environment: clock.environment)
         }
+    }
+
+    /// Spring can stop applying blocks after such a step. `status` must then say so, and its remedy is followed.
+    private static func restartIfStuck(_ machine: Machine, in scene: Scene, environment: [String: String]) async throws
+    {
+        let goal = try await scene.chain.outside.head().number + 6
+        let isStuck = try await value("nodeos follows, or status says that it is behind", within: .seconds(90)) {
+            () -> Bool? in
+            try await scene.chain.advances(by: 2)
+            if try await machine.nodeos.head().number >= goal { return false }
+            let findings = try await scene.verdict().findings
+            return findings.contains { $0.check == "nodeos_head" && $0.peer == machine.peer.id } ? true : nil
+        }
+        guard isStuck else { return }
+        print("the nodeos of peer \(machine.peer.id) is stuck, and status says so")
+        try await scene.restartNodeos(machine, environment: environment)
     }
 
     /// Chosen without regard to the checks. No finding is demanded, but the chain must go on.

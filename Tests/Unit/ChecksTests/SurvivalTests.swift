@@ -82,6 +82,22 @@ import Testing
 
     @Test(arguments: [(2, "survives"), (3, "blocks go on, finality stops"), (nil, "unknown")] as [(UInt64?, String)])
     func aSoleProducersOtherKeysMustReachTheThreshold(_ threshold: UInt64?, _ outcome: String) {
+        #expect(losses(soleProducer(threshold: threshold)) == [outcome, outcome, outcome])
+    }
+
+    @Test(arguments: [false, true], [UInt64(1), 2]) func aNodeosThatHasStoppedVotingIsNotCountedOn(
+        isBehind: Bool, threshold: UInt64
+    ) {
+        var group = soleProducer(threshold: threshold)
+        group.everywhere { status in
+            guard status.peer.id == 3 else { return }
+            if isBehind { status.nodeos?.distance = 20 } else { status.nodeos?.finalizers?[0].lastVoteBlockNum -= 20 }
+        }
+        let outcome = threshold == 1 ? "survives" : "unknown"
+        #expect(losses(group) == [outcome, outcome, "survives"])
+    }
+
+    private func soleProducer(threshold: UInt64?) -> Group {
         var group = Group()
         group.everywhere { status in
             let vote = StatusDocument.Finalizer(
@@ -92,6 +108,6 @@ import Testing
                 .init(threshold: $0, finalizers: (1...3).map { .init(publicKey: "KEY\($0)", weight: 1) })
             }
         }
-        #expect(losses(group) == [outcome, outcome, outcome])
+        return group
     }
 }

@@ -225,6 +225,21 @@ private struct ManualDriver {
         #expect(driver.isAsked(.resume) && driver.statuses.contains { $0.pausedAt == six })
     }
 
+    @Test func aNodeosThatShowsBlocksWithoutApplyingThemFallsBehind() throws {
+        var driver = ManualDriver(head: five, committed: five)
+        try driver.pause()
+        try driver.answerInfo()
+        for height in UInt32(6)...18 {
+            #expect(driver.control.status.condition == .well)
+            let block = FeedBlock(id: ManualDriver.block(height), previous: ManualDriver.block(height - 1))
+            driver.order { $0.committed = block.id }
+            driver.step(.loaded(height, block))
+            try driver.answer(.push(block), .done)
+            try driver.answer(.blockID(height), .blockID(block.id))
+        }
+        #expect(driver.control.status.condition == .behind(by: 13) && driver.control.status.distance == 13)
+    }
+
     @Test(arguments: [true, false]) func aBlockIsReadAsJSONOnlyIfItDidNotComeOverP2P(cameOverP2P: Bool) throws {
         var driver = ManualDriver(head: five, committed: five)
         try driver.pause()
