@@ -105,19 +105,29 @@ extension Facts {
         }
     }
 
-    /// `needForVotes` counts on the keys that it does not see. They may be those of a nodeos that has stopped voting.
+    /// `needForVotes` takes the keys that it does not see for those of other machines. That needs every nodeos in view.
     private func doubtAboutFinality(losing lost: Set<Int>) -> String? {
-        guard !finalizerKeys(of: lost).isEmpty, !isAmongOthers else { return nil }
-        guard let policy = finalizerPolicy else { return "the finalizer policy is not known" }
-        let silent = all.filter { status in
-            guard !lost.contains(status.peer.id), let nodeos = status.nodeos else { return false }
-            let hasStopped = nodeos.finalizers?.isEmpty == false && finalizerKeys(of: [status.peer.id]).isEmpty
-            return hasStopped || nodeos.distance ?? 0 > Margin.blocks
-        }.map(\.peer.id)
-        let seen = finalizerKeys(of: Set(members).subtracting(lost).subtracting(silent))
-        guard let first = silent.min(), !policy.isReached(by: { start in seen.contains { $0.starts(with: start) } })
-        else { return nil }
-        return "the nodeos of peer \(first) does not vote, and finality may need its key"
+        guard !isAmongOthers else { return nil }
+        guard let policy = finalizerPolicy else {
+            return finalizerKeys(of: Set(members)).isEmpty ? nil : "the finalizer policy is not known"
+        }
+        let inView = Set(ofEachPeer.filter(\.areVotesKnown).map(\.status.peer.id))
+        let seen = finalizerKeys(of: inView.subtracting(lost))
+        if policy.isReached(by: { start in seen.contains { $0.starts(with: start) } }) { return nil }
+        return members.first { !inView.contains($0) }.map {
+            "finality may need the nodeos of peer \($0), which is not seen to vote"
+        }
+    }
+
+    /// This peer's nodeos votes and can go on voting, or it has had the chance and has no key that counts.
+    private var areVotesKnown: Bool {
+        guard let nodeos = status.nodeos else { return true }
+        let needed = [
+            "nodeos_answers", "nodeos_obeys", "nodeos_fits", "nodeos_branch", "nodeos_head", "p2p_node", "p2p_links",
+        ]
+        guard peerResults.filter({ needed.contains($0.check.name) }).obstacle == nil else { return false }
+        guard nodeos.finalizers?.isEmpty == false else { return status.peer.uptimeMS.value > Margin.firstVote.value }
+        return !finalizerKeys(of: [status.peer.id]).isEmpty
     }
 
     private func needForVotes(of candidates: [StatusDocument], on lost: Set<Int>) -> Dependency? {

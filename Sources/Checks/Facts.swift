@@ -125,4 +125,6 @@ public enum Margin {
     static let votes: UInt32 = 12
     /// The same for votes that blocks record. A distant finalizer's vote often comes too late for that.
     static let recordedVotes: UInt32 = 120
+    /// After its start, a peer has links and has seen the votes of its nodeos within this time.
+    static let firstVote = Milliseconds(15_000)
 }

@@ -91,10 +91,26 @@ import Testing
         var group = soleProducer(threshold: threshold)
         group.everywhere { status in
             guard status.peer.id == 3 else { return }
-            if isBehind { status.nodeos?.distance = 20 } else { status.nodeos?.finalizers?[0].lastVoteBlockNum -= 20 }
+            if isBehind {
+                status.nodeos?.distance = 20
+                status.nodeos?.condition = .behind
+            } else {
+                status.nodeos?.finalizers?[0].lastVoteBlockNum -= 20
+            }
         }
         let outcome = threshold == 1 ? "survives" : "unknown"
         #expect(losses(group) == [outcome, outcome, "survives"])
+    }
+
+    @Test(arguments: [(2000, "unknown"), (60_000, "survives")] as [(Double, String)])
+    func aPeerThatHasJustStartedMayHaveAKey(_ uptime: Double, _ outcome: String) {
+        var group = soleProducer(threshold: 3)
+        group.everywhere { status in
+            guard status.peer.id == 3 else { return }
+            status.nodeos?.finalizers = []
+            status.peer.uptimeMS = Milliseconds(uptime)
+        }
+        #expect(losses(group)[2] == outcome)
     }
 
     private func soleProducer(threshold: UInt64?) -> Group {
