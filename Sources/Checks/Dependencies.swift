@@ -114,9 +114,8 @@ extension Facts {
         let inView = Set(ofEachPeer.filter(\.areVotesKnown).map(\.status.peer.id))
         let seen = finalizerKeys(of: inView.subtracting(lost))
         if policy.isReached(by: { start in seen.contains { $0.starts(with: start) } }) { return nil }
-        return members.first { !inView.contains($0) }.map {
-            "finality may need the nodeos of peer \($0), which is not seen to vote"
-        }
+        let unseen = members.filter { !inView.contains($0) }
+        return unseen.isEmpty ? nil : "finality may need votes that are not seen, from \(peerNames(unseen))"
     }
 
     /// This peer's nodeos votes and can go on voting, or it has had the chance and has no key that counts.

@@ -55,11 +55,11 @@ extension NodeosGuard {
 
     /// The local nodeos stalls like that of every successor, so a hand-over would only cost a further block.
     func awaitsRecovery(_ facts: Facts) -> Bool {
-        guard let patience = patience(facts) else { return false }
+        guard doSuccessorsStallToo(facts) else { return false }
         // A nodeos that has begun its turn on an old block does not recover from that.
         let isOnOldBranch =
             isOwnSlot(facts) && chainHead(facts)?.slot == facts.state.head?.block.slot && lag(facts) != nil
-        return !isOnOldBranch && facts.now - (worseThanOthersSince ?? facts.now) < patience
+        return !isOnOldBranch && facts.now - (worseThanOthersSince ?? facts.now) < Self.patienceWithStall
     }
 
     /// Call this several times a second.
@@ -67,19 +67,18 @@ extension NodeosGuard {
         let others = peers.values.lazy.filter { $0.nodeos != nil }
         let doAllStall = isStalling(at: facts.now) && !others.isEmpty && others.allSatisfy(\.isStalling)
         control.stalls.note(doAllStall: doAllStall, at: facts.now)
-        let isWorse = patience(facts) != nil && !facts.replica.peersWithHealthyNodeos.isEmpty && isFailingNow(facts)
+        let isWorse =
+            doSuccessorsStallToo(facts) && !facts.replica.peersWithHealthyNodeos.isEmpty && isFailingNow(facts)
         worseThanOthersSince = isWorse ? worseThanOthersSince ?? facts.now : nil
     }
 
-    /// How long a fault must last beside a healthy peer; nil if nothing suggests that the successors stall, too.
-    private func patience(_ facts: Facts) -> Duration? {
-        guard facts.isLeader, !status.isPortClosed else { return nil }
+    private func doSuccessorsStallToo(_ facts: Facts) -> Bool {
+        guard facts.isLeader, !status.isPortClosed else { return false }
         let isNoneBetter =
             isStalling(at: facts.now)
             && facts.replica.peersWithHealthyNodeos.allSatisfy { peers[$0]?.isStalling == true }
-        if isNoneBetter { return Self.patienceWithStall }
-        // A block is overdue before the spares can have noticed their own stall.
-        return control.stalls.tendToBeCommon(at: facts.now) ? Stalls.shortest : nil
+        // A block can be overdue before the spares' own stalls have begun, or have been noticed.
+        return isNoneBetter || control.stalls.tendToBeCommon(at: facts.now)
     }
 
     /// Between two turns, no block can show that empty slots are over.
