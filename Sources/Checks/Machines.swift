@@ -33,9 +33,10 @@ extension Facts {
 
     /// The peers on the machine that has this address.
     func peers(at address: String) -> [Int] {
-        let wanted = host(of: address)
+        let machine = { (address: String) in host(of: address) == "localhost" ? "127.0.0.1" : host(of: address) }
+        let wanted = machine(address)
         return members.filter { peer in
-            ([self.address(of: peer)] + links(to: peer).map(\.address)).contains { $0.map(host) == wanted }
+            ([self.address(of: peer)] + links(to: peer).map(\.address)).contains { $0.map(machine) == wanted }
         }
     }
 

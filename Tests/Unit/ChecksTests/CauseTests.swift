@@ -97,6 +97,20 @@ import Testing
         #expect(named.subtracting(Check.all.map(\.name)) == [])
     }
 
+    @Test func aDeadPeerOnLocalhostExplainsTheLinkToItsGate() {
+        let group = Group { group in
+            group.everywhere { status in
+                for index in status.peers.indices where status.peers[index].id == 3 {
+                    status.peers[index].address = "localhost:8988"
+                }
+            }
+            group.kill(3)
+            group.everywhere { $0.nodeos?.p2p?.peers = [] }
+            group.unlink(2, from: "127.0.0.1:9876")
+        }
+        #expect(group.findings.complaints.map(\.check.name) == ["peers_answer"])
+    }
+
     @Test func aFindingDoesNotHideWhatItCannotExplain() {
         let group = Group { group in
             group.kill(3)
