@@ -17,8 +17,8 @@ ROUNDS ?= 2
 SECONDS ?= 60
 DEMO ?= --duration 60
 RELEASE := --scratch-path .build-release -c release
-# Nothing looks up the program's symbols, and their table would take 3 MB of each peer's memory.
-STATIC := --scratch-path .build-static -c release --static-swift-stdlib -Xlinker --no-export-dynamic
+# Nothing looks up the program's symbols, and their table would take 3 MB of each peer's memory. Equal functions share their code.
+STATIC := --scratch-path .build-static -c release --static-swift-stdlib -Xlinker --no-export-dynamic -Xlinker --icf=safe
 # The C libraries that are linked into the static program.
 LINKED := $(CURDIR)/.build-static/linked
 CODE := Sources Tests Fuzz/Targets Fuzz/Package.swift Package.swift

@@ -81,12 +81,8 @@ private func checkDocument<Kind: Document>(_ kind: Kind.Type, _ json: ArraySlice
     if let clean = try? document.scrubbed(Scrubber(known: [secret])) {
         check(!String(decoding: clean.json(), as: UTF8.self).contains(secret), "\(document) became \(clean)")
     }
-    if let block = document as? BlockDocument, !block.blockID.utf8.contains(where: { !isHexDigit($0) }) {
-        check(block.quickJSON() == written, "the quick way writes otherwise")
-    }
+    check(document.jsonOfEncoder() == written, "the document writes itself otherwise than the encoder")
 }
-
-private func isHexDigit(_ byte: UInt8) -> Bool { Character(Unicode.Scalar(byte)).isHexDigit }
 
 /// As `commit_block` reads it.
 private func checkCommitBlock(_ body: [UInt8]) {

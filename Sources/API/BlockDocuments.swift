@@ -36,6 +36,13 @@ public struct CommitBlockDocument: Document {
         self.blockNum = blockNum
         self.blockID = blockID
     }
+
+    /// The general encoder would take a tenth of a small block's commit.
+    public func json() -> [UInt8] {
+        guard (try? Hex.decode(blockID)) != nil else { return jsonOfEncoder() }
+        let block = #""block_id":"\#(blockID)","block_num":\#(blockNum)"#
+        return Array(#"{\#(block),"index":\#(index),"schema_version":\#(schemaVersion.number),"term":\#(term)}"#.utf8)
+    }
 }
 
 /// The body of `check_block`.
@@ -73,8 +80,9 @@ public struct BlockDocument: Document {
         self.block = block
     }
 
-    /// The same bytes as `json()`, but fast enough to encode a block of 8 MiB on the event loop.
-    public func quickJSON() -> [UInt8] {
+    /// Fast enough to encode a block of 8 MiB on the event loop.
+    public func json() -> [UInt8] {
+        guard (try? Hex.decode(blockID)) != nil else { return jsonOfEncoder() }
         let head = #"{"block":""#
         let tail = #"","block_id":"\#(blockID)","block_num":\#(blockNum),"schema_version":\#(schemaVersion.number)}"#
         return Array((head + Hex.encode(block.bytes) + tail).utf8)

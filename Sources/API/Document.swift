@@ -12,7 +12,10 @@ import FoundationEssentials
 
 /// A JSON object that the HTTP API sends or receives. The property `uptimeMS` becomes the member `uptime_ms`. A new
 /// property must be optional, because older peers do not send it and decoding ignores default values.
-public protocol Document: Codable, Hashable, Sendable {}
+public protocol Document: Codable, Hashable, Sendable {
+    /// JSON with its keys sorted, on one line. A document for which the general encoder is too slow writes the same bytes.
+    func json() -> [UInt8]
+}
 
 /// A value inside a document.
 public typealias DocumentPart = Codable & Hashable & Sendable
@@ -72,8 +75,9 @@ extension JSONDecoder {
 }
 
 extension Document {
-    /// JSON with its keys sorted, on one line.
-    public func json() -> [UInt8] {
+    public func json() -> [UInt8] { jsonOfEncoder() }
+
+    func jsonOfEncoder() -> [UInt8] {
         do {
             return printableJSON(try Array(JSONEncoder.ofDocuments().encode(self)))
         } catch {

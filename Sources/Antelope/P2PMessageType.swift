@@ -21,6 +21,14 @@ public enum P2PMessageType: Hashable, Sendable {
         self = code < UInt32(Self.known.count) ? Self.known[Int(code)] : .unknown(code)
     }
 
+    /// It serves the link itself. A node sends few of these, however busy the chain is.
+    public var isUpkeep: Bool {
+        switch self {
+        case .handshake, .chainSize, .goAway, .time, .notice, .request, .syncRequest, .producerGossip: true
+        case .signedBlock, .packedTransaction, .vote, .blockNack, .blockNotice, .transactionNotice, .unknown: false
+        }
+    }
+
     /// The number on the wire.
     public var code: UInt32 {
         if case .unknown(let code) = self { return code }

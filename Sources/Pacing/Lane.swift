@@ -37,7 +37,7 @@ public struct Lane: Sendable {
         }
     }
 
-    let queue: WorkQueue
+    public let queue: WorkQueue
     let index: Int
 
     public var eventLoop: any EventLoop { queue.eventLoop }
@@ -74,8 +74,7 @@ public struct Lane: Sendable {
 
     /// Counts time that a job has taken elsewhere, against its sender and the lane's share.
     public func charge(_ cost: TimeAmount, to sender: Sender) {
-        let now = eventLoop.now
-        queue.state.withLockedValue { $0.lanes[index].charge(cost, to: sender, at: now) }
+        queue.charge(cost, to: sender, in: index, at: eventLoop.now)
     }
 
     /// Ends an open job.

@@ -18,8 +18,12 @@ public struct TimeShare: Sendable {
         self.burst = burst
     }
 
+    var fraction: Double { 1 / Double(parts) }
+
     /// Counts work that has just ended.
-    mutating func charge(_ work: TimeAmount, at now: NIODeadline) {
-        readyAt = max(readyAt, now - work - burst * parts) + work * parts
+    /// - Parameter factor: by which the share is smaller at present.
+    mutating func charge(_ work: TimeAmount, slowedBy factor: Double = 1, at now: NIODeadline) {
+        readyAt =
+            max(readyAt, now - work - burst * parts) + .nanoseconds(Int64(Double(work.nanoseconds) * factor)) * parts
     }
 }

@@ -3,7 +3,7 @@
 // Limits the work that others can ask of an event loop: how much of it may wait, and how much of the loop's time it may
 // take. This module knows nothing of the product.
 //
-// Read in this order: FairQueue, TimeShare, PollSignal, WorkQueue, Lane, PacedReads, ClientOrigin.
+// Read in this order: FairQueue, TimeShare, CommonLimit, PollSignal, WorkQueue, Lane, PacedReads, ClientOrigin.
 
 import Glibc
 import NIOConcurrencyHelpers
@@ -34,11 +34,11 @@ public final class WorkQueue: Sendable {
 
         /// When its next job may run; nil if it has none, or must wait for an open one.
         var readyAt: NIODeadline? { waiting.isEmpty || openings == 0 ? nil : share?.readyAt ?? .distantPast }
+    }
 
-        mutating func charge(_ cost: TimeAmount, to sender: Sender, at now: NIODeadline) {
-            share?.charge(cost, at: now)
-            waiting.charge(cost, to: sender)
-        }
+    private struct LaneID: Hashable {
+        let queue: ObjectIdentifier
+        let index: Int
     }
 
     struct State {
@@ -52,15 +52,25 @@ public final class WorkQueue: Sendable {
         var alarm: NIODeadline?
         /// Opened at the first pause.
         var signal: PollSignal?
+
+        var readyAt: NIODeadline? { lanes.lazy.compactMap { $0.readyAt }.min() }
     }
 
     public let eventLoop: any EventLoop
     let state = NIOLockedValueBox(State())
-    private let usedTime: @Sendable () -> TimeAmount
+    /// Locked after `state`.
+    private let commonLimit: NIOLockedValueBox<CommonLimit<LaneID>>
+    private let usedTime: (@Sendable () -> TimeAmount)?
 
-    /// - Parameter usedTime: the clock that measures a job. Others than the default are for tests.
-    public init(eventLoop: any EventLoop, usedTime: @escaping @Sendable () -> TimeAmount = WorkQueue.threadTime) {
+    /// - Parameters:
+    ///   - other: any other queue of the process, with which this one has a `CommonLimit`.
+    ///   - usedTime: for tests, a clock that measures jobs in the place of `threadTime`.
+    public init(
+        eventLoop: any EventLoop, beside other: WorkQueue?,
+        usedTime: (@Sendable () -> TimeAmount)? = nil
+    ) {
         self.eventLoop = eventLoop
+        commonLimit = other?.commonLimit ?? NIOLockedValueBox(CommonLimit())
         self.usedTime = usedTime
     }
 
@@ -73,7 +83,8 @@ public final class WorkQueue: Sendable {
 
     /// Runs `work` and returns what it has cost, for work that a job has left to another thread.
     public static func measure<Value>(_ work: () -> Value) -> (value: Value, cost: TimeAmount) {
-        let start = (used: threadTime(), clock: NIODeadline.now())
+        // The kernel mostly takes the core away when it is asked for the thread's time, so that lies within the span.
+        let start = (clock: NIODeadline.now(), used: threadTime())
         let value = work()
         return (value, cost(used: threadTime() - start.used, elapsed: .now() - start.clock))
     }
@@ -99,7 +110,7 @@ public final class WorkQueue: Sendable {
     func wake() {
         let now = eventLoop.now
         let isNeeded = state.withLockedValue { state in
-            guard !state.isActive, let readyAt = state.lanes.compactMap(\.readyAt).min() else { return false }
+            guard !state.isActive, let readyAt = state.readyAt else { return false }
             if readyAt > now, let alarm = state.alarm, alarm <= readyAt { return false }
             state.isActive = true
             return true
@@ -109,13 +120,25 @@ public final class WorkQueue: Sendable {
 
     /// Runs `work` on the loop, and counts its time against its sender and its lane.
     func run(_ work: () -> Void, of sender: Sender, in lane: Int) {
-        let start = (used: usedTime(), clock: eventLoop.now)
+        // Only a share is worth two system calls. The order of the readings is that of `measure`.
+        let hasShare = state.withLockedValue { $0.lanes[lane].share != nil }
+        let usedTime = { self.usedTime?() ?? (hasShare ? Self.threadTime() : .zero) }
+        let start = (clock: eventLoop.now, used: usedTime())
         work()
-        let now = eventLoop.now
-        let time = Self.cost(used: usedTime() - start.used, elapsed: now - start.clock)
+        let (used, now) = (usedTime(), eventLoop.now)
+        let time = Self.cost(used: used - start.used, elapsed: now - start.clock)
+        state.withLockedValue { $0.worked += time }
+        charge(time, to: sender, in: lane, at: now)
+    }
+
+    func charge(_ cost: TimeAmount, to sender: Sender, in lane: Int, at now: NIODeadline) {
         state.withLockedValue { state in
-            state.lanes[lane].charge(time, to: sender, at: now)
-            state.worked += time
+            state.lanes[lane].waiting.charge(cost, to: sender)
+            guard var share = state.lanes[lane].share else { return }
+            let id = LaneID(queue: ObjectIdentifier(self), index: lane)
+            let hasBacklog = !state.lanes[lane].waiting.isEmpty
+            commonLimit.withLockedValue { $0.charge(cost, to: &share, of: id, hasBacklog: hasBacklog, at: now) }
+            state.lanes[lane].share = share
         }
     }
 
@@ -167,7 +190,7 @@ public final class WorkQueue: Sendable {
             return .run(job, sender, lane: lane)
         }
         state.isActive = false
-        guard let readyAt = state.lanes.compactMap(\.readyAt).min(), readyAt < state.alarm ?? .distantFuture else {
+        guard let readyAt = state.readyAt, readyAt < state.alarm ?? .distantFuture else {
             return .sleep(until: nil)
         }
         state.alarm = readyAt

@@ -210,6 +210,20 @@ public struct GroupState: Hashable, Sendable {
         return .accepted
     }
 
+    /// A rebase after the activation has replaced this region's last block by one of the chain.
+    public var wasRebased: Bool {
+        lastBlock.map { $0.index > region.activatedAt && $0.block.id == region.base } ?? false
+    }
+
+    /// The region is active without a switch, force or confirmation, and has made no block on its base. Another one may
+    /// have been activated at the same moment.
+    var isStartingByItself: Bool {
+        // A new group knew no other region, whatever an operator has confirmed since.
+        let isUnvouched = region.confirmedAt < region.activatedAt || region.activatedEpoch == 1
+        let hasNoBlock = lastBlock?.index ?? 0 <= region.activatedAt || wasRebased
+        return region.activity == .active && isUnvouched && hasNoBlock
+    }
+
     /// Whether the reporting region continued without blocks that this stopped region produced: it was activated later,
     /// and forked below this region's head or at a different block of that height. False once that is recorded.
     public func isOrphaned(by report: RegionReport) -> Bool {
@@ -223,8 +237,6 @@ public struct GroupState: Hashable, Sendable {
 
         // Blocks up to `inherited` came from another region, so they cannot be lost here.
         let hasOwnBlocks = head.block.number > region.inherited?.blockNumber ?? 0
-        // A rebase after the activation has replaced this region's last block by one of the chain.
-        let wasRebased = head.index > region.activatedAt && head.block.id == region.base
         let hasSameHead = head.block.id == report.head
         guard hasOwnBlocks, !wasRebased, !hasSameHead else { return false }
 

@@ -10,19 +10,22 @@ public struct RegionReport: Hashable, Sendable {
     public var activatedEpoch: UInt64
     /// The report is up to date: its peer holds the lease, or has heard its leader recently and has caught up.
     public var isCurrent: Bool
+    /// A follower may not know yet what its leader has just committed. This is not stored or passed on.
+    public var isOfFollower: Bool
     public var head: BlockID?
     /// The last block that the region inherited from another one; nil if unknown.
     public var inherited: BlockID?
 
     public init(
         name: String, epoch: UInt64, activity: RegionActivity, activatedEpoch: UInt64, isCurrent: Bool,
-        head: BlockID? = nil, inherited: BlockID? = nil
+        head: BlockID? = nil, inherited: BlockID? = nil, isOfFollower: Bool = false
     ) {
         self.name = name
         self.epoch = epoch
         self.activity = activity
         self.activatedEpoch = activatedEpoch
         self.isCurrent = isCurrent
+        self.isOfFollower = isOfFollower
         self.head = head
         self.inherited = inherited
     }

@@ -13,6 +13,8 @@ public struct RegionWatch: Sendable {
         public var at: Instant
         /// When the last report with `isCurrent` arrived.
         public var currentAt: Instant?
+        /// When its leader was last asked, and said that the region is not active.
+        var stoppedAt: Instant?
     }
 
     public let others: [String]
@@ -47,6 +49,8 @@ public struct RegionWatch: Sendable {
             report.activatedEpoch <= report.epoch
         else { return }
         var new = Heard(report: report, sourcePeer: sourcePeer, at: now, currentAt: report.isCurrent ? now : nil)
+        if report.isCurrent, !report.isOfFollower, report.activity != .active { new.stoppedAt = now }
+        new.report.isOfFollower = false
         if let known = heard[report.name] {
             new.at = max(known.at, now)
             if known.report.epoch > report.epoch {
@@ -55,6 +59,7 @@ public struct RegionWatch: Sendable {
             }
             if known.report.epoch == report.epoch {
                 new.currentAt = new.currentAt ?? known.currentAt
+                new.stoppedAt = new.stoppedAt ?? known.stoppedAt
                 // A peer that lags behind reports the same epoch with an older head.
                 new.report.inherited = report.inherited ?? known.report.inherited
                 if let head = known.report.head, head.blockNumber > report.head?.blockNumber ?? 0 {
@@ -77,13 +82,31 @@ public struct RegionWatch: Sendable {
         activatedLast { $0.activatedEpoch > state.region.activatedEpoch || Self.hasGoneFurther($0, than: state) }
     }
 
-    /// Every group that starts active begins with epoch 1, so that epoch does not say which was later. One that is not
-    /// producing gives way to one that has stopped at a higher block.
+    /// Two activations of which neither knew the other can have one epoch, as those of two groups that start active do.
+    /// Then a region that is not producing gives way to one that has stopped at a higher block.
     private static func hasGoneFurther(_ report: RegionReport, than state: GroupState) -> Bool {
-        guard state.region.activatedEpoch == 1, report.activatedEpoch == 1, report.activity != .active,
-            let last = state.lastBlock, state.region.activity != .active || last.index == state.region.activatedAt
-        else { return false }
-        return report.head?.blockNumber ?? 0 > last.block.number
+        let isTie = report.activatedEpoch == state.region.activatedEpoch
+        let isIdle = state.region.activity != .active || state.isStartingByItself
+        guard isTie, isIdle, report.activity != .active, let last = state.lastBlock else {
+            return false
+        }
+        return bindingHead(of: report, state)?.blockNumber ?? 0 > last.block.number
+    }
+
+    /// The last block of another region, unless a forced switch to this one has given it up.
+    private static func bindingHead(of report: RegionReport, _ state: GroupState) -> BlockID? {
+        guard report.activatedEpoch > 0 else { return nil }
+        let wasForced = state.history.items.contains { $0.givenUp != nil && $0.epoch > report.activatedEpoch }
+        // A region that was rebuilt has a low epoch, but has begun at the last block that this one made, or later.
+        let made = state.lastBlock.flatMap { $0.block.id == state.region.base ? nil : $0.block.number }
+        let hasFollowed = report.inherited?.blockNumber ?? 0 >= made ?? .max
+        return wasForced && !hasFollowed ? nil : report.head
+    }
+
+    /// The highest block of another region that a start at this height would sign again, whatever that region's epoch.
+    public func head(above height: UInt32, _ state: GroupState) -> BlockID? {
+        others.compactMap { heard[$0].flatMap { Self.bindingHead(of: $0.report, state) } }
+            .filter { $0.blockNumber > height }.max { $0.blockNumber < $1.blockNumber }
     }
 
     /// The most recently activated region that took over without some of our blocks. nil while this region is active,
@@ -158,7 +181,9 @@ public struct RegionWatch: Sendable {
     }
 
     public func continuation(of state: GroupState) -> Continuation {
-        guard let later = activated(after: state), let head = later.head, head != state.head?.block.id else {
+        guard let later = activated(after: state) ?? state.region.superseded?.by, let head = later.head,
+            head != state.head?.block.id
+        else {
             return .ownHead
         }
         return head.blockNumber > state.head?.block.number ?? 0 ? .block(head) : .overtaken(by: later.name, at: head)
@@ -222,8 +247,8 @@ public struct RegionWatch: Sendable {
         let isCurrentLeader = leads.term == term && state.term == term
         guard isCurrentLeader, region.activity == .active else { return }
         if activation?.epoch != region.activatedEpoch || activation?.term != term {
-            // For an activation from before this term, all answers since the election count.
-            let isOld = activation?.term != term
+            // If the region has produced before this term, all answers since the election count.
+            let isOld = activation?.term != term && !state.isStartingByItself
             activation = (region.activatedEpoch, term, isOld ? leads.since : now)
         }
         guard !isConfirmed(region, term), !isContested(state), let since = activation?.since else {
@@ -235,13 +260,19 @@ public struct RegionWatch: Sendable {
         let isAlive =
             state.head.map { $0.index > region.activatedAt && $0.block.id != region.base } ?? false
             && isFresh(state.head, returnGate, at: now)
-        guard haveAllAnswered(since: since) || isConfirmedByOperator || isAlive else { return }
+        let isAnswered = haveAllAnswered(since: since) && (!state.isStartingByItself || haveAllStopped(since: since))
+        guard isAnswered || isConfirmedByOperator || isAlive else { return }
         confirmed = (term, region.activatedEpoch)
     }
 
     func haveAllAnswered(since: Instant) -> Bool {
         let since = max(since, answersCountFrom ?? since)
         return others.allSatisfy { heard[$0]?.currentAt.map { $0 >= since } ?? false }
+    }
+
+    /// Each of two regions asks only after it has committed its activation, so at least one of them hears of the other.
+    private func haveAllStopped(since: Instant) -> Bool {
+        others.allSatisfy { heard[$0]?.stoppedAt.map { $0 >= since } ?? false }
     }
 
     func isConfirmed(_ region: RegionState, _ term: Term) -> Bool {

@@ -59,6 +59,8 @@ public struct Replica: Sendable {
     private(set) var producesSince: UInt64?
     /// When this peer last had current knowledge of its region.
     var currentAt: Instant?
+    /// Computed once, because each step needs them and multiplying a `Duration` is slow.
+    private let shortestFreeze, severalElections: Duration
     /// The time of the first step.
     private var startedAt: Instant?
     var pendingBootstrap: Bootstrap?
@@ -89,6 +91,8 @@ public struct Replica: Sendable {
     ) {
         invariant(state.index == raft.commitIndex, "state at \(state.index), core at \(raft.commitIndex)")
         self.raft = raft
+        shortestFreeze = raft.settings.heartbeatInterval * 2
+        severalElections = raft.settings.electionTimeout.upperBound * 4 + raft.settings.grant
         self.state = state
         self.blocks = blocks
         self.snapshotIndex = lastSnapshot
@@ -188,7 +192,8 @@ public struct Replica: Sendable {
             state.provisional != nil && region.activity != .active && regions.activated(after: state) == nil
         return RegionReport(
             name: name, epoch: region.epoch, activity: region.activity, activatedEpoch: region.activatedEpoch,
-            isCurrent: isCurrent(at: now) && !isEndOpen, head: state.head?.block.id, inherited: region.inherited)
+            isCurrent: isCurrent(at: now) && !isEndOpen, head: state.head?.block.id, inherited: region.inherited,
+            isOfFollower: raft.role != .leader)
     }
 
     /// The best successor. A recent answer counts most, since a peer that hangs may keep its link; then a healthy
@@ -320,7 +325,7 @@ public struct Replica: Sendable {
     private mutating func noticeAbsence(at now: Instant) {
         // The later moment comes first, so that a freeze within a longer absence counts as a new one.
         for case let since? in [steppedAt, currentAt] {
-            let wasAway = regions.noticeAbsence(since: since, shortest: raft.settings.heartbeatInterval * 2, at: now)
+            let wasAway = regions.noticeAbsence(since: since, shortest: shortestFreeze, at: now)
             guard wasAway, !regions.others.isEmpty, let block = proposed?.lastBlock?.index else { continue }
             // A block that is only now being proposed is new.
             if raft.commitIndex < block, block <= raft.lastIndex { mustResign = true }
@@ -380,8 +385,7 @@ public struct Replica: Sendable {
 
     /// This peer has had no current knowledge of its group for longer than several elections take.
     func isAway(at now: Instant) -> Bool {
-        let longest = raft.settings.electionTimeout.upperBound * 4 + raft.settings.grant
-        return (currentAt ?? startedAt).map { now.passed(since: $0) > longest } ?? false
+        (currentAt ?? startedAt).map { now.passed(since: $0) > severalElections } ?? false
     }
 
     /// A leader whose active region was superseded makes it standby. If its region had stopped before, it records what

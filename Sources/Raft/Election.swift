@@ -36,7 +36,8 @@ extension RaftCore {
         let bounds = settings.electionTimeout
         let patience = hasLowPriority ? bounds.upperBound * Self.lowPriorityTimeouts : .zero
         let length = bounds.lowerBound + random.duration(below: bounds.upperBound - bounds.lowerBound)
-        electionDeadline = now + patience + length * (1 << min(electionsFailed, Self.mostDoublings))
+        electionDeadline =
+            now + patience + .nanoseconds(length.inNanoseconds << min(electionsFailed, Self.mostDoublings))
     }
 
     mutating func setLeader(_ peer: PeerID?) {
@@ -195,6 +196,7 @@ extension RaftCore {
     private mutating func becomeLeader(at now: Instant) {
         role = .leader
         leadingSince = now
+        stream = ProposalStream()
         electionTook = now - campaigningSince
         electionsFailed = 0
         leaseReleased = false

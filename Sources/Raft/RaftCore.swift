@@ -60,10 +60,13 @@ public struct RaftCore: Sendable {
     var leadersEnd: (term: Term, index: LogIndex)?
     /// The leader's latest known commit index.
     var leadersCommit: (term: Term, index: LogIndex)?
+    /// When the leader sent the last new entries, by its clock. Nil if they came over an earlier link.
+    var entriesSent: (term: Term, at: Instant)?
     /// How many writes the other peers' disks have, as far as they have said.
     var watermarks: [PeerID: Watermark] = [:]
 
     // The leader.
+    var stream = ProposalStream()
     var leadingSince = Instant(nanoseconds: 0)
     /// From the request for votes to the quorum's last one: a round trip and a write.
     public internal(set) var electionTook = Duration.zero
@@ -188,7 +191,7 @@ public struct RaftCore: Sendable {
     public var nextWake: Instant {
         var wake = electionDeadline
         if role == .leader {
-            wake = min(heartbeatDue, quorumDeadline)
+            wake = min(heartbeatDue, quorumDeadline, stream.holdsUntil ?? heartbeatDue)
             if leaseNotBefore > lastStep { wake = min(wake, leaseNotBefore) }
         }
         if let transfer { wake = min(wake, transfer.deadline) }
@@ -235,6 +238,7 @@ public struct RaftCore: Sendable {
     private mutating func tick(at now: Instant) {
         if bootstrapDue != nil { bootstrapIfNew(at: now) }
         if role == .leader {
+            endStreamIfDue(at: now)
             if now >= quorumDeadline {
                 loseLeadership(.quorumLost, at: now)
             } else if isBacklogged {
@@ -286,6 +290,7 @@ public struct RaftCore: Sendable {
     private mutating func linkUp(_ peer: PeerID, _ link: Link, at now: Instant) {
         guard peer != settings.id else { return }
         links[peer] = link
+        entriesSent = nil
         bootstrapIfNew(at: now)
         switch role {
         case .leader:

@@ -29,6 +29,13 @@ extension RaftCore {
                 Entry(index: lastIndex + 1, term: term, kind: proposal.kind, payload: proposal.payload))
         }
         waitsSince = waitsSince ?? now
+        stream.proposed(at: now)
+        replicateToAll(at: now, heartbeat: false)
+    }
+
+    mutating func endStreamIfDue(at now: Instant) {
+        guard let due = stream.holdsUntil, now >= due else { return }
+        stream = ProposalStream()
         replicateToAll(at: now, heartbeat: false)
     }
 
@@ -79,7 +86,9 @@ extension RaftCore {
                     follower.isLoading = true
                 }
             }
-            guard !entries.isEmpty || heartbeat || follower.lacksCommit(commitIndex) else { return }
+            guard !entries.isEmpty || heartbeat || follower.lacksCommit(commitIndex) && stream.holdsUntil == nil else {
+                return
+            }
             sendAppend(entries, after: previous, to: peer, &follower, at: now)
             heartbeat = false
             if entries.isEmpty || follower.state == .probing { return }
@@ -195,6 +204,7 @@ extension RaftCore {
     mutating func commitWhatAQuorumHas(at now: Instant) {
         guard role == .leader, let index = committableIndex(among: { $0.isVoter }) else { return }
         commit(through: index)
+        stream.committed(at: now)
         replicateToAll(at: now, heartbeat: false)
     }
 
@@ -282,6 +292,8 @@ extension RaftCore {
             let committed = min(append.commit, last)
             if committed > commitIndex { commit(through: committed) }
         }
+        if wroteEntries { entriesSent = (term, append.round.sentAt) }
+        if commitIndex > known, !needsAnswer(commit: append) { return }
         gainVoteIfCaughtUp(knowing: known)
         if case .matches(let index) = result, !wroteEntries { result = .matches(through: min(index, persistedIndex)) }
         let response = Message.appendResponse(
@@ -291,6 +303,13 @@ extension RaftCore {
         } else {
             sendWhenHardStatePersisted(response, to: peer)
         }
+    }
+
+    /// A commit that closely follows its entries needs no answer, because theirs says the same. That saves a quarter of a
+    /// block's messages. Heartbeats without a new commit are always answered.
+    private func needsAnswer(commit append: Append) -> Bool {
+        guard append.entries.isEmpty, isVoter, let entriesSent, entriesSent.term == term else { return true }
+        return (append.round.sentAt - entriesSent.at).inNanoseconds > settings.heartbeatInterval.inNanoseconds / 4
     }
 
     mutating func accept(_ install: InstallSnapshot, from peer: PeerID, at now: Instant) {

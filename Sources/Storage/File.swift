@@ -5,6 +5,9 @@ import Glibc
 
 /// Direct access to a database's file, through the VFS that SQLite uses.
 final class File {
+    /// SQLite's unix VFS takes less than 128 KiB at a time.
+    static let pieceBytes = 64 << 10
+
     private let path: String
     private let file: UnsafeMutablePointer<sqlite3_file>
 
@@ -48,8 +51,7 @@ final class File {
     /// kernel may consider pages clean that never reached the disk.
     func rewrite() throws(StoreError) {
         let size = try size()
-        // SQLite's unix VFS takes no more than 128 kB at a time.
-        let pieceBytes = 64 << 10
+        let pieceBytes = Self.pieceBytes
         let piece = UnsafeMutableRawPointer.allocate(byteCount: min(size, pieceBytes), alignment: 16)
         defer { piece.deallocate() }
         for at in stride(from: 0, to: size, by: pieceBytes) {

@@ -88,9 +88,12 @@ final class Database {
         if begin == nil { begin = try prepare("BEGIN IMMEDIATE") }
         if commit == nil { commit = try prepare("COMMIT") }
         try begin?.run([])
-        do {
+        do throws(StoreError) {
             try body()
-            try commit?.run([])
+            guard let log = openFile(SQLITE_FCNTL_JOURNAL_POINTER) else {
+                throw StoreError.failed(operation: "COMMIT", reason: "there is no write-ahead log")
+            }
+            try JoinedWrites.during({ () throws(StoreError) in try commit?.run([]) }, to: log)
         } catch {
             // Fails if SQLite has rolled back by itself.
             sqlite3_exec(handle, "ROLLBACK", nil, nil, nil)
@@ -138,10 +141,15 @@ final class Database {
     /// SQLITE_IOERR_WRITE, a macro that Swift does not see.
     private static let failedWrite = SQLITE_IOERR | 3 << 8
 
+    private func openFile(_ which: CInt) -> UnsafeMutablePointer<sqlite3_file>? {
+        var found: UnsafeMutablePointer<sqlite3_file>?
+        sqlite3_file_control(handle, nil, which, &found)
+        return found?.pointee.pMethods == nil ? nil : found
+    }
+
     /// The errno of the call that last failed on the database's file or the write-ahead log.
     private func lastErrno(_ file: CInt) -> CInt {
-        var found: UnsafeMutablePointer<sqlite3_file>?
-        sqlite3_file_control(handle, nil, file, &found)
+        let found = openFile(file)
         var number: CInt = 0
         _ = found?.pointee.pMethods?.pointee.xFileControl?(found, SQLITE_FCNTL_LAST_ERRNO, &number)
         return number

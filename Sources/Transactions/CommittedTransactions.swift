@@ -41,6 +41,15 @@ extension CommittedBlock {
         self.init(header, block)
     }
 
+    /// Like `init(packed:)`, with work in proportion to the bytes. Nil if the block has a compressed transaction.
+    public init?(withoutInflating bytes: [UInt8]) {
+        guard let block = try? SignedBlock(parsing: bytes) else { return nil }
+        for receipt in block.receipts {
+            if case .packed(let packed) = receipt.transaction, packed.compression != .none { return nil }
+        }
+        self.init(block.header, block)
+    }
+
     /// The most receipts of a copy that is checked. It bounds the hashing with which a stranger can delay the question
     /// to nodeos. A block with the default limits has at most 2000.
     static let mostReceiptsOfCopy = 8192

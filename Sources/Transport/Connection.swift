@@ -25,6 +25,9 @@ final class Connection: ChannelInboundHandler {
         case ended
     }
 
+    /// NIO's default.
+    private static let highWater = 64 << 10
+
     let role: Role
     /// Of an incoming connection.
     let origin: ClientOrigin
@@ -202,6 +205,9 @@ final class Connection: ChannelInboundHandler {
         phase = .up(theirs.sender)
         upSince = .now()
         reads?.isExempt = true
+        // A buffer that adapts to the heartbeats would take a large block in many small reads.
+        try? context?.channel.syncOptions?.setOption(
+            .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 64 << 10))
         timer?.cancel()
         keepAlive()
         links.linked(self, to: theirs.sender, greeting: theirs)
@@ -309,7 +315,10 @@ final class Connection: ChannelInboundHandler {
     func write(_ frame: ByteBuffer) -> Bool {
         guard let context else { return false }
         let bytes = frame.readableBytes
-        let queued = queuedBytes
+        // Asking the channel is slow, and one that is writable holds at most its high-water mark.
+        let isFarFromLimit =
+            context.channel.isWritable && Self.highWater + writtenSinceFlush + bytes <= limits.maxQueuedBytes
+        let queued = isFarFromLimit ? 0 : queuedBytes
         // An empty queue accepts any frame, or one that is larger than the limit would never be sent.
         guard queued == 0 || queued + bytes <= limits.maxQueuedBytes else { return false }
         if writtenSinceFlush == 0 { links.eventLoop.assumeIsolated().execute { self.flush() } }

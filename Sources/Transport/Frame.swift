@@ -48,7 +48,7 @@ extension Ping {
 extension ByteBuffer {
     /// A whole frame. `write` adds its body.
     static func frame(_ type: FrameType, _ write: (inout ByteBuffer) -> Void) -> ByteBuffer {
-        var frame = ByteBuffer()
+        var frame = ByteBufferAllocator().buffer(capacity: 512)
         frame.writeMultipleIntegers(UInt32(0), type.rawValue, endianness: .little)
         write(&frame)
         frame.setInteger(UInt32(frame.bodyBytes), at: 0, endianness: .little)

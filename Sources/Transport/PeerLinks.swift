@@ -84,7 +84,7 @@ public final class PeerLinks {
         precondition(limits.pingInterval > .zero && limits.silenceTimeout > limits.pingInterval)
         precondition(limits.redialPause.lowerBound > .zero)
         self.eventLoop = eventLoop
-        arrivals = (queue ?? WorkQueue(eventLoop: eventLoop)).lane(limits.strangersLane)
+        arrivals = (queue ?? WorkQueue(eventLoop: eventLoop, beside: nil)).lane(limits.strangersLane)
         acceptor = .makeEmptyBox(valueType: Acceptor.self, eventLoop: listenerLoop ?? eventLoop)
         self.settings = settings
         self.owner = owner
@@ -180,7 +180,8 @@ public final class PeerLinks {
         let (links, limits) = (NIOLoopBound(self, eventLoop: eventLoop), settings.limits)
         acceptor.eventLoop.execute { [acceptor, arrivals, memberOrigins, logger, context = security?.context] in
             acceptor.value = Acceptor(
-                on: WorkQueue(eventLoop: acceptor.eventLoop), arrivals: arrivals, context: context,
+                on: WorkQueue(eventLoop: acceptor.eventLoop, beside: arrivals.queue), arrivals: arrivals,
+                context: context,
                 members: memberOrigins, limits: limits, logger: logger
             ) { try links.value.prepare($0, role: .accepted, session: $1) }
         }
@@ -333,6 +334,13 @@ public final class PeerLinks {
     }
 
     // MARK: - Status
+
+    public func isLinked(to peer: PeerID) -> Bool { remotes[peer]?.connection != nil }
+
+    /// What the pings on each link have measured. Much cheaper than `links`.
+    public var timings: [(peer: PeerID, roundTrip: Duration?, clockOffset: Duration?)] {
+        remotes.compactMap { peer, remote in remote.connection.map { (peer, $0.roundTrip, $0.clockOffset) } }
+    }
 
     public var links: [PeerID: LinkStatus] {
         eventLoop.preconditionInEventLoop()

@@ -39,6 +39,26 @@ struct P2PFrameReader {
 
     var bufferedBytes: Int { long?.count ?? partial.readableBytes }
 
+    /// How much of the stream's next part can be read so that at most `most` messages that are `isUpkeep` begin in it.
+    func length(of chunk: ByteBuffer, withUpkeep most: Int) -> Int {
+        func size(at offset: Int, in buffer: ByteBuffer) -> Int? {
+            buffer.getInteger(at: buffer.readerIndex + offset, endianness: .little, as: UInt32.self)
+                .map { Self.lengthBytes + Int($0) }
+        }
+        guard let begun = bufferedBytes == 0 ? 0 : long?.size ?? size(at: 0, in: partial) else {
+            return min(Self.lengthBytes - bufferedBytes, chunk.readableBytes)
+        }
+        var (end, count) = (begun - bufferedBytes, 0)
+        while count < most {
+            guard let size = size(at: end, in: chunk),
+                let code = chunk.getInteger(at: chunk.readerIndex + end + Self.lengthBytes, as: UInt8.self)
+            else { return chunk.readableBytes }
+            if P2PMessageType(code: UInt32(code)).isUpkeep { count += 1 }
+            end += size
+        }
+        return min(end, chunk.readableBytes)
+    }
+
     /// Reads the next part of the stream, and calls `judge` for each complete frame. `pass` and `queue` are called in the
     /// order of the stream. After an error the link must be closed.
     mutating func read(

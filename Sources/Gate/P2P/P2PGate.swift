@@ -8,6 +8,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import Names
+import Pacing
 import Raft
 
 /// The gate between the local nodeos and other nodes: listeners, links and the release of blocks. Confined to an event
@@ -82,14 +83,14 @@ final class P2PGate {
     var names: P2PHostNames
 
     init(
-        eventLoop: any EventLoop, settings: NodeosSettings.P2P, key: PrivateKey?, limits: P2PLimits,
+        on queue: WorkQueue, settings: NodeosSettings.P2P, key: PrivateKey?, limits: P2PLimits,
         owner: NIOLoopBound<P2POwnerCalls>, logger: Logger, now: @escaping () -> Instant,
         wallClock: @escaping () -> Int64
     ) {
         precondition((1...ChainLimits.frameSize).contains(limits.maxFrameBytes), "maxFrameBytes")
         precondition(limits.maxQueuedBytes >= limits.maxFrameBytes && limits.pauseBytes > 0, "maxQueuedBytes")
         precondition(limits.redialPause.lowerBound > .zero && limits.probePause.lowerBound > .zero, "pauses")
-        self.eventLoop = eventLoop
+        eventLoop = queue.eventLoop
         self.settings = settings
         self.key = key
         self.limits = limits
@@ -98,7 +99,7 @@ final class P2PGate {
         self.wallClock = wallClock
         self.now = now
         votes = P2PVotes(learnsFrom: now() + limits.earlierVotesTime)
-        workload = P2PWorkload(eventLoop: eventLoop, owner: owner, limits: limits)
+        workload = P2PWorkload(on: queue, owner: owner, limits: limits)
         namedBlocks = P2PNamedBlocks(limit: limits.maxRememberedBlocks)
         peers = settings.peers.map { P2PGatePeer($0, pause: limits.redialPause.lowerBound) }
         names = P2PHostNames(settings)

@@ -6,6 +6,7 @@ import Configuration
 import Keys
 import Logging
 import NIOCore
+import Pacing
 import Raft
 
 /// The p2p gate as its owner sees it. Confined to the owner's event loop. Commands reach the gate in the order in which
@@ -21,17 +22,18 @@ public final class P2PGateHandle {
     ///   - now: the clock of `latestVotes`.
     ///   - wallClock: returns milliseconds since 1970.
     public init(
-        gateLoop: any EventLoop, ownerLoop: any EventLoop, settings: NodeosSettings.P2P, key: PrivateKey? = nil,
+        gateLoop: any EventLoop, ownerQueue: WorkQueue, settings: NodeosSettings.P2P, key: PrivateKey? = nil,
         limits: P2PLimits = P2PLimits(), owner: any P2PGateOwner, logger: Logger,
         now: @escaping @Sendable () -> Instant, wallClock: @escaping @Sendable () -> Int64
     ) {
-        self.ownerLoop = ownerLoop
+        ownerLoop = ownerQueue.eventLoop
         calls = P2POwnerCalls(owner, ownerLoop: ownerLoop, gateLoop: gateLoop, limits: limits)
         gate = .makeEmptyBox(valueType: P2PGate.self, eventLoop: gateLoop)
         let calls = NIOLoopBound(calls, eventLoop: ownerLoop)
         gateLoop.execute { [gate] in
             gate.value = P2PGate(
-                eventLoop: gateLoop, settings: settings, key: key, limits: limits, owner: calls, logger: logger,
+                on: WorkQueue(eventLoop: gateLoop, beside: ownerQueue), settings: settings, key: key, limits: limits,
+                owner: calls, logger: logger,
                 now: now, wallClock: wallClock)
         }
     }

@@ -40,6 +40,10 @@ public struct P2PLimits: Sendable {
     var ownerShare = TimeShare(oneIn: 5, burst: .milliseconds(5))
     /// The share of the gate's loop for what all strangers send.
     var readingShare = TimeShare(oneIn: 3, burst: .milliseconds(250))
+    /// What a message that `isUpkeep` counts in that share. It costs the gate almost nothing, but nodeos answers it.
+    var upkeepCost = TimeAmount.microseconds(250)
+    /// So many of them are read in one turn of a stranger, because the lane rests after each turn.
+    var maxUpkeepInTurn = 4
     /// A stranger's longer frame is examined on another thread, within `examinationShare`. Its header has no limit of
     /// its own, because a finalizer policy may fill a frame (Spring's `config.hpp`, `max_finalizers`).
     var maxInlineFrameBytes = 128 << 10

@@ -53,6 +53,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
         reader = P2PFrameReader(maxFrameBytes: limits.maxFrameBytes, longFrames: longFrames)
     }
 
+    private var isFromStranger: Bool { side == .outside && link?.isStranger == true }
     var isOpen: Bool { context != nil && !isEnding }
     var isWritable: Bool { context?.channel.isWritable ?? true }
     var closeFuture: EventLoopFuture<Void>? { context?.channel.closeFuture }
@@ -92,7 +93,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard isReading else { return }
         // Once the other side has closed, NIO reads all that the kernel holds, which can be megabytes.
-        if side == .outside, link?.isStranger == true, unreadBytes > limits.maxStrangerTailBytes {
+        if isFromStranger, unreadBytes > limits.maxStrangerTailBytes {
             isReading = false
             return context.close(promise: nil)
         }
@@ -153,7 +154,10 @@ final class P2PLinkEnd: ChannelInboundHandler {
     var hasUnread: Bool { !unread.isEmpty }
 
     func takePiece() -> ByteBuffer? {
-        guard let piece = unread.popFirst() else { return nil }
+        guard var rest = unread.popFirst() else { return nil }
+        let length = isFromStranger ? reader.length(of: rest, withUpkeep: limits.maxUpkeepInTurn) : rest.readableBytes
+        guard let piece = rest.readSlice(length: length) else { return nil }
+        if rest.readableBytes > 0 { unread.prepend(rest) }
         unreadBytes -= piece.readableBytes
         lastRead = .now()
         readAhead()

@@ -76,6 +76,7 @@ extension P2PLink {
         if frame.type == .handshake, length > limits.maxHandshakeBytes {
             throw .badStream(.oversized(length: UInt32(length), limit: limits.maxHandshakeBytes))
         }
+        if isStranger, frame.type.isUpkeep, let outside { gate.workload.chargeUpkeep(to: outside) }
         if isStranger, length > limits.maxInlineFrameBytes { return .queue(.unexamined(frame)) }
         return try judge(P2PIncomingMessage(frame))
     }

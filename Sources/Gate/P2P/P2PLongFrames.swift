@@ -42,6 +42,8 @@ final class P2PLongFrames {
         private(set) var count = 0
         private let since = NIODeadline.now()
 
+        var size: Int { assembly.size }
+
         var footprint: Footprint {
             Footprint(assembly: assembly.identity, bytes: assembly.bytes.readableBytes, since: since)
         }

@@ -15,6 +15,7 @@ final class P2PWorkload {
     private static let readCost = (call: TimeAmount.microseconds(5), kibibyte: TimeAmount.nanoseconds(250))
 
     private let eventLoop: any EventLoop
+    private let upkeepCost: TimeAmount
     /// What strangers send, and what the local nodeos sends to them.
     private let reading: (outside: Lane, local: Lane)
     /// Strangers' long frames. One can take tens of milliseconds, so they have a thread, which starts with the first.
@@ -22,9 +23,9 @@ final class P2PWorkload {
     private var examiner: NIOThreadPool?
     private let questions: (known: P2PQuestions, strangers: P2PQuestions)
 
-    init(eventLoop: any EventLoop, owner: NIOLoopBound<P2POwnerCalls>, limits: P2PLimits) {
-        self.eventLoop = eventLoop
-        let queue = WorkQueue(eventLoop: eventLoop)
+    init(on queue: WorkQueue, owner: NIOLoopBound<P2POwnerCalls>, limits: P2PLimits) {
+        eventLoop = queue.eventLoop
+        upkeepCost = limits.upkeepCost
         // nodeos needs longer to send a message than the gate to read it, so its side needs no share.
         reading = (queue.lane(Lane.Limits(share: limits.readingShare)), queue.lane(Lane.Limits()))
         examinations = queue.lane(Lane.Limits(share: limits.examinationShare, openJobs: 1))
@@ -61,6 +62,9 @@ final class P2PWorkload {
             end.link?.proceed(end)
         }
     }
+
+    /// Counts the work that a message of a stranger will cause in nodeos.
+    func chargeUpkeep(to end: P2PLinkEnd) { reading.outside.charge(upkeepCost, to: end.sender) }
 
     /// Examines the long frame with which the backlog of `end` begins, when its turn comes.
     func examine(_ end: P2PLinkEnd) {

@@ -43,7 +43,10 @@ extension NodeosGuard {
         guard !productionTest.mayBeRival(in: slot) else { return false }
         guard let last = facts.state.lastBlock?.block else { return true }
         // The signature gate allows only one uncommitted block.
-        if producers == .all, id.blockNumber > last.number &+ 1 { return true }
+        let isTooHigh = producers == .all && id.blockNumber > last.number &+ 1
+        // After a rebase, lost blocks can lie above the head.
+        guard !mayRestOnLostBlocks(facts) else { return isTooHigh && !facts.state.wasRebased }
+        if isTooHigh { return true }
         guard let slot, hasSignatureGate, id != stampedAhead else { return false }
         return slot.unixMilliseconds > lastSignedAt + ShownBlock.maxLead
     }

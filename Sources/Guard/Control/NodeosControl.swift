@@ -232,14 +232,14 @@ public struct NodeosControl: Sendable {
     func isWrongChain(_ info: NodeosInfo) -> Bool { orders.chainID.map { $0 != info.chainID } ?? false }
 
     /// Spring shows blocks that it has not applied, and can stop applying them for good. Those count only for a moment.
-    private var provedHead: BlockID? {
+    private var plausibleHead: BlockID? {
         guard let head, let applied = info?.head else { return head }
         return Int64(head.blockNumber) - Int64(applied.blockNumber) > ProducerSchedule.turn ? applied : head
     }
 
     private func condition(_ now: Instant) -> NodeosStatus.Condition {
         if let unreachable { return .unreachable(unreachable) }
-        guard let info, let head = provedHead else { return status.condition }
+        guard let info, let head = plausibleHead else { return status.condition }
         if let why = info.unsupported { return .unsupported(why) }
         if isWrongChain(info) { return .wrongChain(info.chainID) }
         guard let committed = orders.committed, head != committed else { return .well }
@@ -274,7 +274,7 @@ public struct NodeosControl: Sendable {
         new.isPortClosed = silentSince?.isDead == true
         new.chainID = info?.chainID
         new.version = info?.version
-        if let head = provedHead, let committed = orders.committed {
+        if let head = plausibleHead, let committed = orders.committed {
             new.distance = Int64(committed.blockNumber) - Int64(head.blockNumber)
         }
         new.clockOffset = clock.offset

@@ -220,6 +220,7 @@ extension Replica {
         let isReplaced = wasOvertaken || end.isFromOutside && end.id.blockNumber == own?.blockNumber
         if let own, isLost(own), !(isForced && isReplaced) { return own }
         guard !isForced else { return nil }
+        if let higher = regions.head(above: end.id.blockNumber, state) { return higher }
         switch regions.continuation(of: state) {
         case .ownHead: return nil
         case .block(let last): return isLost(last) ? last : nil

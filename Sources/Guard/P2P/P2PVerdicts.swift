@@ -66,9 +66,18 @@ extension NodeosGuard {
     private func isNodeosInDoubt(_ facts: Facts) -> Bool {
         guard !productionTest.mayHaveRival else { return true }
         let region = facts.state.region
-        let mayHaveLostBlocks = producers == .all && region.activatedEpoch > 1
+        let hasChanged = region.activatedEpoch > 1 || region.activatedEpoch == 1 && region.epoch > 1
+        let mayHaveLostBlocks = hasChanged && (producers == .all || !facts.replica.regions.others.isEmpty)
         let isCompared = status.condition == .well && region.superseded == nil
-        return status.isDiverged || !hasSignatureGate || mayHaveLostBlocks && !isCompared
+        return status.isDiverged || !hasSignatureGate || mayHaveLostBlocks && !isCompared || mayRestOnLostBlocks(facts)
+    }
+
+    /// The region has given up blocks, and nothing has shown since that nodeos has left them. On standby, nodeos counts as
+    /// well by its height alone.
+    func mayRestOnLostBlocks(_ facts: Facts) -> Bool {
+        let region = facts.state.region
+        guard region.activity != .active, !publicBlocks.hasFollowedOthers else { return false }
+        return region.superseded != nil || facts.state.wasRebased && status.head != region.base
     }
 
     func irreversibleChain(_ facts: Facts) -> OutgoingRun.Irreversible {

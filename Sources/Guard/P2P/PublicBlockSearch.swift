@@ -15,6 +15,7 @@ package struct PublicBlockSearch {
         var activatedEpoch: UInt64
         var isStandby: Bool
         var isSuperseded: Bool
+        var base: BlockID?
     }
 
     private var basis: Basis?
@@ -26,6 +27,8 @@ package struct PublicBlockSearch {
     private var doubtfulHead: BlockID?
     /// nodeos is on another branch or did not answer. It is asked again when its status changes.
     private var isStuck = false
+    /// Since the region last changed, nodeos has had a head that came from outside.
+    private(set) var hasFollowedOthers = false
 
     package init() {}
 
@@ -80,8 +83,8 @@ package struct PublicBlockSearch {
         let region = state.region
         let new = Basis(
             activatedEpoch: region.activatedEpoch, isStandby: region.activity == .standby,
-            isSuperseded: region.superseded != nil)
-        if new != basis { (basis, blocks, arrived) = (new, PublicBlocks(), ArrivedBlocks()) }
+            isSuperseded: region.superseded != nil, base: region.base)
+        if new != basis { (basis, blocks, arrived, hasFollowedOthers) = (new, PublicBlocks(), ArrivedBlocks(), false) }
         guard let floor = nodeos.irreversible?.blockNumber else { return }
         blocks.drop(orphansUpTo: floor)
         guard let head = state.head?.block, !new.isSuperseded else { return }
@@ -96,6 +99,7 @@ package struct PublicBlockSearch {
         doubtfulHead = nil
         guard let head = nodeos.head, let floor = nodeos.irreversible?.blockNumber else { return [] }
         if isOfOtherProducer || cameFromOutside(head) {
+            hasFollowedOthers = true
             blocks.insert(head, above: floor) { [arrived] in Self.parent(of: $0, arrived: arrived, ids: ids) }
         } else if ids[head.blockNumber] != head {
             if hasArrived(head), !hasCopy(of: head) { doubtfulHead = head }

@@ -55,7 +55,7 @@ extension APISection {
         _ endpoint: Endpoint<Body, Content>,
         withCaller handler: @escaping (Request, Access.Caller) throws -> Answer<Content>
     ) -> ServedEndpoint {
-        ServedEndpoint(endpoint: endpoint) { try handler($0, $1).assumeIsolated().map(\.response).nonisolated() }
+        ServedEndpoint(endpoint: endpoint) { try handler($0, $1).assumeIsolated().map { $0.response }.nonisolated() }
     }
 
     /// Serves a document that is ready at once.

@@ -123,9 +123,7 @@ struct BlockAPI: APISection {
                 return .error(.blockNotFound)
             }
             if asBytes { return .other(.packedBlock(bytes)) }
-            // The general encoder is slow with megabytes of hex.
-            let document = BlockDocument(blockNum: number, blockID: id.hex, block: HexBytes(bytes))
-            return .other(.json(.ok, document.quickJSON()))
+            return .document(BlockDocument(blockNum: number, blockID: id.hex, block: HexBytes(bytes)))
         }
     }
 

@@ -35,9 +35,10 @@ struct EventLog {
         last += 1
         let event = document(type, message, details, at: at)
         let isBlock = type == .commit && details["block_id"] != nil
-        let list = isBlock ? \Self.commits : \Self.others
-        self[keyPath: list].append((last, event))
-        if self[keyPath: list].count > Self.kept { dropped = max(dropped, self[keyPath: list].removeFirst().number) }
+        if isBlock { commits.append((last, event)) } else { others.append((last, event)) }
+        let evicted =
+            commits.count > Self.kept ? commits.popFirst() : others.count > Self.kept ? others.popFirst() : nil
+        dropped = max(dropped, evicted?.number ?? 0)
         return event
     }
 

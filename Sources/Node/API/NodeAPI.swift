@@ -28,7 +28,7 @@ struct NodeAPI {
         forwarding = Forwarding(
             group: group, admission: admission, router: router, attachment: attachment, beacon: beacon,
             lanes: RequestLanes(group.workers.queue, region: group.settings.region, id: group.id.value),
-            chainClient: HTTPClient(eventLoop: group.workers.outerLoop))
+            chainClient: HTTPClient(eventLoop: group.workers.outerLoop, maxIdleConnectionsPerHost: ChainReads.most))
     }
 
     /// Limit for a packed block.
@@ -63,7 +63,7 @@ struct NodeAPI {
             if let refusal = admission.rejectForeign(request) { return forwarding.answer(refusal) }
             return forwarding.handle(request)
         }
-        let (loop, logger) = (group.workers.outerLoop, group.logger)
+        let (loop, queue, logger) = (group.workers.outerLoop, group.workers.queue, group.logger)
         let (lanes, access) = (forwarding.lanes, admission.live.sharedAccess)
         return RemoteServer(on: loop, ownerLoop: group.eventLoop) {
             var warnings = OnceAMinute()
@@ -79,7 +79,7 @@ struct NodeAPI {
                 }
                 return response
             }
-            server.readingLane = WorkQueue(eventLoop: loop).lane(Self.readingLimits)
+            server.readingLane = WorkQueue(eventLoop: loop, beside: queue).lane(Self.readingLimits)
             server.isTrusted = { request in access.withLockedValue { $0 }.isTrusted(request) }
             return server
         }

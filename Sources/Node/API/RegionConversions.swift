@@ -69,6 +69,7 @@ extension RegionReport {
             name: document.region, epoch: document.epoch, activity: document.state,
             activatedEpoch: document.activatedEpoch,
             isCurrent: document.current, head: id(document.head),
-            inherited: isShared ? base : id(document.inherited) ?? base)
+            inherited: isShared ? base : id(document.inherited) ?? base,
+            isOfFollower: document.leaderID != document.peer)
     }
 }

@@ -27,6 +27,8 @@ struct RequestLanes: Sendable {
     private static let mostBytes = 128 << 20
     /// What the node's loop spends on a byte that it receives from another peer, or sends to one.
     private static let nanosecondsPerByte: Int64 = 2
+    /// And on the answers to the calls that it makes for one request.
+    private static let relayingCost = TimeAmount.microseconds(150)
 
     private static let paths = Set(Endpoints.all.map(\.path) + TransactionCall.allCases.map(\.path))
     private static let pathsOfStore = Set([
@@ -90,7 +92,7 @@ struct RequestLanes: Sendable {
             if kind == .stored { lane.close(cost: time, of: sender) }
             guard kind == .relayed || kind == .passedOn else { return }
             let bytes = if case .bytes(let body) = response?.body { body.readableBytes } else { 0 }
-            lane.close(cost: .nanoseconds(Int64(bytes) * Self.nanosecondsPerByte), of: sender)
+            lane.close(cost: Self.relayingCost + .nanoseconds(Int64(bytes) * Self.nanosecondsPerByte), of: sender)
         }
     }
 }

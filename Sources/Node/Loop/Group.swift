@@ -37,7 +37,7 @@ protocol Group: AnyObject {
 }
 
 extension Group {
-    var replica: Replica { replicaBox.replica }
+    var replica: Replica { _read { yield replicaBox.replica } }
     var isLeader: Bool { replica.raft.role == .leader }
     var others: [PeerID] { replica.raft.members.others(than: id) }
     var quorum: Int { replica.raft.members.quorum }
@@ -56,9 +56,9 @@ extension Group {
 
     // MARK: - Links
 
-    func isLinked(to peer: PeerID) -> Bool { links?.links[peer]?.connectedSince != nil }
+    func isLinked(to peer: PeerID) -> Bool { links?.isLinked(to: peer) ?? false }
 
-    var linkedPeers: Int { links?.links.keys.count(where: isLinked) ?? 0 }
+    var linkedPeers: Int { links?.timings.count ?? 0 }
 
     /// See `ClockLead`.
     var clockLead: Duration? { ClockLead.of(links: links?.links ?? [:]) }

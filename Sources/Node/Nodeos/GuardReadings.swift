@@ -9,10 +9,8 @@ import Raft
 
 extension Group {
     func guardFacts(latestVotes: LatestVotes) -> NodeosGuard.Facts {
-        let linked = links?.links.compactMap { peer, link in
-            link.connectedSince == nil
-                ? nil
-                : NodeosGuard.Facts.Link(to: peer, clockOffset: link.clockOffset, roundTrip: link.roundTrip ?? .zero)
+        let linked = links?.timings.map {
+            NodeosGuard.Facts.Link(to: $0.peer, clockOffset: $0.clockOffset, roundTrip: $0.roundTrip ?? .zero)
         }
         return NodeosGuard.Facts(
             replica, links: linked ?? [], latestVotes: latestVotes, now: Clock.now(),

@@ -58,7 +58,7 @@ final class NodeosAttachment {
         }
         if let settings = settings.p2p {
             p2p = P2PGateHandle(
-                gateLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next(), ownerLoop: group.eventLoop,
+                gateLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next(), ownerQueue: group.workers.queue,
                 settings: settings, key: self.settings.p2pKey, owner: self, logger: group.logger, now: Clock.now,
                 wallClock: Clock.unixMilliseconds)
         }

@@ -78,7 +78,7 @@ final class SigningServer {
                     : ofStrangers.handle(request, through: lane, from: loop)
             }
             // Without a share, because nodeos is a stranger on each new connection until its secret has been read.
-            server.readingLane = WorkQueue(eventLoop: loop).lane(Lane.Limits(jobs: 1024))
+            server.readingLane = WorkQueue(eventLoop: loop, beside: lane.queue).lane(Lane.Limits(jobs: 1024))
             server.isTrusted = { access.refusal(of: $0) == nil }
             // After a stall, a request and its end arrive together. The queue's order depends on hearing of it.
             server.longestAbandonedRequest = 4096

@@ -51,6 +51,8 @@ extension RunningPeer: NodeObserver {
         case .region:
             if node.replica.state.head?.index == entry.index { headChanged(appliedAt: Clock.unixMilliseconds()) }
             guard let change = RegionChange(encoded: entry.payload) else { break }
+            // The first block waits for the other regions' answers.
+            if node.replica.isRegionUnconfirmed { regions.beacon?.ask() }
             // A survivor must know the region's state after a restart, even if no block has followed.
             node.rememberCommit(of: entry.index)
             node.announce(.of(change, at: entry.index, in: node.settings.region))

@@ -108,6 +108,7 @@ public struct Daemon {
                 logger.notice("stopped before the start had ended")
                 return 0
             }
+            releasePagesOfStart()
             handleSignalsUntilShutdown(reload)
             // For systemd, a peer that rejoins keeps running.
             if try !onEventLoop({ $0.peer.survivors.isRejoining }) { try onEventLoop { $0.systemd }.stopping() }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import NIOConcurrencyHelpers
 import NIOCore
 import Pacing
 import Transactions
@@ -25,6 +26,10 @@ struct Parser: Sendable {
     /// The others are read again in a lane of their own, where each counts as `Inflate.maxSize`. So a flood of them
     /// displaces no ordinary transaction.
     static let inflatingLimits = Lane.Limits(bytes: 32 << 20, share: TimeShare(oneIn: 4, burst: .milliseconds(100)))
+    /// Longer bodies have a lane of their own, in which nodeos's time for them counts, too. It reads their JSON on the thread
+    /// that makes blocks, at about this speed.
+    static let longBody = (bytes: 128 << 10, nanosecondsPerByte: Int64(30))
+    private static let longLimits = Lane.Limits(bytes: 32 << 20, share: TimeShare(oneIn: 4, burst: .milliseconds(250)))
     /// What the tracker does with callers' transactions, on the node's loop.
     private static let trackingLimits = Lane.Limits(
         jobs: 4096, bytes: 64 << 20, share: TimeShare(oneIn: 3, burst: .milliseconds(10)))
@@ -33,17 +38,23 @@ struct Parser: Sendable {
     static let mostBlockBytes = 256 << 20
     /// The memory of a job, besides its block.
     private static let jobBytes = 1 << 10
+    /// Reading a block of this size costs the node's loop about as much as waking the thread.
+    static let smallBlockBytes = 8 << 10
 
     private let ordered: Lane
     private let ordinary: Lane
     private let inflating: Lane
+    private let long: Lane
     private let orderedResults: Lane
     private let tracking: Lane
+    /// The calls of `inOrder` whose results are not in `orderedResults` yet.
+    private let unfinished = NIOLockedValueBox(0)
 
     init(on thread: WorkQueue, answeringOn node: WorkQueue) {
         ordered = thread.lane(Lane.Limits())
         ordinary = thread.lane(Self.ordinaryLimits)
         inflating = thread.lane(Self.inflatingLimits)
+        long = thread.lane(Self.longLimits)
         orderedResults = node.lane(Lane.Limits())
         tracking = node.lane(Self.trackingLimits)
     }
@@ -57,13 +68,21 @@ struct Parser: Sendable {
         let run: @Sendable () -> Void = {
             let result = Result { try work() }
             orderedResults.add(run: { promise.completeWith(result) })
+            unfinished.withLockedValue { $0 -= 1 }
         }
+        unfinished.withLockedValue { $0 += 1 }
         ordered.add(bytes: bytes, run: run)
         return promise.futureResult
     }
 
     /// Reads a committed block, in order. Nil if too many wait: a commit never waits for the parser.
     func block(_ packed: [UInt8]) -> EventLoopFuture<CommittedBlock?>? {
+        let isNext = unfinished.withLockedValue { $0 == 0 } && orderedResults.waiting.jobs == 0
+        if isNext, packed.count <= Self.smallBlockBytes, let block = CommittedBlock(withoutInflating: packed) {
+            let promise = orderedResults.eventLoop.makePromise(of: CommittedBlock?.self)
+            orderedResults.add(run: { promise.succeed(block) })
+            return promise.futureResult
+        }
         let bytes = packed.count + Self.jobBytes
         guard ordered.waiting.bytes + bytes <= Self.mostBlockBytes else { return nil }
         return inOrder(bytes: bytes) { CommittedBlock(packed: packed) }
@@ -82,7 +101,9 @@ struct Parser: Sendable {
             add(to: tracking, bytes: body.count) { promise.succeed(.success(transaction)) }
         }
         let bytes = max(body.count, Self.ordinaryBytes)
-        add(to: ordinary, bytes: bytes) {
+        let isLong = bytes > Self.longBody.bytes
+        add(to: isLong ? long : ordinary, bytes: bytes) {
+            if isLong { long.charge(.nanoseconds(Int64(bytes) * Self.longBody.nanosecondsPerByte), to: Sender(origin)) }
             if let found = call.transaction(in: body, limit: min(bytes, Inflate.maxSize)) { return deliver(found) }
             add(to: inflating, bytes: body.count + Inflate.maxSize) { deliver(call.transaction(in: body)) }
         }

@@ -19,11 +19,11 @@ struct Workers {
 
     /// - Parameter makeLoop: others than the default are for tests.
     init(beside nodeLoop: any EventLoop, makeLoop: (_ name: String) -> any EventLoop = Workers.startLoop) {
-        queue = WorkQueue(eventLoop: nodeLoop)
+        queue = WorkQueue(eventLoop: nodeLoop, beside: nil)
         outerLoop = makeLoop("api")
         handshakeLoop = makeLoop("handshakes")
         replyLoop = makeLoop("replies")
-        parser = Parser(on: WorkQueue(eventLoop: makeLoop("parser")), answeringOn: queue)
+        parser = Parser(on: WorkQueue(eventLoop: makeLoop("parser"), beside: queue), answeringOn: queue)
     }
 
     private static func startLoop(named name: String) -> any EventLoop {

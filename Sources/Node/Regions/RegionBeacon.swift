@@ -86,7 +86,11 @@ final class RegionBeacon {
     private func poll() {
         guard !isStopped else { return }
         group.eventLoop.assumeIsolated().scheduleTask(in: Self.interval, poll)
-        for region in regions {
+        ask()
+    }
+
+    func ask() {
+        for region in regions where !isStopped {
             for peer in region.peers {
                 let member = Member(region: region.name, id: peer.id)
                 guard pending.insert(member).inserted else { continue }

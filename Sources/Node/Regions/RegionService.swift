@@ -43,7 +43,13 @@ final class RegionService {
     /// region's own head. Fails if that block has not been fetched.
     func baseWithoutNodeos() throws -> [UInt8]? {
         switch group.replica.regions.continuation(of: group.replica.state) {
-        case .ownHead: return nil
+        case .ownHead:
+            let state = group.replica.state
+            guard let higher = group.replica.regions.head(above: state.lastBlock?.block.number ?? .max, state) else {
+                return nil
+            }
+            throw PlainError(
+                "another region has committed block \(higher.blockNumber), \(higher.hex): name it as base, or force it")
         case .block(let id):
             if let block = beacon?.block(id) { return block }
             throw PlainError(

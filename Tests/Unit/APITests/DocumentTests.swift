@@ -27,6 +27,15 @@ private struct AnyJSON: Equatable {
 private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating: "c", count: 56)
 
 @Suite struct DocumentTests {
+    @Test func documentsThatWriteThemselvesEqualTheEncodersOutput() throws {
+        let documents: [any Document] = [
+            CommitBlockDocument(index: .max, term: 2, blockNum: 3, blockID: "0a"),
+            CommitBlockDocument(index: 1, term: 2, blockNum: 3, blockID: "a\""),
+            BlockDocument(blockNum: 3, blockID: "0a", block: HexBytes([1, 255])),
+        ]
+        for document in documents { #expect(try document.json() == Array(JSONEncoder.ofDocuments().encode(document))) }
+    }
+
     private var status: StatusDocument {
         StatusDocument(
             peer: .init(

@@ -7,6 +7,7 @@ import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
+import Pacing
 import Raft
 import Testing
 
@@ -318,7 +319,8 @@ struct TestGate {
             maxLinksPerAddress: maxPerAddress, memberHosts: members)
         let (handle, gate) = try await owner.loop.submit {
             let handle = P2PGateHandle(
-                gateLoop: loop, ownerLoop: owner.loop, settings: settings, limits: limits, owner: owner,
+                gateLoop: loop, ownerQueue: WorkQueue(eventLoop: owner.loop, beside: nil), settings: settings,
+                limits: limits, owner: owner,
                 logger: Logger(label: "test", factory: { _ in SwiftLogNoOpLogHandler() }), now: { Instant(.now()) },
                 wallClock: { 0 })
             return (NIOLoopBound(handle, eventLoop: owner.loop), handle.gate)

@@ -122,6 +122,38 @@ import Testing
         await node.stop()
     }
 
+    @Test func messagesThatNodeosMustAnswerCountAgainstTheBudget() async throws {
+        let node = try await FakeNode.start()
+        let limits = quick { ($0.readingShare, $0.upkeepCost) = (TimeShare(oneIn: 1, burst: .hours(2)), .hours(1)) }
+        try await TestGate.run(node: node.port, limits: limits) { gate in
+            let stranger = try await gate.link(node, 10)
+            try await stranger.outside.send((0..<10).flatMap { Frames.time($0) })
+            try await stranger.local.receives(Frames.handshake(10) + (0..<4).flatMap { Frames.time($0) })
+            #expect(try await gate.on { $0.links[0].outside?.hasUnread } == true)
+        }
+        await node.stop()
+    }
+
+    @Test func aTurnEndsAfterFewOfThoseWhereverTheStreamWasCut() throws {
+        let stream = Frames.block(1) + (0..<12).flatMap { Frames.time($0) + Frames.block(2) }
+        for cut in 0...Frames.block(1).count {
+            var reader = P2PFrameReader(maxFrameBytes: 1 << 20)
+            var (rest, turns) = (ByteBuffer(bytes: stream[cut...]), [Int]())
+            try reader.read(ByteBuffer(bytes: stream[..<cut]), judge: { _ in .pass }, pass: { _ in })
+            while rest.readableBytes > 0, let piece = rest.readSlice(length: reader.length(of: rest, withUpkeep: 4)) {
+                var count = 0
+                try reader.read(
+                    piece,
+                    judge: { frame in
+                        if frame.type.isUpkeep { count += 1 }
+                        return .pass
+                    }, pass: { _ in })
+                if count > 0 { turns.append(count) }
+            }
+            #expect(turns == [4, 4, 4], "cut at \(cut)")
+        }
+    }
+
     @Test func aFloodLosesNothingAndKeepsItsOrder() async throws {
         let node = try await FakeNode.start()
         let limits = quick { $0.readingShare = TimeShare(oneIn: 2, burst: .zero) }

@@ -37,7 +37,7 @@ import Testing
         }
         // The first piece takes so long that the second has to wait.
         let used = NIOLockedValueBox(TimeAmount.zero)
-        let queue = WorkQueue(eventLoop: loop) {
+        let queue = WorkQueue(eventLoop: loop, beside: nil) {
             used.withLockedValue { time in
                 time += .milliseconds(10)
                 return time

@@ -22,7 +22,7 @@ private final class Stage {
     init(_ change: (inout HTTPLimits) -> Void = { _ in }) {
         var limits = HTTPLimits()
         change(&limits)
-        let queue = WorkQueue(eventLoop: handlerLoop) { .zero }
+        let queue = WorkQueue(eventLoop: handlerLoop, beside: nil) { .zero }
         let (trusted, strangers) = (queue.lane(.init()), queue.lane(.init(jobs: 1)))
         let handler = RemoteHandler(
             on: handlerLoop, onAbandonedRequest: { [unowned self] in abandoned += 1 },
@@ -36,7 +36,7 @@ private final class Stage {
     /// Each piece of a stranger's bytes takes a millisecond, and after the first one the lane has no time left.
     func paceReading() {
         let used = NIOLockedValueBox(TimeAmount.zero)
-        let queue = WorkQueue(eventLoop: serverLoop) {
+        let queue = WorkQueue(eventLoop: serverLoop, beside: nil) {
             used.withLockedValue { time in
                 time += .milliseconds(1)
                 return time

@@ -44,6 +44,7 @@ import Testing
     @Test func onlyForceGivesUpAnotherRegionsBlocks() {
         hearOfLaterRegion(endingAt: block(120))
         #expect(hindrance(at: block(119)) == .lacksCommittedBlock(height: 120))
+        #expect(hindrance(at: BlockID(number: 120, digest: .sha256([9]))) == .lacksCommittedBlock(height: 120))
         #expect(hindrance(at: block(119), isForced: true) == nil && hindrance(at: block(120)) == nil)
         hearOfLaterRegion(endingAt: block(95))
         #expect(hindrance(at: own) == .lacksCommittedBlock(height: 95))

@@ -19,7 +19,7 @@ import Transactions
     private static let inflating = body(
         "zlib", "78daedc1010d000000c2a0f74f6d0e37a" + String(repeating: "00", count: 96) + "080170386bf0001")
 
-    private let lanes = RequestLanes(WorkQueue(eventLoop: EmbeddedEventLoop()), region: "east", id: 1)
+    private let lanes = RequestLanes(WorkQueue(eventLoop: EmbeddedEventLoop(), beside: nil), region: "east", id: 1)
 
     private static func body(_ compression: String, _ hex: String) -> [UInt8] {
         Array(#"{"compression":"\#(compression)","packed_trx":"\#(hex)"}"#.utf8)
@@ -30,13 +30,13 @@ import Transactions
         thread.advanceTime(by: .hours(1))
         // Each job takes a millisecond.
         let used = NIOLockedValueBox(TimeAmount.zero)
-        let queue = WorkQueue(eventLoop: thread) {
+        let queue = WorkQueue(eventLoop: thread, beside: nil) {
             used.withLockedValue { time in
                 time += .milliseconds(1)
                 return time
             }
         }
-        let parser = Parser(on: queue, answeringOn: WorkQueue(eventLoop: node) { .zero })
+        let parser = Parser(on: queue, answeringOn: WorkQueue(eventLoop: node, beside: nil) { .zero })
         var results: [String] = []
         func read(_ body: [UInt8], as name: String) {
             parser.transaction(in: body, of: .sendTransaction, from: .loopback).assumeIsolated().whenSuccess {
@@ -58,10 +58,49 @@ import Transactions
         #expect(accepted.contains("ordinary") && accepted.last == "inflating")
     }
 
+    @Test func aSmallBlockNeedsNoThreadAndOvertakesNoOther() throws {
+        let (thread, node) = (EmbeddedEventLoop(), EmbeddedEventLoop())
+        let parser = Parser(
+            on: WorkQueue(eventLoop: thread, beside: nil) { .zero },
+            answeringOn: WorkQueue(eventLoop: node, beside: nil) { .zero })
+        var read: [UInt32?] = []
+        for (number, size) in zip(UInt32(2)..., [500, 2 * Parser.smallBlockBytes, 500]) {
+            let builder = try BlockBuilder(startingAt: number, timestamp: BlockTimestamp(slot: 1), producer: Name("a"))
+            parser.block(try builder.build(paddedTo: size))?.assumeIsolated().whenSuccess {
+                read.append($0?.reference.number)
+            }
+            node.run()
+        }
+        #expect(read == [2])
+        thread.run()
+        node.run()
+        #expect(read == [2, 3, 4])
+    }
+
+    @Test func longTransactionsWaitForNodeosAndHoldUpNoOrdinaryOne() {
+        let loop = EmbeddedEventLoop()
+        loop.advanceTime(by: .hours(1))
+        let queue = WorkQueue(eventLoop: loop, beside: nil) { .zero }
+        let parser = Parser(on: queue, answeringOn: queue)
+        // Each counts as 63 ms, and the lane may exceed its burst of 250 by one job.
+        let long = Self.ordinary + [UInt8](repeating: UInt8(ascii: " "), count: 2 << 20)
+        var read: [Int] = []
+        for (number, body) in (Array(repeating: long, count: 6) + [Self.ordinary]).enumerated() {
+            parser.transaction(in: body, of: .sendTransaction, from: .loopback).assumeIsolated().whenSuccess { _ in
+                read.append(number)
+            }
+        }
+        loop.run()
+        #expect(read.sorted() == [0, 1, 2, 3, 4, 6])
+        loop.advanceTime(by: .seconds(1))
+        #expect(read.count == 7)
+    }
+
     @Test func blocksThatWaitForTheParserAreBounded() {
         let (thread, node) = (EmbeddedEventLoop(), EmbeddedEventLoop())
         let parser = Parser(
-            on: WorkQueue(eventLoop: thread) { .zero }, answeringOn: WorkQueue(eventLoop: node) { .zero })
+            on: WorkQueue(eventLoop: thread, beside: nil) { .zero },
+            answeringOn: WorkQueue(eventLoop: node, beside: nil) { .zero })
         let block = [UInt8](repeating: 0xff, count: Parser.mostBlockBytes / 64)
         for _ in 0..<2 {
             #expect((0..<100).count { _ in parser.block(block) != nil } == 63)
@@ -73,7 +112,8 @@ import Transactions
     @Test func aTransactionWithoutRoomIsRefusedAtOnce() {
         let (thread, node) = (EmbeddedEventLoop(), EmbeddedEventLoop())
         let parser = Parser(
-            on: WorkQueue(eventLoop: thread) { .zero }, answeringOn: WorkQueue(eventLoop: node) { .zero })
+            on: WorkQueue(eventLoop: thread, beside: nil) { .zero },
+            answeringOn: WorkQueue(eventLoop: node, beside: nil) { .zero })
         var refused: [ClientOrigin] = []
         let origins = Array(repeating: ClientOrigin.loopback, count: Parser.ordinaryLimits.jobs + 1) + [.network([1])]
         for origin in origins {

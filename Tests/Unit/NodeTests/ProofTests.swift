@@ -149,6 +149,28 @@ import Testing
         #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
     }
 
+    @Test(arguments: [false, true], [false, true])
+    func aNodeosThatMayRestOnLostBlocksProvesNothing(isRebased: Bool, isAmongOthers: Bool) throws {
+        if isAmongOthers { beAmongOthers() }
+        let west = RegionReport(name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true)
+        (peer.groupState.region.activatedEpoch, peer.groupState.region.activity) = (7, .standby)
+        if isRebased {
+            (peer.groupState.region.activatedAt, peer.groupState.region.base) = (0, head)
+        } else {
+            peer.groupState.region.superseded = .init(by: west, lostFrom: 100, head: head, at: 0)
+        }
+        let lost = BlockID(number: isRebased ? 105 : 100, digest: .zero)
+        (peer.nodeosStatus.condition, peer.nodeosStatus.head) = (.well, lost)
+        let ticket = peer.submit(outgoing: try chain(10...12))
+        #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
+        let isShown = { peer.value.mayShow($0, madeBy: Self.own, at: BlockTimestamp(slot: .max), peer.facts) }
+        #expect(!isShown(lost))
+        peer.nodeosStatus.head = BlockID(number: 120, digest: .zero)
+        let status = peer.nodeosStatus
+        _ = peer.value.publicBlocks.followHead(of: status, isOfOtherProducer: true, ids: CommittedIDs())
+        #expect(isShown(BlockID(number: 121, digest: .zero)))
+    }
+
     @Test func aTakeOverFromAboveTheHeadBarsNoBlockThatTheChainMayHave() throws {
         let block = try header(on: BlockID(number: 49, digest: .zero))
         peer.value.committedIDs.insert(block.id)

@@ -34,7 +34,7 @@ private final class Reader: ChannelDuplexHandler {
         loop.advanceTime(by: .hours(1))
         // Each job takes 10 ms, like a slow signature.
         let used = NIOLockedValueBox(TimeAmount.zero)
-        let queue = WorkQueue(eventLoop: loop) {
+        let queue = WorkQueue(eventLoop: loop, beside: nil) {
             used.withLockedValue { time in
                 time += .milliseconds(10)
                 return time
@@ -59,7 +59,7 @@ private final class Reader: ChannelDuplexHandler {
     @Test func bytesArePassedOnInPiecesAndOnlyOnDemand() throws {
         let loop = EmbeddedEventLoop()
         let reader = Reader()
-        let reads = PacedReads(WorkQueue(eventLoop: loop) { .zero }.lane(.init()), sender: Sender())
+        let reads = PacedReads(WorkQueue(eventLoop: loop, beside: nil) { .zero }.lane(.init()), sender: Sender())
         let channel = try connect(reads, reader, on: loop)
         reader.wantsMore = false
         channel.pipeline.fireChannelRead(ByteBuffer(repeating: 0, count: 50 << 10))

@@ -10,7 +10,7 @@ import Testing
 
 /// A queue on a loop whose time passes only when the test or a job says so.
 private final class Stage {
-    let loop = EmbeddedEventLoop()
+    let loop: EmbeddedEventLoop
     let queue: WorkQueue
     private let used = NIOLockedValueBox(TimeAmount.zero)
     private let names = NIOLockedValueBox<(ran: [String], refused: [String])>(([], []))
@@ -18,8 +18,9 @@ private final class Stage {
     var ran: [String] { names.withLockedValue { $0.ran } }
     var refused: [String] { names.withLockedValue { $0.refused } }
 
-    init() {
-        queue = WorkQueue(eventLoop: loop) { [used] in used.withLockedValue { $0 } }
+    init(beside other: Stage? = nil) {
+        loop = other?.loop ?? EmbeddedEventLoop()
+        queue = WorkQueue(eventLoop: loop, beside: other?.queue) { [used] in used.withLockedValue { $0 } }
         loop.advanceTime(by: .hours(1))
     }
 
@@ -74,7 +75,7 @@ private final class Stage {
     @Test func aLoopWithJobsWithoutEndStillReadsItsSockets() async throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let loop = group.next()
-        let lane = WorkQueue(eventLoop: loop).lane(.init())
+        let lane = WorkQueue(eventLoop: loop, beside: nil).lane(.init())
         let signal = try #require(try await loop.submit { PollSignal(on: loop) }.get())
         let (jobs, mostJobs) = (NIOLockedValueBox(0), 100)
         let jobsAtPoll = loop.makePromise(of: Int.self)
@@ -121,6 +122,38 @@ private final class Stage {
         stage.add("free", to: free)
         stage.loop.advanceTime(by: WorkQueue.pause)
         #expect(stage.ran.contains("free"))
+    }
+
+    @Test func floodedLanesOfAllQueuesGetHalfACoreTogetherAndOthersKeepTheirShares() {
+        let quiet = Stage()
+        let flooded = (0..<4).map { _ in Stage(beside: quiet) }
+        let limits = Lane.Limits(share: TimeShare(oneIn: 2, burst: .milliseconds(20)))
+        for stage in flooded {
+            let lane = stage.queue.lane(limits)
+            for _ in 0..<200 { stage.add("", to: lane, takes: .milliseconds(10)) }
+        }
+        let lane = quiet.queue.lane(limits)
+        let jobsAfterEachSecond = (0..<4).map { _ in
+            for _ in 0..<100 {
+                quiet.add("", to: lane, takes: .milliseconds(4))
+                for _ in 0..<10 { quiet.loop.advanceTime(by: .milliseconds(1)) }
+            }
+            return flooded.reduce(0) { $0 + $1.ran.count }
+        }
+        #expect((46...54).contains(jobsAfterEachSecond[3] - jobsAfterEachSecond[2]))
+        #expect(quiet.ran.count == 400)
+    }
+
+    @Test func aLaneHasItsWholeShareAgainWhenTheOtherFloodEnds() {
+        var (limit, now) = (CommonLimit<Int>(), NIODeadline.uptimeNanoseconds(0) + .hours(1))
+        func rest(of lane: Int, hasBacklog: Bool = true) -> TimeAmount {
+            var share = TimeShare(oneIn: 2, burst: .zero)
+            now = now + .seconds(2)
+            limit.charge(.milliseconds(1), to: &share, of: lane, hasBacklog: hasBacklog, at: now)
+            return share.readyAt - now
+        }
+        let rests = [rest(of: 0), rest(of: 1), rest(of: 0), rest(of: 1, hasBacklog: false), rest(of: 0)]
+        #expect(rests == [1, 1, 3, 3, 1].map(TimeAmount.milliseconds))
     }
 
     @Test func anOpenJobHoldsItsLaneAndPaysWhenItCloses() {

@@ -63,7 +63,23 @@ import Testing
         #expect(byBytes.answers[tickets[4]] == nil && byBytes.answers[tickets[5]] == .refused(.overloaded))
     }
 
-    /// Each follower gets one message with the entry, and one with its commit.
+    @Test(arguments: [500, 2000]) func inAStreamACommitTravelsWithTheNextBlock(gapMicroseconds: Int) throws {
+        let trio = try Trio.serving()
+        var sent = 0
+        for block in try chain(20, on: trio) {
+            (trio.now, sent) = (trio.now + .microseconds(gapMicroseconds), trio.messages[0])
+            #expect(isCommitted(try trio.answer(to: block, at: 0)))
+        }
+        #expect(trio.messages[0] - sent == (gapMicroseconds == 500 ? 2 : 4))
+        if trio.replicas[0].nextWake <= trio.now + .milliseconds(5) {
+            trio.now = trio.replicas[0].nextWake
+            trio.step(0, .tick)
+            trio.deliver()
+        }
+        #expect(trio.replicas.allSatisfy { $0.state.index == trio.replicas[0].state.index })
+    }
+
+    /// Each follower gets one message with the entry, and one with its commit. It answers the first.
     @Test func eachBlockCostsOneWriteAndTwoMessagesToEachFollower() throws {
         let trio = try Trio.serving()
         let blocks = try chain(100, on: trio)
@@ -73,6 +89,6 @@ import Testing
             #expect(trio.replicas.allSatisfy { $0.state.index == trio.replicas[0].state.index })
         }
         #expect(trio.writes == writes.map { $0 + blocks.count })
-        #expect(trio.messages == [4, 2, 2].enumerated().map { messages[$0] + $1 * blocks.count })
+        #expect(trio.messages == [4, 1, 1].enumerated().map { messages[$0] + $1 * blocks.count })
     }
 }

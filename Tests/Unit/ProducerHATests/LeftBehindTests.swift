@@ -32,6 +32,33 @@ import Vocabulary
         return report
     }
 
+    // MARK: - Where a region may continue
+
+    @Test(arguments: [1, 2, 50] as [UInt64]) func aHigherBlockOfAnotherRegionBindsWhateverItsEpoch(activated: UInt64)
+        throws
+    {
+        var (state, watch) = (try stopped().state, RegionWatch(others: ["west"]))
+        let (fork, head) = (BlockID(number: 100, digest: .zero), BlockID(number: 110, digest: .zero))
+        let west = RegionReport(
+            name: "west", epoch: 51, activity: .standby, activatedEpoch: activated, isCurrent: true, head: head,
+            inherited: fork)
+        watch.hear(west, from: PeerID(4), at: Instant(nanoseconds: 0))
+        #expect(watch.head(above: 109, state) == head && watch.head(above: 110, state) == nil)
+        var forced = RegionChange(expects: 3, epoch: 40, activity: .active, isPaused: false)
+        (forced.isForced, forced.givenUp) = (true, GivenUpRegion(region: "west"))
+        #expect(
+            state.apply(Entry(index: state.index + 1, term: 1, kind: .region, payload: forced.encoded())) == .accepted)
+        #expect(watch.head(above: 109, state) == (activated < 40 ? nil : head))
+        state.region.confirmedAt += 1
+        #expect(!state.isStartingByItself)
+    }
+
+    @Test func aRecordedTakeOverCountsWhenItsRegionIsNoLongerHeard() throws {
+        let (east, west) = (try stopped(), try forced(from: other(95)))
+        #expect(try east.isLeft(by: west) == .accepted)
+        #expect(RegionWatch().continuation(of: east.state) == .overtaken(by: "west", at: try #require(west.head)))
+    }
+
     // MARK: - When a region is orphaned
 
     @Test func plannedSwitchesOrphanNoRegion() throws {

@@ -375,6 +375,25 @@ import Vocabulary
         #expect(trio.obstacle(0) == nil)
     }
 
+    /// The other region may have been activated at the same moment.
+    @Test func onlyALaterAnswerOfAStoppedRegionsLeaderConfirmsAnActivation() throws {
+        let trio = try trio(returnGate: .seconds(10))
+        #expect(trio.change(0, activity: .standby))
+        trio.cut = [0]
+        trio.elect(1)
+        var report = Self.report(.standby, epoch: 1, activated: 0)
+        trio.hear(report, at: 1)
+        trio.lead(for: .milliseconds(1500))
+        #expect(trio.change(1, activity: .active) && trio.obstacle(1) == .regionUnconfirmed)
+        report.isOfFollower = true
+        for report in [report, Self.report(.active, epoch: 2, activated: 2)] {
+            trio.hear(report, at: 1)
+            #expect(trio.obstacle(1) == .regionUnconfirmed)
+        }
+        trio.hear(Self.report(.standby, epoch: 3, activated: 2), at: 1)
+        #expect(trio.obstacle(1) == nil)
+    }
+
     @Test func aReportFromBeforeTheElectionDoesNotConfirmTheRegion() throws {
         let trio = try trio(returnGate: .seconds(10))
         trio.hear(Self.report(.standby, epoch: 1, activated: 0), at: 1)

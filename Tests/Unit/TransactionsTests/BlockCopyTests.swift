@@ -16,6 +16,17 @@ import Testing
         return try SignedBlock(parsing: builder.build())
     }
 
+    @Test func aBlockWithACompressedTransactionIsNotReadCheaply() throws {
+        let block = try built([[UInt8](repeating: 0, count: 16)])
+        #expect(CommittedBlock(withoutInflating: block.bytes) == CommittedBlock(packed: block.bytes))
+        let range: Range<Int>? =
+            if case .packed(let packed) = block.receipts[0].transaction { packed.transaction } else { nil }
+        var bytes = block.bytes
+        // The compression, and then the lengths of the context-free data and of the transaction.
+        bytes[try #require(range).lowerBound - 3] = 1
+        #expect(try SignedBlock(parsing: bytes).receipts.count == 1 && CommittedBlock(withoutInflating: bytes) == nil)
+    }
+
     @Test func aCopyOfARecordedBlockHasItsReceiptsOrIsNotTaken() throws {
         var rest = Array(try Data(contentsOf: Repository.recordings.appending(path: "nodeos-blocks.bin")))[...]
         var (taken, withRightRoot) = (0, Set<Alteration>())
