@@ -30,6 +30,8 @@ package struct SlotLedger: Sendable {
         /// False if the clock is off, or if nodeos is behind another peer's and its schedule may be outdated.
         var trustsClock = true
         var isOtherRegionActive = false
+        /// The log has entries that are not committed yet. One may be the block of a slot that seems empty.
+        var hasOpenEntries = false
     }
 
     private enum Service {
@@ -143,7 +145,7 @@ package struct SlotLedger: Sendable {
         guard let base = change.base.flatMap({ try? BlockHeader(parsingPrefixOf: $0) }), base.timestamp.slot >= first
         else { return }
         chain.saw(head: .init(number: base.number, slot: base.timestamp.slot), isPublic: true)
-        judgeByChain(until: base.timestamp.slot &+ 1)
+        judgeByChain(until: base.timestamp.slot &+ 1, trustsOwnTurn: true)
         next = base.timestamp.slot &+ 1
     }
 
@@ -182,6 +184,7 @@ package struct SlotLedger: Sendable {
         if now.trustsClock { next = next ?? max(present, lastBlockSlot &+ 1) }
 
         let (byClock, byChain) = (Self.settled(at: present), Self.settled(at: min(head, present)))
+        if log == .complete, now.hasOpenEntries { return }
         guard log != .complete else { return miss(until: now.trustsClock ? byClock : byChain, horizon: present) }
         chainEnd = byChain
         judgeByChain(until: byChain)
@@ -206,7 +209,9 @@ package struct SlotLedger: Sendable {
     /// The ledger as it will be if the unconfirmed slots turn out to be missed.
     var withUnconfirmed: SlotLedger {
         var ledger = self
-        if let unconfirmedEnd { ledger.miss(until: unconfirmedEnd, horizon: present) }
+        guard let unconfirmedEnd else { return ledger }
+        if let chainEnd { ledger.judgeByChain(until: chainEnd, trustsOwnTurn: true) }
+        ledger.miss(until: unconfirmedEnd, horizon: present)
         return ledger
     }
 
@@ -254,7 +259,9 @@ package struct SlotLedger: Sendable {
         chain.saw(head: block, isPublic: isPublic)
     }
 
-    private mutating func judgeByChain(until end: UInt32) {
+    /// - Parameter trustsOwnTurn: otherwise a block counts as kept only when nodeos has one of a later turn. Until then, the
+    ///   other producers may never have got it.
+    private mutating func judgeByChain(until end: UInt32, trustsOwnTurn: Bool = false) {
         guard let first = next, max(first, accounts.start) < end else { return }
         next = max(first, accounts.start, end - min(end, Self.longestGap))
         for _ in 0..<Self.mostChainSteps {
@@ -262,6 +269,8 @@ package struct SlotLedger: Sendable {
             switch duty.contains(slot) ? chain.finding(at: slot) : .empty(until: slot + 1) {
             case .empty(let block): miss(until: min(block, end), horizon: present)
             case .filled:
+                let isTurnOpen = duty.round.contains(false) && chain.head?.slot ?? 0 < TurnRecord.end(of: slot)
+                if isTurnOpen, !trustsOwnTurn { return }
                 accounts.set(slot, to: .kept)
                 accounts.closeGaps(at: place(slot, height: nil))
                 next = slot + 1

@@ -84,7 +84,8 @@ package struct SlotWatch {
             .init(
                 slot: facts.slot, log: catchingUp.contains(facts.slot) ? .behind : log,
                 round: producers == .all ? nil : nodeos.turns.schedule?.producers.map(producers.contains),
-                trustsClock: isClockRight && !isLagging, isOtherRegionActive: isOtherRegionActive))
+                trustsClock: isClockRight && !isLagging, isOtherRegionActive: isOtherRegionActive,
+                hasOpenEntries: replica.raft.lastIndex > replica.state.index))
         return announcements.due(in: ledger)
     }
 

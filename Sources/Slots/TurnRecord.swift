@@ -39,7 +39,7 @@ package struct TurnRecord: Sendable {
     package let start: UInt32
     package private(set) var slots = [Slot](repeating: .notJudged, count: Int(length))
     /// A block can be committed after its slot was counted as lost, and then be dropped. It counts once.
-    private var counted: [UInt32: MissedSlotCause] = [:]
+    package private(set) var counted: [UInt32: MissedSlotCause] = [:]
 
     init(containing slot: UInt32) { start = Self.start(of: slot) }
 

@@ -20,8 +20,10 @@ final class Block: CustomStringConvertible {
     private(set) var bytes: [UInt8]
     /// It has the producer's signature, and not a stranger's.
     private(set) var isGenuine = false
-    /// A signature gate of the group signed it.
-    var isSignedByGate = false
+    /// Whether a signature gate of the group has signed it, and whether another nodeos has. Empty blocks can be equal.
+    var signers = (gate: false, outsider: false)
+    /// It is the group's. An uncommitted block that another nodeos has made, too, is that one's to publish.
+    var isSignedByGate: Bool { signers.gate && (isCommitted || !signers.outsider) }
     var committedAt: Time?
     /// The form in which the transaction tracker takes it.
     private(set) lazy var receipts = CommittedBlock(packed: bytes)

@@ -26,6 +26,7 @@ final class ChainCheckers {
     private var shortTurns: Set<Turn> = []
     /// The ends of turns of which the chain has dropped blocks, as of the turn before.
     private var repeatedLosses: [Time] = []
+    private var electionsAfterStaleLeaders: Set<Time> = []
 
     init(_ plan: ChainPlan, on timeline: Timeline) {
         self.plan = plan
@@ -163,12 +164,13 @@ final class ChainCheckers {
     // MARK: - The comparison with a plain producer
 
     /// A leader that renews its term stays the leader, and must lose no block.
-    func noteElection(of host: Int) {
+    func noteElection(of host: Int, isStale: (_ host: Int) -> Bool) {
         defer { (renewingHost, lastElected) = (nil, host) }
         // A deposed leader may try to renew, too. If it is elected later, the leader has changed.
         guard renewingHost != host || lastElected != host else { return count("renewed terms") }
         count("elections")
         elections.append(timeline.time)
+        if lastElected.map(isStale) == true { electionsAfterStaleLeaders.insert(timeline.time) }
     }
 
     func elections(since start: Time) -> Int { elections.count { $0 >= start } }
@@ -273,7 +275,7 @@ final class ChainCheckers {
     /// Otherwise a group could buy itself lost blocks with changes of leader.
     func checkElections(disturbed: Range<Time>?, faults: [PlannedFault]) {
         let causes = [0] + faults.filter(\.mayMoveLeadership).map(\.at) + operatorActs + repeatedLosses
-        for time in elections where disturbed?.contains(time) != true {
+        for time in elections where disturbed?.contains(time) != true && !electionsAfterStaleLeaders.contains(time) {
             check(
                 causes.contains { ($0..<$0 + Self.aftermath).contains(time) }, "no needless change of leader",
                 "a peer was elected at \(time.inSeconds) s, after \(faults.filter { $0.at < time }.suffix(2))")

@@ -172,7 +172,8 @@ final class GuardedRun: PeerProgram {
         case .applied(let entry, .accepted, _):
             if let block = entry.blockID.flatMap(chain.block), !block.isCommitted { block.committedAt = timeline.time }
         case .restored: peer?.after(0) { $0.trackRestored() }
-        case .notice(.becameLeader): checkers.noteElection(of: host)
+        case .notice(.becameLeader):
+            checkers.noteElection(of: host) { machines[$0]?.nodeos.skipsOwnTurnAsStale == true }
         case .notice(.lostLeadership): peer?.after(0) { $0.sendReport(to: nil) }
         default: break
         }

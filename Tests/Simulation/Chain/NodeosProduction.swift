@@ -75,6 +75,11 @@ extension Nodeos {
 
     var pendingSlot: BlockTimestamp { max(BlockTimestamp(at: clock), head.slot).next }
 
+    /// It has seen no new block since its start, so only another nodeos can make this turn.
+    var skipsOwnTurnAsStale: Bool {
+        !production.hasSeenRecentBlock && chain.plan.producer(in: Turn(containing: pendingSlot)) == producer
+    }
+
     private func mayProduce(_ slot: BlockTimestamp) -> Bool {
         let turn = Turn(containing: slot)
         guard !production.isPaused, production.hasSeenRecentBlock, chain.plan.producer(in: turn) == producer,
@@ -154,7 +159,7 @@ extension Nodeos {
 
     private func accept(own block: Block, signature: Signature) {
         let block = chain.register(block, signature: signature)
-        block.isSignedByGate = block.isSignedByGate || machine != nil
+        if machine == nil { block.signers.outsider = true } else { block.signers.gate = true }
         if machine == nil, producer == ChainPlan.ownProducer { chain.lastBlockOfPlainNodeos = block }
         note { "makes \(block) on \(head)" }
         if handicap == .endsTurnsLate, Int(block.slot.slot) % Turn.slots == Turn.slots - 3 {

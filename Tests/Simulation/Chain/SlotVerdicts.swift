@@ -93,7 +93,10 @@ extension GuardedRun {
         let accounts = book.watch.ledger.accounts
         var lost = 0
         for record in accounts.turns {
-            for (number, verdict) in zip(record.start..., record.slots) where verdict != .notJudged {
+            for (number, state) in zip(record.start..., record.slots) where state != .notJudged {
+                // A block that was committed after its slot was counted leaves it lost, until nodeos has verified it.
+                let verdict: TurnRecord.Slot =
+                    if case .committed = state, let cause = record.counted[number] { .lost(cause) } else { state }
                 let slot = BlockTimestamp(slot: number)
                 if case .lost(let cause) = verdict {
                     lost += 1

@@ -231,6 +231,23 @@ import Testing
         #expect(rig.counts == counts && rig.turns == turns)
     }
 
+    @Test func noSlotIsMissedWhileItsBlockMayAwaitTheCommit() throws {
+        var rig = Rig(round: nil)
+        try rig.commit(1...5)
+        rig.ledger.tick(.init(slot: 20, log: .complete, round: nil, hasOpenEntries: true))
+        try rig.commit([6])
+        #expect(rig.counts.isEmpty)
+    }
+
+    @Test func aTurnThatNobodyHasBuiltOnIsNotCalledKept() {
+        var rig = Rig()
+        rig.chain = Array(1...23)
+        rig.wait(until: 28, .withoutQuorum)
+        rig.chain = Array(1...15) + Array(24...40)
+        rig.wait(until: 40, .withoutQuorum)
+        #expect(rig.counts == [.noQuorum: 8] && rig.turns == [[4, 4]])
+    }
+
     @Test func aPeerWithNeitherQuorumNorBlocksShowsTheTurnsButDoesNotCountThem() throws {
         var rig = Rig(round: nil)
         try rig.commit(1...23)
