@@ -74,6 +74,9 @@ extension RegionSwitch {
                 return .turnBack(
                     "\(from.name) has not heard all other regions since its return; reach them, or see prodha confirm")
             }
+            if !to.isHeadFinal, !isBegun {
+                return .turnBack("the last block of \(to.name) is provisional; let it reach the other regions first")
+            }
             if !isOpen(from) { return send(.begin, .from, .begin(record)) }
             if !isOpen(to) { return send(.begin, .to, .begin(record)) }
             guard silence[.to] == nil, to.chain.isNear else { return .wait(.catchUp) }

@@ -83,8 +83,6 @@ public enum SwitchLimits {
     public static let pauseMS: Int64 = 50
     /// The old region is stopped once the new region's nodeos are at most this many blocks behind.
     public static let nearBlocks: UInt32 = 4
-    /// A forced switch jumps to the next multiple of this, which no planned step of the lost region can exceed.
-    public static let forcedEpochs: UInt64 = 1_000_000
 
     /// The epoch of a forced switch, given the highest known epoch of any region.
     public static func forcedEpoch(above known: UInt64) -> UInt64 {

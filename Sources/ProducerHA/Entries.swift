@@ -131,8 +131,11 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
     public var turn: ChainTurn {
         ChainTurn(
             lostFrom: superseder == nil ? nil : lostFrom, discardsOrphans: discardsOrphans, base: base,
-            isBlind: isForced || activity != .active)
+            isBlind: isForced || activity != .active || followsForcedSwitch)
     }
+
+    /// A planned switch needs no answer of the other regions, so this one may never have heard what a forced one has lost.
+    private var followsForcedSwitch: Bool { switchID != nil && epoch / forcedEpochs > expects / forcedEpochs }
 
     /// The oldest format that can hold this change. Version 2 added the operator, and version 3 other regions.
     private var version: UInt8 {

@@ -227,14 +227,16 @@ public struct GroupState: Hashable, Sendable {
     /// Whether the reporting region continued without blocks that this stopped region produced: it was activated later,
     /// and forked below this region's head or at a different block of that height. False once that is recorded.
     public func isOrphaned(by report: RegionReport) -> Bool {
-        guard let head = lastBlock, let fork = report.inherited else { return false }
         // An active region first becomes standby. One that was never active has produced nothing.
         let hasStopped = region.activity != .active && region.activatedEpoch > 0
         let wasActivatedLater = report.activatedEpoch > region.activatedEpoch
         // The other region repeats its report, and each of its activations is recorded once.
         let isUnrecorded = report.activatedEpoch > region.superseded?.by.activatedEpoch ?? 0
-        guard hasStopped, wasActivatedLater, isUnrecorded else { return false }
+        return hasStopped && wasActivatedLater && isUnrecorded && hasBlocksBeyondFork(of: report)
+    }
 
+    func hasBlocksBeyondFork(of report: RegionReport) -> Bool {
+        guard let head = lastBlock, let fork = report.inherited else { return false }
         // Blocks up to `inherited` came from another region, so they cannot be lost here.
         let hasOwnBlocks = head.block.number > region.inherited?.blockNumber ?? 0
         let hasSameHead = head.block.id == report.head

@@ -107,6 +107,8 @@ extension Replica {
             if successor.includes(last.block) { release() }
             return
         }
+        // A region that is active with the same epoch has answered, but may have a rival.
+        guard !regions.isInConflict(region) else { return }
         let isVouchedFor = max(region.confirmedAt, region.activatedAt) > last.index
         // The return gate may have been turned off since. A leader would then produce without asking.
         let isAnswered = regions.returnGate == nil || regions.haveAllAnswered(since: since)

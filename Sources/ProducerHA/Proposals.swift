@@ -122,7 +122,9 @@ extension Replica {
         case .member(let request, let act): return proposeMembers(request, act, at: now, reply)
         case .region(let change):
             proposal = Proposal(kind: .region, payload: change.encoded())
-            isUnderWay = next.region != state.region
+            // The base was checked against the committed blocks, and would replace one that is on its way.
+            let isBlockPending = next.lastBlock?.index != state.lastBlock?.index
+            isUnderWay = next.region != state.region || change.base != nil && isBlockPending
         case .record(let record):
             proposal = Proposal(kind: .operation, payload: record.encoded())
             isUnderWay = record.isAffected(byPending: next, over: state)

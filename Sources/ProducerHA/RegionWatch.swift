@@ -82,24 +82,27 @@ public struct RegionWatch: Sendable {
         activatedLast { $0.activatedEpoch > state.region.activatedEpoch || Self.hasGoneFurther($0, than: state) }
     }
 
-    /// Two activations of which neither knew the other can have one epoch, as those of two groups that start active do.
-    /// Then a region that is not producing gives way to one that has stopped at a higher block.
+    /// Two activations of which neither knew the other can have one epoch: two groups start active, or two regions are
+    /// forced. While both are active, neither produces. Afterwards a region gives way if the other has got as far with
+    /// blocks of its own. One that is not producing also gives way to any higher block at which the other has stopped.
     private static func hasGoneFurther(_ report: RegionReport, than state: GroupState) -> Bool {
         let isTie = report.activatedEpoch == state.region.activatedEpoch
-        let isIdle = state.region.activity != .active || state.isStartingByItself
-        guard isTie, isIdle, report.activity != .active, let last = state.lastBlock else {
-            return false
-        }
-        return bindingHead(of: report, state)?.blockNumber ?? 0 > last.block.number
+        let (isActive, isOtherActive) = (state.region.activity == .active, report.activity == .active)
+        guard isTie, !(isActive && isOtherActive), let last = state.lastBlock?.block,
+            let head = bindingHead(of: report, state), head != last.id
+        else { return false }
+        let hasMadeBlocks = head != report.inherited
+        if hasMadeBlocks { return head.blockNumber >= last.number }
+        let isIdle = !isActive || state.isStartingByItself
+        return isIdle && !isOtherActive && head.blockNumber > last.number
     }
 
     /// The last block of another region, unless a forced switch to this one has given it up.
     private static func bindingHead(of report: RegionReport, _ state: GroupState) -> BlockID? {
         guard report.activatedEpoch > 0 else { return nil }
         let wasForced = state.history.items.contains { $0.givenUp != nil && $0.epoch > report.activatedEpoch }
-        // A region that was rebuilt has a low epoch, but has begun at the last block that this one made, or later.
-        let made = state.lastBlock.flatMap { $0.block.id == state.region.base ? nil : $0.block.number }
-        let hasFollowed = report.inherited?.blockNumber ?? 0 >= made ?? .max
+        // A region that was rebuilt has a low epoch, but has begun at this one's last block, or later.
+        let hasFollowed = report.inherited?.blockNumber ?? 0 >= state.lastBlock?.block.number ?? .max
         return wasForced && !hasFollowed ? nil : report.head
     }
 
@@ -113,6 +116,13 @@ public struct RegionWatch: Sendable {
     /// and once its log records the loss.
     func orphaningRegion(of state: GroupState) -> RegionReport? {
         activatedLast(where: state.isOrphaned)
+    }
+
+    /// The same for a region with an equal epoch. Older peers accept no `leftBehind` for it, so a fence records the loss.
+    /// That raises the epoch, which an open switch expects to stay.
+    func winnerOfTie(with state: GroupState) -> RegionReport? {
+        guard state.region.superseded == nil, state.region.openSwitch == nil else { return nil }
+        return activatedLast { Self.hasGoneFurther($0, than: state) && state.hasBlocksBeyondFork(of: $0) }
     }
 
     private func activatedLast(where isIncluded: (RegionReport) -> Bool) -> RegionReport? {
@@ -178,9 +188,23 @@ public struct RegionWatch: Sendable {
         case block(BlockID)
         /// A region that was active later ended at or below this one's head, so our last blocks are not in the chain.
         case overtaken(by: String, at: BlockID)
+        /// Another region has committed this higher block, although it was not the last to be activated.
+        case below(BlockID)
     }
 
-    public func continuation(of state: GroupState) -> Continuation {
+    public func continuation(of state: GroupState, isForced: Bool = false) -> Continuation {
+        let byEpochs = continuationByEpochs(of: state)
+        let start: BlockID? =
+            switch byEpochs {
+            case .ownHead: state.lastBlock?.block.id
+            case .block(let id): id
+            case .overtaken, .below: nil
+            }
+        guard !isForced, let start, let higher = head(above: start.blockNumber, state) else { return byEpochs }
+        return .below(higher)
+    }
+
+    private func continuationByEpochs(of state: GroupState) -> Continuation {
         guard let later = activated(after: state) ?? state.region.superseded?.by, let head = later.head,
             head != state.head?.block.id
         else {
@@ -254,8 +278,8 @@ public struct RegionWatch: Sendable {
         guard !isConfirmed(region, term), !isContested(state), let since = activation?.since else {
             return
         }
-        // An operator's confirmation is used up by the next block.
-        let isConfirmedByOperator = region.confirmedAt > 0 && region.confirmedAt >= state.lastBlock?.index ?? 0
+        // An operator's confirmation is used up by the next block or activation.
+        let isConfirmedByOperator = region.confirmedAt >= max(state.lastBlock?.index ?? 0, region.activatedAt, 1)
         // Only a block that the region made since its activation proves that it was producing; a base does not.
         let isAlive =
             state.head.map { $0.index > region.activatedAt && $0.block.id != region.base } ?? false

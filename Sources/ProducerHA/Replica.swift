@@ -402,7 +402,9 @@ public struct Replica: Sendable {
             propose(Proposal(kind: .operation, payload: record.encoded()), at: now)
         }
         let fencing = regions.superseder(of: proposed)
-        guard let superseder = fencing ?? successorWithoutLateBlock else { return }
+        guard let superseder = fencing ?? successorWithoutLateBlock ?? regions.winnerOfTie(with: proposed) else {
+            return
+        }
         let change = RegionChange(
             expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: region.isPaused,
             act: OperatorAct(

@@ -58,7 +58,7 @@ package struct BaseSearch {
     /// When the heads will have stood still for long enough, if the search waits for that.
     fileprivate(set) var restEndsAt: Instant?
     fileprivate var progress = BootstrapProgress()
-    fileprivate var fetching: (base: BlockID, chainID: Checksum256)?
+    fileprivate var fetching: (end: ChainEnd, chainID: Checksum256)?
 
     fileprivate var isForced: Bool { activation?.isForced == true }
 
@@ -100,7 +100,7 @@ extension NodeosGuard {
         switch facts.replica.base(at: end) {
         case .chainEnd:
             guard checkStart(at: end, facts), baseSearch.fetching == nil else { break }
-            baseSearch.fetching = (end.id, chainID)
+            baseSearch.fetching = (end, chainID)
             actions.append(.call(.base, .rawBlock(end.id)))
         case .provisional(let head):
             end.id = head.block.id
@@ -189,11 +189,12 @@ extension NodeosGuard {
     }
 
     mutating func baseWasFetched(_ result: Result<NodeosAnswer, NodeosFailure>, _ facts: Facts) {
-        guard let (base, chainID) = baseSearch.fetching.take() else { return }
+        // A block may have been committed meanwhile, here or in another region.
+        guard let (end, chainID) = baseSearch.fetching.take(), checkStart(at: end, facts) else { return }
         switch result {
-        case .success(.rawBlock(let block)): start(at: base, block.bytes, chainID: chainID, facts)
+        case .success(.rawBlock(let block)): start(at: end.id, block.bytes, chainID: chainID, facts)
         case .success: break
-        case .failure(let failure): tell(.cannotStartAt(height: base.blockNumber, failure))
+        case .failure(let failure): tell(.cannotStartAt(height: end.id.blockNumber, failure))
         }
     }
 
@@ -223,7 +224,7 @@ extension Replica {
         if let higher = regions.head(above: end.id.blockNumber, state) { return higher }
         switch regions.continuation(of: state) {
         case .ownHead: return nil
-        case .block(let last): return isLost(last) ? last : nil
+        case .block(let last), .below(let last): return isLost(last) ? last : nil
         case .overtaken(_, let last): return end.id == own ? last : nil
         }
     }

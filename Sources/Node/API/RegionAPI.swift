@@ -74,6 +74,8 @@ struct RegionAPI: APISection {
         return answer(to: act, regions.change(change))
     }
 
+    private static let lastBlockIsProvisional = "this region's last block is provisional until it has heard the others"
+
     private func deactivate(_ body: RegionRequest, _ act: OperatorAct) throws -> Answer<RegionDocument> {
         var change = try prepareChange(body, act)
         change.activity = body.state ?? .standby
@@ -82,7 +84,7 @@ struct RegionAPI: APISection {
         }
         // The hand-over releases provisional blocks at every peer.
         if change.activity == .activating, body.switch != nil, group.replica.state.provisional != nil {
-            throw rejection(.busy, "this region's last block is provisional until it has heard the others")
+            throw rejection(.busy, Self.lastBlockIsProvisional)
         }
         return answer(to: act, regions.change(change))
     }
@@ -106,6 +108,11 @@ struct RegionAPI: APISection {
         if let hex = body.base {
             let (bytes, header) = try parseBase(hex)
             if !isForced { try requireContinuation(from: header) }
+            // A base ends the doubt about a late block, and a switch has not asked whether the chain has that.
+            let hasLateBlock = group.replica.state.lastShownIndex < group.replica.state.index
+            if !isForced, body.switch != nil, hasLateBlock {
+                throw rejection(.baseRefused, Self.lastBlockIsProvisional)
+            }
             // A switch has stopped the other region at this very block.
             if !isForced, body.switch == nil { try requireEndOfChain(at: header.id) }
             change.base = bytes
@@ -114,7 +121,7 @@ struct RegionAPI: APISection {
             let begun = bootstrap.begin(with: change, isForced: isForced, hasProducerEnded: body.producerEnded == true)
             return answer(to: act, begun)
         } else if body.switch == nil {
-            do { change.base = try regions.baseWithoutNodeos() } catch {
+            do { change.base = try regions.baseWithoutNodeos(isForced: isForced) } catch {
                 if !isForced { throw rejection(.baseRefused, "\(error)") }
             }
         }

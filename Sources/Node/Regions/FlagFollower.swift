@@ -64,7 +64,7 @@ final class FlagFollower {
         }
         if change.activity == .active {
             // If the other region's last block is still being fetched, the next call finds it.
-            do { change.base = try regions.baseWithoutNodeos() } catch { return }
+            do { change.base = try regions.baseWithoutNodeos(isForced: false) } catch { return }
         }
         regions.change(change)
     }

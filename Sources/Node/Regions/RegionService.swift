@@ -41,13 +41,10 @@ final class RegionService {
 
     /// The base of an activation without nodeos: the last block of the region that was active since, or nil for this
     /// region's own head. Fails if that block has not been fetched.
-    func baseWithoutNodeos() throws -> [UInt8]? {
-        switch group.replica.regions.continuation(of: group.replica.state) {
-        case .ownHead:
-            let state = group.replica.state
-            guard let higher = group.replica.regions.head(above: state.lastBlock?.block.number ?? .max, state) else {
-                return nil
-            }
+    func baseWithoutNodeos(isForced: Bool) throws -> [UInt8]? {
+        switch group.replica.regions.continuation(of: group.replica.state, isForced: isForced) {
+        case .ownHead: return nil
+        case .below(let higher):
             throw PlainError(
                 "another region has committed block \(higher.blockNumber), \(higher.hex): name it as base, or force it")
         case .block(let id):

@@ -36,9 +36,12 @@ struct SwitchReader {
         let to = reading(.to)
         guard case .facts(var facts) = to, let look = looks[.to], let leader = look.leader else { return (from, to) }
         facts.chain = Chain(look, needed: leader.status.raft.quorumSize, last: engine.lastBlock, head: oldHead)
-        if facts.activity == .active, facts.activatedEpoch > record.toExpects {
-            // The status does not include the base.
-            let report = try? inspector.document(Endpoints.region, of: leader.target)
+        let isActivated = facts.activity == .active && facts.activatedEpoch > record.toExpects
+        // The status shows neither a provisional block, which matters before the switch begins, nor the base.
+        let needsReport = facts.openSwitch == nil || isActivated
+        let report = needsReport ? try? inspector.document(Endpoints.region, of: leader.target) : nil
+        if let report { facts = facts.adding(report) }
+        if isActivated {
             if let report, report.activatedEpoch == facts.activatedEpoch { base = report.base }
             if let base { fetch(base, from: [.to, .from]) }
             facts.base = base

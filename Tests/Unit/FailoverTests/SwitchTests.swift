@@ -211,6 +211,15 @@ struct SwitchTests {
         }
     }
 
+    @Test func aSwitchToARegionWithAProvisionalBlockDoesNotBegin() {
+        var stage = Stage()
+        var to = stage.world.facts("west")
+        to.isHeadFinal = false
+        stage.to = { [to] _ in .facts(to) }
+        guard case .refused(let why)? = stage.run() else { return fail("it was not refused") }
+        #expect(why.contains("provisional") && stage.sent == nil)
+    }
+
     @Test func aSwitchWhoseOldRegionWasSupersededIsOnlyClosed() {
         var stage = Stage()
         #expect(stage.run { $0.steps.contains(.stop) } == nil)

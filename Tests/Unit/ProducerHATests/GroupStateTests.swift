@@ -69,7 +69,7 @@ import Vocabulary
         #expect(RegionWatch(others: ["west"]).continuation(of: group.state) == .ownHead)
         #expect(goesOn(from: above, activated: 4) == .block(above.id))
         #expect(goesOn(from: try Chain.ref(own), activated: 4) == .ownHead, "it has not come further")
-        #expect(goesOn(from: above, activated: 2) == .ownHead, "this region went on without it")
+        #expect(goesOn(from: above, activated: 2) == .below(above.id), "no forced switch has given that up")
         let fork = try Chain.ref(try Chain.block(on: nil, slot: 99))
         #expect(goesOn(from: fork, activated: 4) == .overtaken(by: "west", at: fork.id))
     }

@@ -39,7 +39,7 @@ import Vocabulary
     {
         var (state, watch) = (try stopped().state, RegionWatch(others: ["west"]))
         let (fork, head) = (BlockID(number: 100, digest: .zero), BlockID(number: 110, digest: .zero))
-        let west = RegionReport(
+        var west = RegionReport(
             name: "west", epoch: 51, activity: .standby, activatedEpoch: activated, isCurrent: true, head: head,
             inherited: fork)
         watch.hear(west, from: PeerID(4), at: Instant(nanoseconds: 0))
@@ -48,9 +48,26 @@ import Vocabulary
         (forced.isForced, forced.givenUp) = (true, GivenUpRegion(region: "west"))
         #expect(
             state.apply(Entry(index: state.index + 1, term: 1, kind: .region, payload: forced.encoded())) == .accepted)
+        // It has begun at this region's last block, so it may have been rebuilt since.
+        #expect(watch.head(above: 109, state) == head)
+        west.inherited = BlockID(number: 99, digest: .zero)
+        watch.hear(west, from: PeerID(4), at: Instant(nanoseconds: 0))
         #expect(watch.head(above: 109, state) == (activated < 40 ? nil : head))
         state.region.confirmedAt += 1
         #expect(!state.isStartingByItself)
+    }
+
+    @Test func aThirdRegionsHigherBlockBindsTheContinuation() throws {
+        var watch = RegionWatch(others: ["north", "west"])
+        let (lower, higher) = (BlockID(number: 110, digest: .zero), BlockID(number: 120, digest: .zero))
+        for (name, epoch, head) in [("west", UInt64(50), lower), ("north", 1, higher)] {
+            let report = RegionReport(
+                name: name, epoch: 51, activity: .standby, activatedEpoch: epoch, isCurrent: true, head: head)
+            watch.hear(report, from: PeerID(4), at: Instant(nanoseconds: 0))
+        }
+        let state = try stopped().state
+        #expect(watch.continuation(of: state) == .below(higher))
+        #expect(watch.continuation(of: state, isForced: true) == .block(lower))
     }
 
     @Test func aRecordedTakeOverCountsWhenItsRegionIsNoLongerHeard() throws {

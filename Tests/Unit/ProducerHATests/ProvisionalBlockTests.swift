@@ -350,6 +350,54 @@ private struct CutOffLeader {
         #expect(!group.trio.published.joined().contains(group.last.id))
     }
 
+    @Test(arguments: [false, true]) func aRegionWithTheSameEpochAndARivalIsNoEvidence(stopsItself: Bool) throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        let trio = group.trio
+        group.regainQuorum()
+        let rival = try Chain.ref(Chain.block(on: group.head, slot: 5004))
+        var west = RegionReport(
+            name: "west", epoch: 2, activity: .active, activatedEpoch: 1, isCurrent: true, head: rival.id,
+            inherited: group.head.id)
+        trio.hear(west, at: 0)
+        #expect(group.isProvisional(at: 0))
+        if stopsItself { try group.change(.standby) } else { (west.epoch, west.activity) = (3, .standby) }
+        trio.hear(west, at: 0)
+        trio.lead(for: .milliseconds(200))
+        #expect(trio.published.allSatisfy { $0 == [group.head.id] } && group.state.region.activity == .standby)
+        #expect(trio.replicas.allSatisfy { $0.mayHaveLost(height: group.last.number) })
+    }
+
+    @Test(arguments: [UInt64(9), 1_000_009]) func aSwitchBackForgetsWhatAForcedOneMayHaveLost(epoch: UInt64) throws {
+        var branch = Branch()
+        branch.applied(1)
+        let base = try Chain.block(on: Chain.ref(Chain.block(on: nil, slot: 1)), slot: 2)
+        let change = RegionChange(
+            expects: 2, epoch: epoch, activity: .active, isPaused: false, base: base, switchID: "s")
+        let forgottenFrom = branch.follow(change.turn) { _ in nil }
+        #expect(forgottenFrom == (epoch == 9 ? nil : 0))
+    }
+
+    @Test(arguments: [false, true]) func aRegionThatStoppedInATieRecordsItsLoss(isLost: Bool) throws {
+        let group = try CutOffLeader(otherRegions: ["west"], isFrozen: true)
+        try group.change(.standby)
+        let west = RegionReport(
+            name: "west", epoch: 2, activity: .active, activatedEpoch: 1, isCurrent: true,
+            head: BlockID(number: group.last.number + 5, digest: .zero),
+            inherited: isLost ? group.head.id : group.last.id)
+        group.trio.hear(west, at: 0)
+        group.trio.lead(for: .milliseconds(200))
+        #expect(group.trio.replicas.allSatisfy { $0.mayHaveLost(height: group.last.number) == isLost })
+    }
+
+    @Test func aBaseDoesNotReplaceABlockThatIsOnItsWay() throws {
+        let group = try CutOffLeader(isFrozen: true)
+        let change = RegionChange(
+            expects: 1, epoch: 2, activity: .active, isPaused: false, base: group.state.head?.bytes)
+        #expect(group.trio.answer(to: .region(change), at: 0) == .refused(.busy))
+        group.trio.deliver()
+        #expect(group.state.head?.block == group.last)
+    }
+
     @Test func anActivationAfterAnswersKeepsTheEarlierBlocks() throws {
         let group = try CutOffLeader(otherRegions: ["west"])
         group.regainQuorum(after: .seconds(5))
