@@ -47,7 +47,7 @@ extension NodeosGuard {
         // After a rebase, lost blocks can lie above the head.
         guard !mayRestOnLostBlocks(facts) else { return isTooHigh && !facts.state.wasRebased }
         if isTooHigh { return true }
-        guard let slot, hasSignatureGate, id != stampedAhead else { return false }
+        guard let slot, hasSignatureGate, id != stampedAhead, id != firstHead else { return false }
         return slot.unixMilliseconds > lastSignedAt + ShownBlock.maxLead
     }
 }

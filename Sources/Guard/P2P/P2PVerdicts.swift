@@ -67,9 +67,9 @@ extension NodeosGuard {
         guard !productionTest.mayHaveRival else { return true }
         let region = facts.state.region
         let hasChanged = region.activatedEpoch > 1 || region.activatedEpoch == 1 && region.epoch > 1
-        let mayHaveLostBlocks = hasChanged && (producers == .all || !facts.replica.regions.others.isEmpty)
+        let needsComparison = hasChanged && (producers == .all || !facts.replica.regions.others.isEmpty)
         let isCompared = status.condition == .well && region.superseded == nil
-        return status.isDiverged || !hasSignatureGate || mayHaveLostBlocks && !isCompared || mayRestOnLostBlocks(facts)
+        return status.isDiverged || !hasSignatureGate || needsComparison && !isCompared || mayRestOnLostBlocks(facts)
     }
 
     /// The region has given up blocks, and nothing has shown since that nodeos has left them. On standby, nodeos counts as
@@ -81,7 +81,9 @@ extension NodeosGuard {
     }
 
     func irreversibleChain(_ facts: Facts) -> OutgoingRun.Irreversible {
-        guard let last = status.irreversible else { return .init(height: 0, isProved: false) }
+        guard let last = productionTest.trusted(irreversible: status.irreversible) else {
+            return .init(height: 0, isProved: false)
+        }
         return .init(height: last.blockNumber, isProved: standing(ofNamed: last, facts) == .proved)
     }
 

@@ -12,10 +12,8 @@ package struct P2PVotes {
     static let maxVotes = 2048
     /// nodeos passes a vote on within this time, or never. It keeps one for 5 s if it lacks the block.
     static let longestRelay = Duration.seconds(20)
-    /// A slow link can deliver nodeos's vote after any time. It is recent if its block is at most so many below a head
-    /// that nodeos has reached within `longestStall`. With the 5 s for which nodeos keeps it, that fits into `longestRelay`.
+    /// A slow link can deliver nodeos's vote after any time. It is old if its block is more than so many below the head.
     static let recentBlocks: UInt32 = 20
-    static let longestStall = Duration.seconds(5)
     package static let maxKeys = 16
     /// How long a key counts as shared after another node voted with it.
     static let sharedTime = Duration.seconds(60)
@@ -40,11 +38,12 @@ package struct P2PVotes {
     /// The links over which a vote arrived before nodeos sent it, without those over which nodeos has sent it since.
     private var arrivals: [Vote: (links: Set<UInt64>, at: Instant)] = [:]
     private var order: Deque<Vote> = []
-    private var hasForgotten = false
+    /// When the last vote arrived that was pushed out of `arrivals`.
+    private var forgottenUntil: Instant?
     private let learnsFrom: Instant?
-    private var head: (number: UInt32, since: Instant)?
-    /// When a flood of votes last pushed one out of `arrivals` that nodeos might still pass on.
-    private var overflowedAt: Instant?
+    private var head: UInt32?
+    /// The last heights that nodeos has reached for the first time.
+    private var reached: Deque<(number: UInt32, at: Instant)> = []
     package private(set) var own: [Own] = []
     /// The keys of the other peers' nodeos.
     package var peerKeys: Set<FinalizerKey.Fingerprint> = []
@@ -54,7 +53,17 @@ package struct P2PVotes {
     package init(learnsFrom: Instant? = nil) { self.learnsFrom = learnsFrom }
 
     package mutating func nodeosReported(head number: UInt32, at now: Instant) {
-        if number != head?.number { head = (number, now) }
+        head = number
+        if number > reached.last?.number ?? 0 { reached.append((number, now)) }
+        if reached.count > Self.recentBlocks { reached.removeFirst() }
+    }
+
+    /// Whether every vote for this block that nodeos has got, and may pass on, is still in `arrivals`. None of them came long
+    /// before a moment at which nodeos was below the block.
+    private func remembersVotes(for block: BlockID) -> Bool {
+        guard let forgottenUntil else { return true }
+        guard let before = reached.last(where: { $0.number < block.blockNumber }) else { return false }
+        return before.at > forgottenUntil + Self.longestRelay
     }
 
     package mutating func received(_ vote: FinalizerVote, signatureEnd: UInt64, link: UInt64, at now: Instant) {
@@ -74,7 +83,7 @@ package struct P2PVotes {
     {
         let id = Vote(block: vote.blockID, key: vote.key, signatureEnd: signatureEnd)
         guard let key = FinalizerKey(bytes: vote.key) else { return nil }
-        let isOld = head.map { UInt64(vote.blockID.blockNumber) + UInt64(Self.recentBlocks) < $0.number } ?? false
+        let isOld = head.map { UInt64(vote.blockID.blockNumber) + UInt64(Self.recentBlocks) < $0 } ?? false
         let isNews = !isOld || arrivals[id].map { now - $0.at <= Self.longestRelay } ?? false
         defer {
             let isOfGroup = peerKeys.contains(key.fingerprint) || own.contains { $0.key == key }
@@ -83,10 +92,8 @@ package struct P2PVotes {
         }
         // Anybody can flood the gate, or read slowly. A vote that it has forgotten must not make another producer's key look
         // like its own.
-        let isRecent = !isOld && head.map { now - $0.since <= Self.longestStall } ?? false
-        let isFlooded = overflowedAt.map { now - $0 <= Self.longestRelay } ?? false
         let isNew = learnsFrom.map { now < $0 } ?? false
-        let knowsAllArrivals = !isNew && (!hasForgotten || isRecent && !isFlooded)
+        let knowsAllArrivals = !isNew && remembersVotes(for: vote.blockID)
         guard let links = arrivals[id]?.links else {
             remember(id, [], at: now)
             let isKnownOwn = !isOld && own.contains { $0.key == key }
@@ -121,8 +128,7 @@ package struct P2PVotes {
         guard order.count > Self.maxVotes, let oldest = arrivals.removeValue(forKey: order.removeFirst()) else {
             return
         }
-        hasForgotten = true
-        if now - oldest.at <= Self.longestRelay { overflowedAt = now }
+        forgottenUntil = oldest.at
     }
 }
 

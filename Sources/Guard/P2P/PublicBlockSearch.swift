@@ -27,7 +27,7 @@ package struct PublicBlockSearch {
     private var doubtfulHead: BlockID?
     /// nodeos is on another branch or did not answer. It is asked again when its status changes.
     private var isStuck = false
-    /// Since the region last changed, nodeos has had a head that came from outside.
+    /// Since the region last changed, this process of nodeos has had a head that came from outside.
     private(set) var hasFollowedOthers = false
 
     package init() {}
@@ -78,6 +78,8 @@ package struct PublicBlockSearch {
 
     mutating func nodeosChanged() { isStuck = false }
 
+    mutating func nodeosEnded() { hasFollowedOthers = false }
+
     /// Must be called after anything that may have changed the region, the group's head or nodeos's head.
     mutating func follow(_ state: GroupState, nodeos: NodeosStatus, ids: CommittedIDs) {
         let region = state.region
@@ -99,7 +101,7 @@ package struct PublicBlockSearch {
         doubtfulHead = nil
         guard let head = nodeos.head, let floor = nodeos.irreversible?.blockNumber else { return [] }
         if isOfOtherProducer || cameFromOutside(head) {
-            hasFollowedOthers = true
+            hasFollowedOthers = !nodeos.isPortClosed
             blocks.insert(head, above: floor) { [arrived] in Self.parent(of: $0, arrived: arrived, ids: ids) }
         } else if ids[head.blockNumber] != head {
             if hasArrived(head), !hasCopy(of: head) { doubtfulHead = head }

@@ -29,6 +29,8 @@ package struct ProductionTest {
         let slot: BlockTimestamp
         /// A later `resume` may have come after the producer's turn, or in a stall.
         let resumeDue: Instant
+        /// nodeos's last irreversible block before the test.
+        let irreversible: BlockID?
         var wasResumedInTime = false
         var result: Result?
     }
@@ -68,6 +70,11 @@ package struct ProductionTest {
         mayHaveRival || couldAttemptMakeBlock(in: slot)
     }
 
+    /// nodeos's last irreversible block, unless the running test may have made it so.
+    func trusted(irreversible: BlockID?) -> BlockID? {
+        couldAttemptMakeBlock(in: nil) ? attempt?.irreversible : irreversible
+    }
+
     /// A test is running, and nodeos has not asked the gate for a signature yet.
     private func couldAttemptMakeBlock(in slot: BlockTimestamp?) -> Bool {
         guard let attempt, attempt.result == nil else { return false }
@@ -90,8 +97,10 @@ package struct ProductionTest {
 
     // MARK: - One attempt
 
-    mutating func begin(for producer: Name, in slot: BlockTimestamp, resumeDue: Instant) {
-        attempt = Attempt(producer: producer, slot: slot, resumeDue: resumeDue)
+    mutating func begin(
+        for producer: Name, in slot: BlockTimestamp, resumeDue: Instant, above irreversible: BlockID? = nil
+    ) {
+        attempt = Attempt(producer: producer, slot: slot, resumeDue: resumeDue, irreversible: irreversible)
     }
 
     mutating func nodeosWasResumed(at now: Instant) {

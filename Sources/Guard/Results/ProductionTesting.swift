@@ -50,6 +50,7 @@ extension NodeosGuard {
         record.nodeosEnded()
         commonLateness = CommonLateness()
         productionTest.nodeosEnded()
+        publicBlocks.nodeosEnded()
     }
 
     /// Behind a proxy nodeos's port never closes, so only this shows a restart.
@@ -104,7 +105,7 @@ extension NodeosGuard {
         guard Self.timeBeforeTestSlot.contains(wait), isTester(in: slot, facts), watchCalm(facts) >= Self.calmBeforeTest
         else { return }
         let due = facts.now + .milliseconds(wait)
-        productionTest.begin(for: producer, in: slot, resumeDue: due)
+        productionTest.begin(for: producer, in: slot, resumeDue: due, above: status.irreversible)
         // Only Spring knows votes.
         let isSpring = facts.latestVotes.ofOthers != nil || facts.latestVotes.ofGroup != nil
         driveControl(.beginTrial(ProductionTrial(requestDue: due + Self.latestRequest, takesBlocks: isSpring)), facts)

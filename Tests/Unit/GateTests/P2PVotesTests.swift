@@ -53,7 +53,7 @@ import Testing
         // The own key stays up to date, and a new one is recognized when the flood is over.
         _ = votes.sent(try vote(key: 1, block: 6), signatureEnd: 3, link: 1, at: now)
         #expect(votes.own.map(\.block.blockNumber) == [6])
-        votes.nodeosReported(head: 7, at: now + .seconds(21))
+        votes.nodeosReported(head: 6, at: now + .seconds(21))
         _ = votes.sent(try vote(key: 3, block: 7), signatureEnd: 4, link: 1, at: now + .seconds(21))
         #expect(votes.own.map(\.block.blockNumber) == [6, 7])
     }
@@ -70,6 +70,19 @@ import Testing
         _ = votes.sent(try vote(key: 2), signatureEnd: 2, link: 3, at: now + .seconds(45))
         #expect(votes.own.isEmpty)
         #expect((votes.latest == LatestVotes()) == (head == 100))
+    }
+
+    @Test func aVoteThatWasForgottenDuringAStallIsNotOurs() throws {
+        var votes = P2PVotes()
+        let later = now + .seconds(30)
+        votes.nodeosReported(head: 4, at: now)
+        votes.received(try vote(key: 2), signatureEnd: 2, link: 1, at: now)
+        for number in 0..<UInt32(P2PVotes.maxVotes) {
+            votes.received(try vote(key: 9, block: 100 + number), signatureEnd: 666, link: 2, at: later)
+        }
+        votes.nodeosReported(head: 6, at: later)
+        _ = votes.sent(try vote(key: 2), signatureEnd: 2, link: 3, at: later)
+        #expect(votes.own.isEmpty)
     }
 
     @Test func aForgedVoteDoesNotMakeAKeyLookShared() throws {

@@ -38,6 +38,18 @@ import Testing
         #expect(isShown())
     }
 
+    @Test func theTimeOfAHeadFromBeforeTheStartProvesNothing() throws {
+        let peer = try GuardRig(producers: .only([Name(rawValue: 1)]))
+        peer.groupState.region.activity = .standby
+        for (height, isShown) in [(UInt32(101), false), (102, true)] {
+            let id = BlockID(number: height, digest: .zero)
+            peer.nodeosStatus.head = id
+            let (status, facts) = (peer.nodeosStatus, peer.facts)
+            peer.value.noteStatus(status, facts)
+            #expect(peer.value.mayShow(id, madeBy: nil, at: BlockTimestamp(slot: .max), facts) == isShown)
+        }
+    }
+
     @Test func aLostBlockIsHiddenAmongOtherProducersToo() throws {
         let (producer, id) = (Name(rawValue: 1), BlockID(number: 100, digest: .zero))
         let peer = try GuardRig(producers: .only([producer]))

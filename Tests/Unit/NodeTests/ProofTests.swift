@@ -117,6 +117,18 @@ import Testing
         #expect(peer.advanceProofs() == [.judged(ticket, [.pass])])
     }
 
+    @Test func whatARunningTestMakesIrreversibleIsNoProof() throws {
+        peer.groupState.region.activity = .standby
+        peer.value.productionTest.begin(
+            for: Self.own, in: BlockTimestamp(slot: 200), resumeDue: peer.facts.now, above: head)
+        let block = signed(try header(on: head, slot: 200))
+        peer.nodeosStatus.irreversible = block.id
+        let ticket = peer.submit(outgoing: [block])
+        #expect(peer.advanceProofs() == [.judged(ticket, [.hold])])
+        _ = peer.submit(outgoing: try chain(10...12))
+        #expect(peer.advanceProofs() == [.ask(.headerAt(12))])
+    }
+
     @Test func aRunIsJudgedAnewAfterItsAnswer() throws {
         let blocks = try chain(10...10)
         let ticket = peer.submit(outgoing: blocks)
@@ -169,6 +181,8 @@ import Testing
         let status = peer.nodeosStatus
         _ = peer.value.publicBlocks.followHead(of: status, isOfOtherProducer: true, ids: CommittedIDs())
         #expect(isShown(BlockID(number: 121, digest: .zero)))
+        peer.value.nodeosEnded()
+        #expect(!isShown(lost))
     }
 
     @Test func aTakeOverFromAboveTheHeadBarsNoBlockThatTheChainMayHave() throws {
