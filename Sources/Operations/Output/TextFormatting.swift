@@ -33,20 +33,34 @@ func grouped(_ number: Int64) -> String {
 /// Removes the full stop, so that a sentence can become part of another.
 func clause(_ sentence: String) -> String { sentence.hasSuffix(".") ? String(sentence.dropLast()) : sentence }
 
-/// Breaks text between words into lines of at most `width` characters; a longer word is broken too. What is not
-/// printable is masked, line breaks too.
+/// Splits text at its spaces, except within the quotes of a `ShellCommand`. An apostrophe begins no quotes.
+private func shellWords(_ text: String) -> [String] {
+    var (words, rest) = ([""], text[...])
+    while let character = rest.popFirst() {
+        let isApostrophe = words.last?.last.map { $0.isLetter || $0.isNumber } ?? false
+        var kept = rest.prefix(0)
+        if character == "'", !isApostrophe, let end = rest.firstIndex(of: "'") { kept = rest[...end] }
+        if character == "\\" { kept = rest.prefix(1) }
+        if character == " " { words.append("") } else { words[words.count - 1] += "\(character)\(kept)" }
+        rest = rest[kept.endIndex...]
+    }
+    return words.filter { !$0.isEmpty }
+}
+
+/// Breaks text between words into lines of at most `width` characters. A longer word is broken too, unless it is quoted
+/// or a path: the operator may copy that into a shell. What is not printable is masked, line breaks too.
 package func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
     let margin = spaces(indent)
     var lines: [String] = []
     var line = ""
-    for part in printable(text, limit: .max).split(separator: " ") {
-        var word = String(part)
+    for var word in shellWords(printable(text, limit: .max)) {
+        let mayBreak = word.first != "/" && word.count { $0 == "'" } < 2
         if !line.isEmpty, line.count + 1 + word.count > width {
             lines.append(line)
             line = ""
         }
         let start = line.isEmpty ? (lines.isEmpty ? "" : margin) : line + " "
-        while start.count + word.count > width, word.count > 1, line.isEmpty, width > indent + 1 {
+        while mayBreak, start.count + word.count > width, word.count > 1, line.isEmpty, width > indent + 1 {
             lines.append(margin + word.prefix(width - indent))
             word = String(word.dropFirst(width - indent))
         }

@@ -2,6 +2,7 @@
 
 import NIOConcurrencyHelpers
 import Testing
+import Vocabulary
 
 @testable import Operations
 
@@ -35,6 +36,10 @@ import Testing
 
     @Test func foldingKeepsIndentationAndLinesThatFit() {
         #expect(folded("a  b", width: 18) == "a  b\n")
+        for path in ["/etc/main  net/it's  here", "/a/path/that/is/longer/than/a/line", "ends with\\"] {
+            let word = shell("\(path)")
+            #expect(wrapped("peer 1's file: \(word) it's bad", width: 8) == ["peer 1's", "file:", word, "it's bad"])
+        }
         #expect(folded("   one two three four five", width: 18) == "   one two three\n     four five\n")
     }
 }
