@@ -154,10 +154,13 @@ public final class AMQPConsumer {
     ///
     /// At most one or two for each delivery: the session ends if more than three calls for each message of the prefetch
     /// wait to be written.
-    /// - Parameter tag: an acknowledged delivery. The message is published when the broker has read that
-    ///   acknowledgement, and never if the session ends before.
+    /// - Parameters:
+    ///   - convert: makes the message of `body`, on the publisher's thread.
+    ///   - tag: an acknowledged delivery. The message is published when the broker has read that
+    ///     acknowledgement, and never if the session ends before.
     public func publish(
         to queue: String, correlationID: String?, contentType: String, body: [UInt8],
+        convertedBy convert: @escaping @Sendable ([UInt8]) -> [UInt8] = { $0 },
         afterAcknowledgementOf tag: UInt64? = nil
     ) throws(PlainError) {
         eventLoop.preconditionInEventLoop()
@@ -169,7 +172,7 @@ public final class AMQPConsumer {
         }
         guard phase == .open else { return }
         let reply = BrokerLink.Publication(
-            queue: queue, correlationID: correlationID, contentType: contentType, body: body)
+            queue: queue, correlationID: correlationID, contentType: contentType, body: { convert(body) })
         guard let tag else { return send(reply) }
         deferred.append((tag, reply))
         releaseAcknowledgements()

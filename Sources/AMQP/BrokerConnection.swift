@@ -274,7 +274,7 @@ final class BrokerConnection {
                 properties.content_type = contentType
                 properties.correlation_id = correlationID
                 return withBytes(publication.queue) { queue in
-                    publication.body.withUnsafeBytes {
+                    publication.body().withUnsafeBytes {
                         amqp_basic_publish(state, Self.channel, amqp_empty_bytes, queue, 0, 0, &properties, .init($0))
                     }
                 }

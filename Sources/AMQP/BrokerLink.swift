@@ -19,7 +19,8 @@ final class BrokerLink: Sendable {
         let queue: String
         let correlationID: String?
         let contentType: String
-        let body: [UInt8]
+        /// Called on the publisher's thread.
+        let body: @Sendable () -> [UInt8]
     }
 
     private struct Shared {

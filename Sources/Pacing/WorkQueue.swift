@@ -83,7 +83,8 @@ public final class WorkQueue: Sendable {
 
     /// Runs `work` and returns what it has cost, for work that a job has left to another thread.
     public static func measure<Value>(_ work: () -> Value) -> (value: Value, cost: TimeAmount) {
-        // The kernel mostly takes the core away when it is asked for the thread's time, so that lies within the span.
+        // A thread most often loses its core in the system call for `threadTime`. The clock is read first and last, so
+        // that it includes this wait.
         let start = (clock: NIODeadline.now(), used: threadTime())
         let value = work()
         return (value, cost(used: threadTime() - start.used, elapsed: .now() - start.clock))
@@ -120,7 +121,8 @@ public final class WorkQueue: Sendable {
 
     /// Runs `work` on the loop, and counts its time against its sender and its lane.
     func run(_ work: () -> Void, of sender: Sender, in lane: Int) {
-        // Only a share is worth two system calls. The order of the readings is that of `measure`.
+        // `threadTime` is a system call, which a lane without a share does not need. As in `measure`, the clock is read
+        // first and last.
         let hasShare = state.withLockedValue { $0.lanes[lane].share != nil }
         let usedTime = { self.usedTime?() ?? (hasShare ? Self.threadTime() : .zero) }
         let start = (clock: eventLoop.now, used: usedTime())

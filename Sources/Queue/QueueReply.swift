@@ -9,8 +9,8 @@ public struct QueueReply: Hashable, Sendable {
     public var correlationID: String?
     public var body: [UInt8]
 
-    /// The body in the binary format of EOSIO-Taurus's clients.
-    public var packedBody: [UInt8] {
+    /// A body in the binary format of EOSIO-Taurus's clients.
+    public static func packed(_ body: [UInt8]) -> [UInt8] {
         do throws(InvalidJSON) {
             return try PackedReply.pack(body)
         } catch {

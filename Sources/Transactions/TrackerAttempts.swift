@@ -14,21 +14,46 @@ extension TransactionTracker {
         var pausedUntil: Instant?
         /// After a pause, transactions are sent one at a time until the leader accepts one.
         var isProbing = false
+
+        func hasRoom(_ bounds: Bounds) -> Bool { inFlight.count < (isProbing ? 1 : bounds.attempts) }
     }
 
     mutating func leaderChanged(to new: Leader?) {
         guard new != destination?.leader else { return }
         destination = new.map { Destination(leader: $0, backoff: bounds.firstBackoff) }
         guard let new else { return }
-        // Keys are in the order of arrival.
-        queue = Deque(entries.keys.sorted())
-        for key in queue {
+        (queue, pacedQueue) = ([], [])
+        // Keys are in the order of arrival. What has only had errors goes last.
+        for (_, key) in entries.map({ ($1.hasOnlyErrors ? 1 : 0, $0) }).sorted(by: <) {
             if case .sending = entries[key]?.phase { entries[key]?.mayBeHandedIn = true }
-            entries[key]?.phase = .queued
             entries[key]?.resendDelay = bounds.resendDelay
+            queueAgain(key)
         }
         let resent = entries.values.count(where: \.mayBeHandedIn)
         if resent > 0 { actions.append(.resent(resent, new)) }
+    }
+
+    mutating func queueAgain(_ key: Key) {
+        guard let entry = entries[key] else { return }
+        let isPaced = entry.hasOnlyErrors || entry.body.count > bounds.cheapBytes
+        entries[key]?.phase = .queued
+        entries[key]?.isPaced = isPaced
+        if isPaced { pacedQueue.append(key) } else { queue.append(key) }
+    }
+
+    /// When a queued transaction can be sent, unless it waits for a leader or a response.
+    var nextSending: Instant? {
+        guard let destination, !queue.isEmpty || !pacedQueue.isEmpty else { return nil }
+        return destination.pausedUntil ?? (destination.hasRoom(bounds) ? nextPacedAt : nil)
+    }
+
+    private mutating func takeQueued(_ now: Instant) -> Key? {
+        guard now >= nextPacedAt ?? now, let key = pacedQueue.popFirst() else { return queue.popFirst() }
+        guard let bytes = entries[key]?.body.count else { return key }
+        let earliest = now + (.zero - bounds.repetitionBurst)
+        nextPacedAt =
+            max(nextPacedAt ?? earliest, earliest) + bounds.repetitionPacePerByte * max(bytes, bounds.cheapBytes)
+        return key
     }
 
     mutating func sendQueued(_ now: Instant) {
@@ -38,7 +63,7 @@ extension TransactionTracker {
             destination.pausedUntil = nil
             destination.isProbing = true
         }
-        while destination.inFlight.count < (destination.isProbing ? 1 : bounds.attempts), let key = queue.popFirst() {
+        while destination.hasRoom(bounds), let key = takeQueued(now) {
             guard let entry = entries[key], entry.phase == .queued else { continue }
             let attempt = nextAttempt
             nextAttempt += 1
@@ -74,7 +99,7 @@ extension TransactionTracker {
         case .notTaken(let why):
             entries[key]?.trouble = why
             entries[key]?.phase = .queued
-            queue.prepend(key)
+            if entries[key]?.isPaced == true { pacedQueue.prepend(key) } else { queue.prepend(key) }
         case .unknown(let why):
             entries[key]?.trouble = why
             entries[key]?.mayBeHandedIn = true

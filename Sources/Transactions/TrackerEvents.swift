@@ -164,6 +164,13 @@ extension TransactionTracker {
         public var maxResendDelay = Duration.seconds(24)
         /// The time before a transaction is sent again if it is unknown whether a nodeos received it.
         public var resendDelayIfUnknown = Duration.milliseconds(250)
+        /// A caller sends a body once, but nodeos must read each repetition. So those of longer bodies, and of bodies that
+        /// have only had errors, are paced. Each counts as at least this many bytes.
+        public var cheapBytes = 4 << 10
+        /// 4 MB a second take about an eighth of nodeos's main thread.
+        public var repetitionPacePerByte = Duration.nanoseconds(250)
+        /// Unused time that may be caught up on.
+        public var repetitionBurst = Duration.milliseconds(50)
         /// How long a transaction is kept if no block decides about it: the hour that most chains let it live, and
         /// ten minutes for a block to become irreversible. Afterwards it is unknown.
         public var longestWait = Duration.seconds(4200)

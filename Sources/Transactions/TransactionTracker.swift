@@ -53,9 +53,14 @@ public struct TransactionTracker: Sendable {
         var trouble: String?
         /// It has waited for `Bounds.longestWait`.
         var isOverdue = false
+        /// While it is queued, it waits in `pacedQueue`.
+        var isPaced = false
 
         /// In seconds since 1970.
         var expiration: UInt32? { transaction?.expiration }
+
+        /// It may not even be signed.
+        var hasOnlyErrors: Bool { !wasAccepted && (refusal != nil || wasInconclusive) }
 
         /// A nodeos may have it, or may be receiving it now.
         var mayBeAtNodeos: Bool { if case .sending = phase { true } else { mayBeHandedIn } }
@@ -86,6 +91,9 @@ public struct TransactionTracker: Sendable {
     private var tickets: [Ticket: Key] = [:]
     var attempts: [Attempt: Key] = [:]
     var queue: Deque<Key> = []
+    /// Costly repetitions: see `Bounds.cheapBytes`.
+    var pacedQueue: Deque<Key> = []
+    var nextPacedAt: Instant?
     private(set) var alarms = Heap<Alarm>()
     var expired: [TransactionID: Expired] = [:]
     var expiredInOrder: Deque<TransactionID> = []
@@ -117,8 +125,8 @@ public struct TransactionTracker: Sendable {
     /// When `step(.tick)` must be called, if no other event comes before.
     public var nextWake: Instant? {
         let alarm = alarms.min?.at
-        guard let pausedUntil = destination?.pausedUntil, !queue.isEmpty else { return alarm }
-        return min(alarm ?? pausedUntil, pausedUntil)
+        guard let nextSending else { return alarm }
+        return min(alarm ?? nextSending, nextSending)
     }
 
     public mutating func step(_ event: Event, at now: Instant) -> [Action] {
@@ -320,9 +328,7 @@ public struct TransactionTracker: Sendable {
             guard isCurrent(alarm) else { continue }
             switch alarm.target {
             case .client(let ticket): timeOut(ticket)
-            case .entry(let key):
-                entries[key]?.phase = .queued
-                queue.append(key)
+            case .entry(let key): queueAgain(key)
             case .overdue(let key):
                 entries[key]?.isOverdue = true
                 dropIfAbandoned(key)

@@ -53,7 +53,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
         reader = P2PFrameReader(maxFrameBytes: limits.maxFrameBytes, longFrames: longFrames)
     }
 
-    private var isFromStranger: Bool { side == .outside && link?.isStranger == true }
+    var isFromStranger: Bool { side == .outside && link?.isStranger == true }
     var isOpen: Bool { context != nil && !isEnding }
     var isWritable: Bool { context?.channel.isWritable ?? true }
     var closeFuture: EventLoopFuture<Void>? { context?.channel.closeFuture }

@@ -65,7 +65,7 @@ extension P2PLink {
         }
         deliver(from: end)
         if phase == .hello, sawOutsideHandshake { awaitNodeos() }
-        if isStranger, end.side == .outside { gate.readFromStranger(bytes: piece.readableBytes) }
+        if end.isFromStranger { gate.readFromStranger(bytes: piece.readableBytes) }
         return piece.readableBytes
     }
 

@@ -29,6 +29,8 @@ final class RegionBeacon {
     var onReport: (RegionReport, PeerID, _ age: Duration) -> Void = { _, _, _ in }
     let regions: [Region]
     private var client: HTTPClient
+    /// On the API's loop, because callers choose how many TLS handshakes it makes.
+    private var forwardingClient: HTTPClient
     private var isStopped = false
     private var pending: Set<Member> = []
     /// Why the last request to each peer failed.
@@ -47,23 +49,24 @@ final class RegionBeacon {
         self.fetchesHeads = fetchesHeads
         self.group = group
         client = HTTPClient(eventLoop: group.eventLoop, security: security)
+        forwardingClient = HTTPClient(eventLoop: group.workers.outerLoop, security: security)
     }
 
     func start() { group.eventLoop.assumeIsolated().execute(poll) }
 
     func stop() -> EventLoopFuture<Void> {
         isStopped = true
-        return client.close()
+        return client.close().and(forwardingClient.close()).map { _ in }
     }
 
     /// Forwards a client's call to a peer of another region.
-    func send(_ call: HTTPCall) -> EventLoopFuture<HTTPAnswer> { client.send(call) }
+    func send(_ call: HTTPCall) -> EventLoopFuture<HTTPAnswer> { forwardingClient.send(call).hop(to: group.eventLoop) }
 
     /// Replaces the trusted certificate authorities.
     func renew(_ security: ClientSecurity?) {
-        let old = client
+        for old in [client, forwardingClient] { _ = old.close() }
         client = HTTPClient(eventLoop: group.eventLoop, security: security)
-        _ = old.close()
+        forwardingClient = HTTPClient(eventLoop: group.workers.outerLoop, security: security)
     }
 
     /// The last block of another region, in case this one has to go on from there.

@@ -279,15 +279,12 @@ final class QueueService {
     }
 
     private func publish(_ reply: QueueReply, _ session: Session, afterAcknowledgementOf tag: UInt64? = nil) {
-        let (type, body) =
-            switch settings.replyFormat {
-            case .json: ("application/json", reply.body)
-            case .packed: ("application/octet-stream", reply.packedBody)
-            }
+        let isPacked = settings.replyFormat == .packed
+        let type = isPacked ? "application/octet-stream" : "application/json"
         do throws(PlainError) {
             try session.consumer.publish(
-                to: reply.queue, correlationID: reply.correlationID, contentType: type, body: body,
-                afterAcknowledgementOf: tag)
+                to: reply.queue, correlationID: reply.correlationID, contentType: type, body: reply.body,
+                convertedBy: { isPacked ? QueueReply.packed($0) : $0 }, afterAcknowledgementOf: tag)
         } catch {
             group.logger.warning("cannot send a reply to \(reply.queue): \(error)")
         }

@@ -3,6 +3,7 @@
 import AMQP
 import Foundation
 import NIOConcurrencyHelpers
+import NIOPosix
 import Testing
 import Vocabulary
 
@@ -115,7 +116,8 @@ extension BrokerTests {
                 do {
                     try consumer.publish(
                         to: delivery.replyTo ?? "", correlationID: delivery.correlationID,
-                        contentType: "application/json", body: delivery.body ?? [])
+                        contentType: "application/json", body: delivery.body ?? [],
+                        convertedBy: { MultiThreadedEventLoopGroup.currentEventLoop == nil ? $0.reversed() : [] })
                 } catch {
                     Issue.record("\(error)")
                 }
@@ -126,7 +128,7 @@ extension BrokerTests {
             #expect(delivery.blockQueue == "blocks")
             #expect(!delivery.isRedelivered)
             let reply = try await value("the reply") { try await broker.take(from: replies).first }
-            #expect(reply.text == "request")
+            #expect(reply.text == "tseuqer", "it is converted, and on no event loop")
             #expect(reply.correlationID == request.correlationID)
             #expect(reply.headers == [:])
             #expect(reply.contentType == "application/json")

@@ -11,7 +11,8 @@ import Testing
         #expect(reply.queue == "r" && reply.correlationID == "c")
         let digits = Array("0123456789abcdef".utf8)
         return String(
-            decoding: reply.packedBody.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
+            decoding: QueueReply.packed(reply.body).flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] },
+            as: UTF8.self)
     }
 
     private let id = String(repeating: "ab", count: 32)

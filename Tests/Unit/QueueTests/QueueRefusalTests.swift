@@ -94,8 +94,9 @@ import Vocabulary
         #expect(stage.acknowledged == [2] && isUnknown(stage.replies.first))
         #expect(stage.replies[0].text.hasSuffix(#""refusal":{"code":500,"error":{"code":3050003,"what":"x"}}}"#))
         // Clients of EOSIO-Taurus get an exception with the code 0.
-        #expect(stage.replies[0].packedBody.prefix(9).allSatisfy { $0 == 0 })
-        #expect(String(decoding: stage.replies[0].packedBody, as: UTF8.self).contains("0 transaction_unknown"))
+        #expect(QueueReply.packed(stage.replies[0].body).prefix(9).allSatisfy { $0 == 0 })
+        #expect(
+            String(decoding: QueueReply.packed(stage.replies[0].body), as: UTF8.self).contains("0 transaction_unknown"))
     }
 
     @Test func aDoubtfulMessageIsGivenUpBeforeTheBrokerClosesTheChannel() throws {

@@ -67,6 +67,35 @@ extension TransactionTracker.Answer {
         #expect(stage.tracker.waiting == (wasExecuted ? 1 : 0))
     }
 
+    @Test(arguments: [false, true]) func longBodiesAreRepeatedSlowlyAndHoldUpNoOther(hasNewLeader: Bool) {
+        let stage = Stage(leader: 2)
+        func sizes(_ actions: [TransactionTracker.Action]) -> [Int] {
+            actions.compactMap { if case .send(_, _, _, let body) = $0 { body.count } else { nil } }
+        }
+        let long = [UInt8](repeating: 0, count: 2_000_000)
+        stage.handIn(1, trx(1), body: long)
+        stage.handIn(2, trx(2), body: long)
+        stage.handIn(3, trx(3), body: [1])
+        for attempt in 1...3 as ClosedRange<TransactionTracker.Attempt> {
+            stage.step(.outcome(attempt, .unknown("closed")))
+        }
+        stage.now = stage.now + .seconds(1)
+        #expect(sizes(stage.step(hasNewLeader ? .leader(.init(peer: PeerID(3), term: 9)) : .tick)) == [long.count, 1])
+        stage.now = stage.now + .milliseconds(450)
+        #expect(stage.tracker.nextWake == stage.now)
+        #expect(sizes(stage.step(.tick)) == [long.count])
+    }
+
+    @Test func aNewLeaderGetsBodiesWithErrorsLast() {
+        let stage = Stage(leader: 2)
+        let honest = [UInt8](repeating: 1, count: 500_000)
+        stage.handIn(1, trx(1), body: [1])
+        stage.step(.outcome(1, .answered(generalError)))
+        stage.handIn(2, trx(2), body: honest)
+        let actions = stage.step(.leader(stage.leader(3)))
+        #expect(actions == [.resent(2, stage.leader(3)), .send(3, to: PeerID(3), .sendTransaction, body: honest)])
+    }
+
     @Test func aBodyThatWasGivenUpStillKeepsAnotherFromBeingRefused() {
         let stage = Stage(leader: 2)
         stage.handIn(1, trx(1), timeout: .seconds(300))
