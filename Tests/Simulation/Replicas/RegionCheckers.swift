@@ -315,6 +315,11 @@ final class RegionCheckers {
             report.epoch >= stood, "current reports",
             "peer \(host + 1) of \(RegionsPlan.names[region]) says that epoch \(report.epoch) stands;"
                 + " \(stood) was committed \(notice / 1_000_000) ms ago and more")
+        // Another region would continue from this head, and sign the later heights again.
+        guard report.activity != .active, let replica = world.hosts[host].replica, !replica.wasOvertaken else { return }
+        check(
+            report.head == replica.state.lastBlock?.block.id, "current reports",
+            "peer \(host + 1) of \(RegionsPlan.names[region]) has stopped, and has a block above the one that it names")
     }
 
     func hasProduced(_ region: Int, _ host: Int, _ term: Term) -> Bool {
