@@ -78,10 +78,10 @@ sanitize-thread sanitize-address: sanitize-%: test-packages
 
 # The simulator at full speed: SEEDS seeds of 60 simulated seconds; `soak` goes on until it is stopped.
 simulate: $(SOAK)
+	$(SOAK) moments
 	$(SOAK) --seeds $(SEEDS) $(if $(MEMBERS),--members)
 	$(SOAK) --seeds $(SEEDS) --regions
 	$(SOAK) --seeds $(SEEDS) --survivor
-	$(SOAK) moments
 	$(SOAK) --seeds $(CHAIN_SEEDS) --chain
 
 soak: $(SOAK)
@@ -94,7 +94,7 @@ replay: $(SOAK)
 
 .PHONY: $(SOAK)
 $(SOAK): packages
-	Tests/prebuilt.py $(SWIFT) build --scratch-path .build-soak -c release --product soak
+	Tests/prebuilt.py $(SWIFT) build --scratch-path .build-soak -c release -Xswiftc -gline-tables-only --product soak
 
 # Every deliberate bug of Tests/Simulation/Bugs must be found.
 bugs: packages

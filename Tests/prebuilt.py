@@ -15,10 +15,10 @@ import subprocess
 import sys
 import tempfile
 
+from fast_compiler import HUGE_PAGES
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / ".build"
-# The compilers are faster with their memory in huge pages. A glibc before 2.35 ignores this.
-FAST_COMPILER = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
 
 
 def environment(swift):
@@ -52,7 +52,7 @@ def environment(swift):
                     if path.exists()]
             flags += [word for path in maps[:1] for word in ("-Xcc", f"-fmodule-map-file={path}")]
             flags += ["-Xcc", "-I", "-Xcc", str(headers)]
-    return dict(os.environ, PRODHA_PREBUILT="\n".join(flags), **FAST_COMPILER)
+    return dict(os.environ, PRODHA_PREBUILT="\n".join(flags), **HUGE_PAGES)
 
 
 def make(place, debug, objects, every):

@@ -205,7 +205,7 @@ def each(bugs, find):
 
 def simulate(bugs, tree, options):
     """The names of those that were not found."""
-    build(options.swift, tree, ["-c", "release", "--product", "soak"])
+    build(options.swift, tree, ["-c", "release", "-Xswiftc", "-gline-tables-only", "--product", "soak"])
     soak = os.path.join(PLACE, "build/release/soak")
     seeds = ["run", "--seeds", "20", "--threads", "2"]
     for arguments in seeds, seeds + ["--regions"], seeds + ["--survivor"], seeds + ["--chain"], ["moments"]:

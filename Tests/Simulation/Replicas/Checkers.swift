@@ -256,30 +256,33 @@ final class Checkers {
     func standsAlone(_ hosts: [Host], leading: [Int], at time: TrueTime, canProduceToo: Bool) {
         var holder: Int?
         for index in leading {
-            guard let replica = hosts[index].replica else { continue }
             let now = hosts[index].clock.reading(at: time)
-            if replica.raft.lease(at: now).isHeld {
+            let seen = hosts[index].replica?.inPlace {
+                ($0.raft.term, $0.state.index, $0.raft.lease(at: now), canProduceToo && $0.canProduce(at: now))
+            }
+            guard let (term, applied, lease, mayProduce) = seen else { continue }
+            if lease.isHeld {
                 if let holder {
                     fail(
                         "one lease",
                         "at \(time) ns peers \(holder + 1) (term \(hosts[holder].replica?.raft.term ?? 0)) and"
-                            + " \(index + 1) (term \(replica.raft.term)) both hold the lease")
+                            + " \(index + 1) (term \(term)) both hold the lease")
                 }
                 holder = index
             }
-            guard canProduceToo, replica.canProduce(at: now) else { continue }
+            guard mayProduce else { continue }
             check(
                 holder == index, "one producer", "at \(time) ns peer \(index + 1) may produce and holds no lease")
             check(!plan.isWitness(index), "witnesses never produce", "peer \(index + 1) may produce without a nodeos")
-            let known = committedBefore(replica.raft.term)
+            let known = committedBefore(term)
             check(
-                replica.state.index >= known, "producer knows the head",
-                "peer \(index + 1) may produce in term \(replica.raft.term) after entry \(replica.state.index); \(known)"
+                applied >= known, "producer knows the head",
+                "peer \(index + 1) may produce in term \(term) after entry \(applied); \(known)"
                     + " was committed in an earlier term")
-            let region = models[min(Int(replica.state.index), models.count - 1)]
+            let region = models[min(Int(applied), models.count - 1)]
             check(
                 region.activity == .active && !region.isPaused, "standby never produces",
-                "peer \(index + 1) may produce after entry \(replica.state.index), which leaves the region \(region)")
+                "peer \(index + 1) may produce after entry \(applied), which leaves the region \(region)")
         }
     }
 }

@@ -12,6 +12,7 @@ package final class Host {
     var lostDisks: [Image] = []
     /// nil while the process is down.
     package var replica: Replica?
+    var nextWake: Instant? { replica?.inPlace { $0.nextWake } }
     /// When the last message of each peer reached the process.
     package var lastContact: [PeerID: Instant] = [:]
     /// Counts the starts of the process. Events for an earlier start are dropped.
@@ -72,4 +73,9 @@ extension Entry {
         default: nil
         }
     }
+}
+
+extension Replica {
+    /// Any access to a host's replica that is not `mutating` copies it, and it is large.
+    @inline(__always) mutating func inPlace<Value>(_ body: (inout Replica) -> Value) -> Value { body(&self) }
 }

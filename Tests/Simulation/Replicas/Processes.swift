@@ -136,14 +136,14 @@ extension World {
     }
 
     func wake(_ host: Int, _ token: Int) {
-        guard hosts[host].wakeToken == token, !hosts[host].isStopped, let wake = hosts[host].replica?.nextWake
+        guard hosts[host].wakeToken == token, !hosts[host].isStopped, let wake = hosts[host].nextWake
         else { return }
         hosts[host].wakeAt = .max
         if wake <= hosts[host].clock.reading(at: time) { step(host, .tick) } else { scheduleWake(host) }
     }
 
     func scheduleWake(_ host: Int) {
-        guard let wake = hosts[host].replica?.nextWake else { return }
+        guard let wake = hosts[host].nextWake else { return }
         let due = max(time, hosts[host].clock.time(of: wake))
         guard due < hosts[host].wakeAt else { return }
         let late: Int64 = random.chance(1, in: 100) ? random.milliseconds(0...60) : Int64(random.next() % 300_000)
@@ -245,7 +245,7 @@ extension World {
             trace.add(time, host) { "leads term \(term)" }
             if let raft = hosts[host].replica?.raft { checkers.becameLeader(host, raft, term: term) }
             if !ambushes.isEmpty, let ambush = ambushes.removeFirst() { spring(ambush, host) }
-        case .lostLeadership(let term, let reason): trace.add(time, host) { "leads term \(term) no more: \(reason)" }
+        case .lostLeadership(let term, let reason): trace.add(time, host) { "steps down in term \(term): \(reason)" }
         case .leaderChanged(let peer, let term):
             trace.add(time, host) { "term \(term), leader \(peer?.description ?? "unknown")" }
         case .leaseAcquired(let term):

@@ -107,7 +107,7 @@ package final class SimulatedGroup {
 
     package func perform(on host: Int, _ work: (inout Replica, Instant) -> [Action]) {
         let now = now(on: host)
-        guard let actions = world.hosts[host].replica?.perform(work, at: now) else { return }
+        guard let actions = world.hosts[host].replica?.inPlace({ work(&$0, now) }) else { return }
         world.perform(actions, host)
     }
 
@@ -161,11 +161,5 @@ package final class SimulatedGroup {
         let withNodeos = voters.filter { !isWitness($0) }
         let hasSpare = voters.count > members.quorum && withNodeos.count > 1
         return areWhole && hasSpare && replica.state.maintenance.isEmpty ? withNodeos : []
-    }
-}
-
-extension Replica {
-    fileprivate mutating func perform(_ work: (inout Replica, Instant) -> [Action], at now: Instant) -> [Action] {
-        work(&self, now)
     }
 }

@@ -84,7 +84,7 @@ public final class World {
 
     public var traceHash: UInt64 { trace.hash }
 
-    /// An earlier one may not know yet that it leads no more.
+    /// An earlier one may not know yet that it was replaced.
     var newestLeader: Int? { leading.max { hosts[$0].replica?.raft.term ?? 0 < hosts[$1].replica?.raft.term ?? 0 } }
 
     /// Whether this peer considers its region active. Another checker ensures that other peers never produce.

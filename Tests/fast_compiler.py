@@ -1,0 +1,34 @@
+# Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+"""Settings that only make the compilers faster. They are in the environment, because with other flags than those of a plain
+`swift build`, each of the two builds would compile everything again after the other."""
+import json
+import os
+import pathlib
+import re
+import subprocess
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+# A glibc before 2.35 ignores this.
+HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
+STANDARD = "-std=c++17"
+
+
+def precompiled_headers(swift: str) -> dict[str, str]:
+    """For a debug build. Two packages contain BoringSSL, and each of their 500 C++ files would parse the standard library again.
+
+    Empty with PRODHA_PLAIN_BUILDS=1, with another C compiler than Swift's, and in a folder whose name would need quotes."""
+    has_other_compiler = "CC" in os.environ or "CXX" in os.environ
+    if os.environ.get("PRODHA_PLAIN_BUILDS") == "1" or has_other_compiler or not re.fullmatch(r"[\w./-]+", str(ROOT)):
+        return {}
+    target = json.loads(subprocess.run([swift, "-print-target-info"], stdout=subprocess.PIPE, check=True).stdout)
+    clang = pathlib.Path(target["paths"]["runtimeResourcePath"]).parent.parent / "bin/clang"
+    compiled, options = ROOT / ".build/standard_library.pch", ROOT / ".build/standard_library.cfg"
+    compiled.parent.mkdir(exist_ok=True)
+    # clang accepts the result only under the same language options, so these are SwiftPM's.
+    command = [str(clang), "-target", target["target"]["triple"], STANDARD, "-fblocks", "-fPIC", "-fpch-instantiate-templates",
+               str(ROOT / "Tests/Support/standard_library.hpp"), "-o", str(compiled)]
+    if not clang.exists() or subprocess.run(command, check=False).returncode != 0:
+        return {}
+    options.write_text(f"{STANDARD} -include-pch {compiled}\n")
+    # clang edits its own arguments by this rule, which leaves C and assembler files alone. The # keeps it quiet.
+    return {"CCC_OVERRIDE_OPTIONS": f"#s/^{re.escape(STANDARD)}$/--config={options}/"}
