@@ -15,7 +15,7 @@ extension RaftCore {
         let due = bootstrapDue.take() ?? now + settings.bootstrapWait
         guard hasEmptyDisk, hardState.voterSince == nil, !settings.joins else { return }
         let empty = 1 + links.values.count { $0.emptyDisk }
-        guard empty >= settings.quorum, !links.values.contains(where: \.hasGroup) else { return }
+        guard empty >= settings.quorum, peersWithGroup.isEmpty else { return }
         let areAllPresent = settings.peers.allSatisfy { $0 == settings.id || links[$0] != nil }
         guard areAllPresent || now >= due else {
             bootstrapDue = due
@@ -23,6 +23,14 @@ extension RaftCore {
         }
         changeHardState { $0.voterSince = 0 }
         note(.voteGained(from: 0))
+    }
+
+    /// A vote that was gained for a new group, and never used, must not elect a peer of an older one.
+    mutating func noticeGroup(of peer: PeerID) {
+        peersWithGroup.insert(peer)
+        guard hasEmptyDisk, hardState.voterSince != nil else { return }
+        stopCampaign()
+        changeHardState { $0.voterSince = nil }
     }
 
     /// By how many election timeouts a peer with low priority waits longer before it becomes a candidate.

@@ -103,10 +103,11 @@ public struct RaftCore: Sendable {
     var clocks = ClockOffsets()
     /// When a quorum without data ends its wait for the absent peers; nil unless it waits.
     var bootstrapDue: Instant?
+    /// The peers whose latest greeting showed that a group exists. The end of a link does not disprove that.
+    var peersWithGroup: Set<PeerID> = []
 
     struct Link {
         var emptyDisk: Bool
-        var hasGroup: Bool
     }
 
     /// - Parameters:
@@ -212,7 +213,7 @@ public struct RaftCore: Sendable {
             if peer != settings.id, role == .leader || !isBacklogged { receive(message, from: peer, at: now) }
         case .linkUp(let peer, let emptyDisk, let hasGroup, let remembers):
             noticeLostWrites(remembered: remembers, by: peer, at: now)
-            linkUp(peer, Link(emptyDisk: emptyDisk, hasGroup: hasGroup || remembers != .none), at: now)
+            linkUp(peer, Link(emptyDisk: emptyDisk), hasGroup: hasGroup || remembers != .none, at: now)
         case .linkDown(let peer): linkDown(peer, at: now)
         case .propose(let proposals): propose(proposals, at: now)
         case .persisted(let sequence): persisted(through: sequence, at: now)
@@ -287,9 +288,10 @@ public struct RaftCore: Sendable {
         }
     }
 
-    private mutating func linkUp(_ peer: PeerID, _ link: Link, at now: Instant) {
+    private mutating func linkUp(_ peer: PeerID, _ link: Link, hasGroup: Bool, at now: Instant) {
         guard peer != settings.id else { return }
         links[peer] = link
+        if hasGroup { noticeGroup(of: peer) } else { peersWithGroup.remove(peer) }
         entriesSent = nil
         bootstrapIfNew(at: now)
         switch role {

@@ -31,12 +31,34 @@ import Testing
         #expect(!core.isVoter)
     }
 
+    @Test func aGroupThatWasSeenCountsUntilItsPeerReturnsWithoutData() {
+        var core = metAnEmptyPeer()
+        _ = core.step(.linkUp(PeerID(1), emptyDisk: false, hasGroup: true, remembers: .none), at: Self.start)
+        for peer in [1, 2] { _ = core.step(.linkDown(PeerID(peer)), at: Self.start) }
+        _ = core.step(.linkUp(PeerID(2), emptyDisk: true, hasGroup: false, remembers: .none), at: Self.start)
+        let later = Self.start + Self.wait * 2
+        run(&core, until: later)
+        let hasBegunAGroup = core.isVoter
+        #expect(!hasBegunAGroup)
+        _ = core.step(.linkUp(PeerID(1), emptyDisk: true, hasGroup: false, remembers: .none), at: later)
+        #expect(core.isVoter)
+    }
+
     @Test func anEmptyQuorumBeginsAGroupWhenItHasWaitedForTheOthers() {
         var core = metAnEmptyPeer()
         run(&core, until: Self.start + (Self.wait - .milliseconds(1)))
         #expect(!core.isVoter)
         run(&core, until: Self.start + Self.wait)
         #expect(core.isVoter)
+    }
+
+    @Test func anUnusedVoteForANewGroupEndsWhenAnOlderGroupAppears() {
+        var core = metAnEmptyPeer()
+        let later = Self.start + Self.wait
+        run(&core, until: later)
+        let hadVote = core.isVoter
+        _ = core.step(.linkUp(PeerID(1), emptyDisk: false, hasGroup: true, remembers: .none), at: later)
+        #expect([hadVote, core.isVoter] == [true, false])
     }
 
     @Test func emptyPeersThatAreAllPresentBeginAGroupAtOnce() {
