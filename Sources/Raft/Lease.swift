@@ -86,18 +86,21 @@ extension RaftCore {
 
     var leaseGrant: Duration { leaseLength.stretched(byDrift: settings.maxClockDrift) }
 
-    /// How long the leader keeps the long lease after the short one has expired once.
+    /// How long the leader keeps a longer lease after the short one has expired.
     private static let longLeasePeriod = Duration.seconds(600)
 
-    /// Switches to the long lease when answers are too slow for the short one, and back after `longLeasePeriod`.
+    /// Lengthens the lease when answers are too slow for it, and goes back after `longLeasePeriod`. The long lease can cost a
+    /// successor a second block, so half as much again comes first, as long as that would have bridged the silence.
     mutating func fitLease(at now: Instant) {
         shortenLeaseOfSlowElection(at: now)
         if let shorter = shorterLease, now - shorter.until > Self.longLeasePeriod {
             (leaseLength, shorterLease) = (shorter.length, nil)
         }
         guard leaseLength < settings.leaseLength, leaseAnnounced, lease(at: now) == .expired else { return }
-        shorterLease = (leaseLength, now)
-        leaseLength = settings.leaseLength
+        let short = shorterLease?.length ?? leaseLength
+        let medium = min(short * 3 / 2, settings.leaseLength)
+        let fitting = quorumRound().map { now - $0 < medium } == true ? medium : settings.leaseLength
+        if fitting > leaseLength { (leaseLength, shorterLease) = (fitting, (short, now)) }
     }
 
     mutating func giveGrant(_ length: Duration, at now: Instant) {
