@@ -92,6 +92,11 @@ public struct RegionWatch: Sendable {
             let head = bindingHead(of: report, state), head != last.id
         else { return false }
         let hasMadeBlocks = head != report.inherited
+        // Each of them sees the other's rival, and exactly one must give way.
+        let isOwnBlockReported = state.provisional == nil && last.id != state.region.inherited
+        if hasMadeBlocks, isOwnBlockReported, head.blockNumber == last.number {
+            return head.hex < last.id.hex
+        }
         if hasMadeBlocks { return head.blockNumber >= last.number }
         let isIdle = !isActive || state.isStartingByItself
         return isIdle && !isOtherActive && head.blockNumber > last.number

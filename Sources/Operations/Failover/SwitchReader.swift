@@ -19,6 +19,8 @@ struct SwitchReader {
     /// The block after `base`, and the peer that supplied it. A follower is independent of the block's producer.
     private(set) var first: (block: LoggedBlock, source: PeerTarget, isIndependent: Bool)?
 
+    private static let withoutReport = Reading.silent("its leader gives no report of the region")
+
     mutating func read(for engine: RegionSwitch) -> (from: Reading, to: Reading) {
         let waitForOld = groups[.from]?.startLook(untilHeld: nil)
         let waitForNew = groups[.to]?.startLook(untilHeld: engine.step == .hold ? engine.lastBlock : nil)
@@ -31,7 +33,7 @@ struct SwitchReader {
             // The activation must carry the bytes of the old region's last block.
             if let head = facts.head, facts.activity != .active { fetch(head, from: [.from]) }
             let report = looks[.from]?.leader.flatMap { try? inspector.document(Endpoints.region, of: $0.target) }
-            from = report.map { .facts(facts.adding($0)) } ?? .silent("its leader gives no report of the region")
+            from = report.map { .facts(facts.adding($0)) } ?? Self.withoutReport
         }
         let to = reading(.to)
         guard case .facts(var facts) = to, let look = looks[.to], let leader = look.leader else { return (from, to) }
@@ -41,6 +43,8 @@ struct SwitchReader {
         let needsReport = facts.openSwitch == nil || isActivated
         let report = needsReport ? try? inspector.document(Endpoints.region, of: leader.target) : nil
         if let report { facts = facts.adding(report) }
+        let needsFinalHead = engine.goal == .forward && !engine.fromIsLost && !isActivated
+        if report == nil, needsReport, needsFinalHead { return (from, Self.withoutReport) }
         if isActivated {
             if let report, report.activatedEpoch == facts.activatedEpoch { base = report.base }
             if let base { fetch(base, from: [.to, .from]) }

@@ -84,6 +84,14 @@ extension LoggedBlock {
 }
 
 @Suite struct FailoverRunnerTests {
+    @Test func aPlannedSwitchDoesNotBeginWithoutTheNewRegionsReport() async throws {
+        let fakes = try await FakeRegions()
+        fakes.change { $0.regions["west"]?.givesReport = false }
+        let outcome = try await Operator(fakes)(planned)
+        #expect(outcome.message.contains("no report"), "\(outcome)")
+        #expect(fakes.world.changes.isEmpty && fakes["east"].standing == .active)
+    }
+
     @Test(arguments: ["disk is full", "clock is", "has no vote"])
     func aFaultOfTheNewRegionRefusesASwitchUntilItIsAccepted(words: String) async throws {
         let fakes = try await FakeRegions()

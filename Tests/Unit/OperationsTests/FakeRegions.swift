@@ -50,6 +50,7 @@ final class FakeRegions: Sendable {
         var operations: Set<String> = []
         var leader = 1
         var isSilent = false
+        var givesReport = true
         var nodeosHead: UInt32?
         /// What peer 3 reports for the checks.
         var evidence: StatusDocument.Evidence?
@@ -326,6 +327,7 @@ final class FakeRegions: Sendable {
                 .ok, BlockDocument(blockNum: block.number, blockID: block.id, block: HexBytes(block.bytes)).json())
         }
         if request.path.hasSuffix("/region") {
+            guard state.givesReport else { return error(.busy) }
             var document = report(region, id, state)
             if !world.tellsBase { document.base = nil }
             return .json(.ok, document.json())

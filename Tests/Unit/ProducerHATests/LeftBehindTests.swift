@@ -57,6 +57,24 @@ import Vocabulary
         #expect(!state.isStartingByItself)
     }
 
+    @Test(arguments: [RegionActivity.active, .standby]) func ofTwoRivalsWithOneEpochAndHeightOnlyTheHigherIDGivesWay(
+        activity: RegionActivity
+    ) throws {
+        var state = try stopped().state
+        state.region.activity = activity
+        for digit in ["0", "f"] {
+            let digest = try #require(Checksum256(hex: String(repeating: digit, count: 64)))
+            let west = RegionReport(
+                name: "west", epoch: 51, activity: .standby, activatedEpoch: state.region.activatedEpoch,
+                isCurrent: true,
+                head: BlockID(number: 100, digest: digest), inherited: state.region.inherited)
+            var watch = RegionWatch(others: ["west"])
+            watch.hear(west, from: PeerID(4), at: Instant(nanoseconds: 0))
+            let winners = [watch.activated(after: state), watch.winnerOfTie(with: state)].map { $0?.name }
+            #expect(winners == (digit == "0" ? ["west", "west"] : [nil, nil]))
+        }
+    }
+
     @Test func aThirdRegionsHigherBlockBindsTheContinuation() throws {
         var watch = RegionWatch(others: ["north", "west"])
         let (lower, higher) = (BlockID(number: 110, digest: .zero), BlockID(number: 120, digest: .zero))
