@@ -65,6 +65,6 @@ struct StatusTable {
 
     /// Lines below the row of a peer.
     private func remark(_ text: String) -> [String] {
-        wrapped(text, width: max(10, width - 4), indent: 2).map { String((spaces(4) + $0).prefix(width)) }
+        wrapped(text, width: max(4, width - 4), indent: 2).map { spaces(4) + $0 }
     }
 }

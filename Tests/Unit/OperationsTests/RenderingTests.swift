@@ -195,6 +195,15 @@ private enum Scene: String, CaseIterable {
         }
     }
 
+    @Test func aLongPathBelowARowStaysWhole() {
+        let path = String(repeating: "/folder", count: 12)
+        var nodeos = StatusDocument.Nodeos(http: "http://127.0.0.1:8888", reachable: true, condition: "well")
+        nodeos.problem = "cannot read \(path)"
+        let view = ClusterView(Inspection(reports: [PeerFixture.leader { $0.nodeos = nodeos }.report]))
+        let lines = StatusScreen(width: 60).lines(view).filter { $0.contains("/folder") }
+        #expect(!lines.isEmpty && lines.allSatisfy { $0.contains(path) })
+    }
+
     @Test func twoRegionsOfFiveFitOnOneScreen() {
         #expect(StatusScreen(width: 80).lines(Scene.fiveByTwo.view).count < 24)
     }
