@@ -86,16 +86,15 @@ func tlsReason(_ error: any Error) -> String {
     guard let mark = text.firstRange(of: "OPENSSL_internal:") else { return text }
     let name = text[mark.upperBound...].prefix { $0.isLetter || $0.isNumber || $0 == "_" }
     let reason = name.lowercased().replacing("_", with: " ")
-    if name == "CERTIFICATE_VERIFY_FAILED" {
+    switch TLSFailure(error) {
+    case .otherCertificateInvalid:
         return
             "the other side's certificate has expired, is not valid yet (compare the clocks), is of an authority that is not trusted, or is limited to other uses: "
             + "a peer's needs serverAuth and clientAuth, or no extendedKeyUsage"
+    case .ownCertificateRefused: return "the other side does not accept this peer's certificate (\(reason))"
+    case .otherSideIsPlain: return "the other side does not speak TLS"
+    case nil: return reason
     }
-    if name.contains("ALERT"), name.contains("CERTIFICATE") || name.contains("UNKNOWN_CA") {
-        return "the other side does not accept this peer's certificate (\(reason))"
-    }
-    if name == "WRONG_VERSION_NUMBER" { return "the other side does not speak TLS" }
-    return reason
 }
 
 /// The properties of this peer's own certificate that are checked and monitored.

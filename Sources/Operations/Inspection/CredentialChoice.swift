@@ -4,6 +4,7 @@ import API
 import FoundationEssentials
 import HTTP
 import NIOConcurrencyHelpers
+import Transport
 
 // The fuzzers build this module without TLS; they make no calls.
 #if canImport(NIOSSL)
@@ -139,20 +140,16 @@ public struct CredentialChoice: Hashable, Sendable {
             case is NIOSSLError, is BoringSSLError: break
             default: return nil
             }
-            let text = "\(error)"
+            switch TLSFailure(error) {
             // With TLS 1.3 this alert arrives after the handshake, but before the server reads the request.
-            if text.contains("ALERT"), text.contains("CERTIFICATE") || text.contains("UNKNOWN_CA") {
-                return .certificateRefused("it does not take this certificate; see --cert")
-            }
-            if text.contains("CERTIFICATE_VERIFY_FAILED") {
+            case .ownCertificateRefused: return .certificateRefused("it does not take this certificate; see --cert")
+            case .otherCertificateInvalid:
                 return .handshake(
                     "its certificate has expired, is not valid yet (compare the clocks), or is not trusted; see --cacert"
                 )
+            case .otherSideIsPlain: return .handshake("it does not speak TLS; try http")
+            case nil: return .handshake("TLS failed: \(String(describing: error).prefix(200))")
             }
-            if text.contains("WRONG_VERSION_NUMBER") || text.contains("HTTP_REQUEST") {
-                return .handshake("it does not speak TLS; try http")
-            }
-            return .handshake("TLS failed: \(text.prefix(200))")
         }
     }
 #endif
