@@ -45,7 +45,7 @@ public enum Step: String, CaseIterable, Hashable, Sendable {
         case .look: "asks \(leaders)"
         case .begin: "writes into \(logs) that the switch has begun; no other one can begin"
         case .catchUp: "waits until the nodeos of \(new) are close behind the head of \(old), which still produces"
-        case .stop: "makes \(old) standby: its last block is signed and committed, and it signs no more"
+        case .stop: "makes \(old) standby: its last block is signed and committed, and it stops signing"
         case .hold: "waits until a quorum of the nodeos of \(new) hold the last block of \(old)"
         case .handOver: "records that \(old) may start again only if \(new) can no longer start"
         case .activate: "makes \(new) active, to go on from that block"

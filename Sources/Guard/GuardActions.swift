@@ -40,7 +40,7 @@ extension NodeosGuard {
         /// Read the committed block of this height, and report it with `loaded` within seconds.
         case load(height: UInt32)
         case perform(ReplicaWork)
-        /// Propose this change, with which the group gives way to a survivor.
+        /// Propose this change, with which the region becomes standby for a survivor.
         case standBy(RegionChange)
         /// Send `report` to this peer, or else to all.
         case sendReport(to: PeerID?)

@@ -134,7 +134,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
             isBlind: isForced || activity != .active || followsForcedSwitch)
     }
 
-    /// A planned switch needs no answer of the other regions, so this one may never have heard what a forced one has lost.
+    /// This planned switch skips the epoch of a forced one. The region may never have heard which of its blocks were lost then.
     private var followsForcedSwitch: Bool { switchID != nil && epoch / forcedEpochs > expects / forcedEpochs }
 
     /// The oldest format that can hold this change. Version 2 added the operator, and version 3 other regions.

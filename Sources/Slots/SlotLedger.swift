@@ -259,8 +259,8 @@ package struct SlotLedger: Sendable {
         chain.saw(head: block, isPublic: isPublic)
     }
 
-    /// - Parameter trustsOwnTurn: otherwise a block counts as kept only when nodeos has one of a later turn. Until then, the
-    ///   other producers may never have got it.
+    /// - Parameter trustsOwnTurn: count the blocks of nodeos's current turn as kept, too. Usually they wait for a block of a
+    ///   later turn, because the other producers may never have got them.
     private mutating func judgeByChain(until end: UInt32, trustsOwnTurn: Bool = false) {
         guard let first = next, max(first, accounts.start) < end else { return }
         next = max(first, accounts.start, end - min(end, Self.longestGap))

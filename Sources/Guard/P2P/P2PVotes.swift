@@ -58,8 +58,8 @@ package struct P2PVotes {
         if reached.count > Self.recentBlocks { reached.removeFirst() }
     }
 
-    /// Whether every vote for this block that nodeos has got, and may pass on, is still in `arrivals`. None of them came long
-    /// before a moment at which nodeos was below the block.
+    /// Whether `arrivals` still has every vote for this block that nodeos may pass on. nodeos keeps an early vote only for
+    /// `longestRelay`, so forgotten votes do not matter if nodeos was still below the block after that time.
     private func remembersVotes(for block: BlockID) -> Bool {
         guard let forgottenUntil else { return true }
         guard let before = reached.last(where: { $0.number < block.blockNumber }) else { return false }

@@ -309,7 +309,7 @@ extension Acceptance {
                 let others = cluster.others(than: old)
                 network.separate([old], by: .hold)
                 let new = try await cluster.leader(among: others)
-                try await eventually("the old one knows that it leads no more") {
+                try await eventually("the former leader has stepped down") {
                     try await old.status()["raft.role"]?.string != "leader"
                 }
                 var runner = CommandRunner(cluster)

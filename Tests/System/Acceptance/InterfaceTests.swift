@@ -32,7 +32,7 @@ extension Acceptance {
                 let first = cluster.peers[0]
                 try await first.startAndServe()
                 let nobody = ["live": 200, "ready": 503, "leader": 503]
-                try await always("alone, it is alive and no more") { try await health(first) == nobody }
+                try await always("alone, it only reports liveness") { try await health(first) == nobody }
                 try checkMetrics(try await first.get("/metrics"))
 
                 try await cluster.start(Array(cluster.peers[1...]))
@@ -53,7 +53,7 @@ extension Acceptance {
                 for peer in cluster.peers[1...] {
                     try await peer.kill()
                 }
-                try await eventually("left alone, it is alive and no more") { try await health(first) == nobody }
+                try await eventually("left alone, it only reports liveness") { try await health(first) == nobody }
                 try checkMetrics(try await first.get("/metrics"))
             }
         }

@@ -354,7 +354,7 @@ extension Acceptance {
                 try await restarted.kill()
                 try await restarted.startAndServe()
                 for peer in regions.east.peers {
-                    try await eventually("peer \(peer.id) knows that east gave way") {
+                    try await eventually("peer \(peer.id) knows that east was superseded") {
                         try await peer.status()["production.superseded.by"]?.string == "west"
                     }
                     try await peer.get(head).error(404, "block_not_found")
