@@ -194,9 +194,3 @@ package struct NodeosGuard {
         checkFinalizer(facts)
     }
 }
-
-/// Nil stands for never.
-func earlier(_ one: Instant?, _ other: Instant?) -> Instant? {
-    guard let one, let other else { return one ?? other }
-    return min(one, other)
-}

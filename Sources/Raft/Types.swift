@@ -64,6 +64,12 @@ public struct Instant: Hashable, Comparable, Sendable {
     }
 }
 
+/// Nil stands for never.
+package func earlier(_ one: Instant?, _ other: Instant?) -> Instant? {
+    guard let one, let other else { return one ?? other }
+    return min(one, other)
+}
+
 extension Duration {
     public var inNanoseconds: Int64 {
         components.seconds * 1_000_000_000 + components.attoseconds / 1_000_000_000

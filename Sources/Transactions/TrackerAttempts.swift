@@ -5,6 +5,11 @@ import Raft
 
 /// Sends waiting transactions to the leader's nodeos, and decides from its responses whether to send them again.
 extension TransactionTracker {
+    /// Limit for nodeos's response. A paused nodeos does not respond at all.
+    public static let nodeosTime = Duration.seconds(5)
+    /// Limit for the response if the transaction goes through the leader.
+    public static let peerTime = Duration.milliseconds(5500)
+
     /// The current leader, and the state of flow control towards it.
     struct Destination {
         let leader: Leader
@@ -44,15 +49,13 @@ extension TransactionTracker {
     /// When a queued transaction can be sent, unless it waits for a leader or a response.
     var nextSending: Instant? {
         guard let destination, !queue.isEmpty || !pacedQueue.isEmpty else { return nil }
-        return destination.pausedUntil ?? (destination.hasRoom(bounds) ? nextPacedAt : nil)
+        return destination.pausedUntil ?? (destination.hasRoom(bounds) ? pace.next : nil)
     }
 
     private mutating func takeQueued(_ now: Instant) -> Key? {
-        guard now >= nextPacedAt ?? now, let key = pacedQueue.popFirst() else { return queue.popFirst() }
+        guard pace.allows(at: now), let key = pacedQueue.popFirst() else { return queue.popFirst() }
         guard let bytes = entries[key]?.body.count else { return key }
-        let earliest = now + (.zero - bounds.repetitionBurst)
-        nextPacedAt =
-            max(nextPacedAt ?? earliest, earliest) + bounds.repetitionPacePerByte * max(bytes, bounds.cheapBytes)
+        pace.charge(bounds.repetitionPacePerByte * max(bytes, bounds.cheapBytes), at: now)
         return key
     }
 

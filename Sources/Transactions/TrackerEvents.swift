@@ -169,8 +169,6 @@ extension TransactionTracker {
         public var cheapBytes = 4 << 10
         /// 4 MB a second take about an eighth of nodeos's main thread.
         public var repetitionPacePerByte = Duration.nanoseconds(250)
-        /// Unused time that may be caught up on.
-        public var repetitionBurst = Duration.milliseconds(50)
         /// How long a transaction is kept if no block decides about it: the hour that most chains let it live, and
         /// ten minutes for a block to become irreversible. Afterwards it is unknown.
         public var longestWait = Duration.seconds(4200)

@@ -93,7 +93,7 @@ public struct TransactionTracker: Sendable {
     var queue: Deque<Key> = []
     /// Costly repetitions: see `Bounds.cheapBytes`.
     var pacedQueue: Deque<Key> = []
-    var nextPacedAt: Instant?
+    var pace = Pace(burst: .milliseconds(50))
     private(set) var alarms = Heap<Alarm>()
     var expired: [TransactionID: Expired] = [:]
     var expiredInOrder: Deque<TransactionID> = []
@@ -123,11 +123,7 @@ public struct TransactionTracker: Sendable {
     }
 
     /// When `step(.tick)` must be called, if no other event comes before.
-    public var nextWake: Instant? {
-        let alarm = alarms.min?.at
-        guard let nextSending else { return alarm }
-        return min(alarm ?? nextSending, nextSending)
-    }
+    public var nextWake: Instant? { earlier(alarms.min?.at, nextSending) }
 
     public mutating func step(_ event: Event, at now: Instant) -> [Action] {
         switch event {

@@ -41,16 +41,12 @@ struct P2PFrameReader {
 
     /// How much of the stream's next part can be read so that at most `most` messages that are `isUpkeep` begin in it.
     func length(of chunk: ByteBuffer, withUpkeep most: Int) -> Int {
-        func size(at offset: Int, in buffer: ByteBuffer) -> Int? {
-            buffer.getInteger(at: buffer.readerIndex + offset, endianness: .little, as: UInt32.self)
-                .map { Self.lengthBytes + Int($0) }
-        }
-        guard let begun = bufferedBytes == 0 ? 0 : long?.size ?? size(at: 0, in: partial) else {
+        guard let begun = bufferedBytes == 0 ? 0 : long?.size ?? Self.claimedSize(in: partial) else {
             return min(Self.lengthBytes - bufferedBytes, chunk.readableBytes)
         }
         var (end, count) = (begun - bufferedBytes, 0)
         while count < most {
-            guard let size = size(at: end, in: chunk),
+            guard let size = Self.claimedSize(in: chunk, at: end),
                 let code = chunk.getInteger(at: chunk.readerIndex + end + Self.lengthBytes, as: UInt8.self)
             else { return chunk.readableBytes }
             if P2PMessageType(code: UInt32(code)).isUpkeep { count += 1 }
@@ -129,13 +125,20 @@ struct P2PFrameReader {
         return unread.readableBytes == 0 ? ByteBuffer() : ByteBuffer(buffer: unread)
     }
 
-    /// The size of the first frame in `buffer`, including its length field; nil if that field is incomplete.
+    /// The size of a frame, including its length field; nil if that field is incomplete.
+    private static func claimedSize(in buffer: ByteBuffer, at offset: Int = 0) -> Int? {
+        buffer.getInteger(at: buffer.readerIndex + offset, endianness: .little, as: UInt32.self)
+            .map { lengthBytes + Int($0) }
+    }
+
+    /// The claimed size of the first frame, which must be within the limits.
     private func frameSize(_ buffer: ByteBuffer) throws(P2PLinkError) -> Int? {
-        guard let length = buffer.peekInteger(endianness: .little, as: UInt32.self) else { return nil }
+        guard let size = Self.claimedSize(in: buffer) else { return nil }
+        let length = UInt32(size - Self.lengthBytes)
         guard length > 0 else { throw .badStream(.empty) }
         let limit = maxEarlyFrameBytes ?? maxFrameBytes
         guard length <= limit else { throw .badStream(.oversized(length: length, limit: limit)) }
-        return Self.lengthBytes + Int(length)
+        return size
     }
 }
 

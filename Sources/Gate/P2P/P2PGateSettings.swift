@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Guard
 import NIOCore
 import Pacing
 
@@ -83,7 +84,7 @@ public struct P2PLimits: Sendable {
     /// The pause between attempts to reach the local nodeos: from the first to the last value, doubling.
     var probePause: ClosedRange<Duration> = .milliseconds(50)...(.milliseconds(500))
     /// How long links wait at most for a nodeos that accepts connections, until its production state is known.
-    var readyTime: Duration = .seconds(5)
+    var readyTime = NodeosGuard.longestWaitOfLinks
     /// How often the names of members and peers are looked up.
     var lookUpInterval: Duration = .seconds(10)
     /// How often these limits are checked, and the gate reports to its owner.

@@ -6,6 +6,9 @@ import ProducerHA
 // Gives `P2PGateRule` its facts. All of them come from memory.
 
 extension NodeosGuard {
+    /// After a start of the peer or of nodeos, links wait so long at most for `takesBlocksFromOutside`.
+    package static let longestWaitOfLinks = Duration.seconds(5)
+
     /// nodeos is known to be paused or to produce, so the gate would not have to drop blocks for it.
     package var takesBlocksFromOutside: Bool {
         // The headers that are still wanted may prove blocks that would be held back now.

@@ -52,13 +52,13 @@ package struct ProofQueue {
     fileprivate var runs: Deque<Run> = []
     fileprivate var names: [Naming] = []
     fileprivate var question: Question?
-    fileprivate var nextRunAt: Instant?
+    fileprivate var pace = Pace(burst: runBurst)
 
     package init() {}
 
     /// When `advanceProofs` must be called at the latest.
     package var nextWake: Instant? {
-        earlier(names.first?.deadline, runs.isEmpty || question != nil ? nil : nextRunAt)
+        earlier(names.first?.deadline, runs.isEmpty || question != nil ? nil : pace.next)
     }
 
     /// Spring votes for a block just before it can report its header.
@@ -105,7 +105,7 @@ extension NodeosGuard {
             run.blocks.answered(header?.id, at: height)
             enqueue(run, facts)
         case (.irreversible(let height, let run), _):
-            proofs.nextRunAt = facts.now + ProofQueue.pauseAfterFailure
+            proofs.pace.pause(until: facts.now + ProofQueue.pauseAfterFailure)
             guard facts.now - run.since >= ProofQueue.runWait else { return enqueue(run, facts) }
             actions.append(
                 .verdict(.failed(run.ticket, reason: "the local nodeos does not confirm its block \(height)")))
@@ -161,13 +161,12 @@ extension NodeosGuard {
     }
 
     private mutating func nextRunQuestion(_ facts: Facts) -> NodeosRequest? {
-        if let next = proofs.nextRunAt, facts.now < next { return nil }
+        guard proofs.pace.allows(at: facts.now) else { return nil }
         while let run = proofs.runs.popFirst() {
             guard let height = decide(run, facts) else { continue }
-            let earliest = facts.now + (.zero - ProofQueue.runBurst)
-            let pace = max(ProofQueue.runPace, ProofQueue.blockPace * run.blocks.count)
-            let next = max(proofs.nextRunAt ?? earliest, earliest) + pace
-            (proofs.question, proofs.nextRunAt) = (.irreversible(height, run), next)
+            let cost = max(ProofQueue.runPace, ProofQueue.blockPace * run.blocks.count)
+            proofs.pace.charge(cost, at: facts.now)
+            proofs.question = .irreversible(height, run)
             return .headerAt(height)
         }
         return nil

@@ -61,7 +61,10 @@ extension Group {
     var linkedPeers: Int { links?.timings.count ?? 0 }
 
     /// See `ClockLead`.
-    var clockLead: Duration? { ClockLead.of(links: links?.links ?? [:]) }
+    var clockLead: Duration? {
+        ClockLead.of(
+            (links?.timings ?? []).compactMap { link in link.clockOffset.map { ($0, link.roundTrip ?? .zero) } })
+    }
 
     // MARK: - The log
 

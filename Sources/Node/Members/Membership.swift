@@ -144,9 +144,7 @@ final class Membership {
     }
 
     private func renewTermIfAwaited(_ now: Instant) {
-        var facts = transfers.facts
-        facts.isHandingOver = isTransferring
-        guard renewal.isDue(group.replica, facts, at: now) else { return }
+        guard transfers.transferOperation == nil, renewal.isDue(group.replica, transfers.facts, at: now) else { return }
         if let attachment { attachment.handle(.request(.drain(.renewTerm))) } else { group.handle(.renewTerm) }
     }
 

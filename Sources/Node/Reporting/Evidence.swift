@@ -26,7 +26,7 @@ extension PeerSnapshot {
         evidence.forbiddenByFile = replica.isForbidden()
         evidence.diskBlocked = replica.raft.storageIsBlocked || replica.raft.isBacklogged
         evidence.peersOfOtherGroups = links.filter(\.value.isOfAnotherGroup).map(\.key.value).sorted()
-        evidence.clockOffsetMS = ClockLead.of(links: links).map { Milliseconds($0) }
+        evidence.clockOffsetMS = clockLead.map { Milliseconds($0) }
         evidence.disk = probes.files.disk
         evidence.nodeosDisks = probes.files.nodeosDisks
         evidence.diskThreshold = configuration.nodeos.diskThreshold
@@ -52,12 +52,6 @@ extension Configuration {
             all.append((.keosd, url.endpoint))
         }
         return all.compactMap { kind, address in address.flatMap { $0.isLoopback ? nil : .init(kind, at: "\($0)") } }
-    }
-}
-
-extension ClockLead {
-    static func of(links: [PeerID: LinkStatus]) -> Duration? {
-        of(links.values.compactMap { link in link.clockOffset.map { ($0, link.roundTrip ?? .zero) } })
     }
 }
 

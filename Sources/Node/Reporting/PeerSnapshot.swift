@@ -48,6 +48,7 @@ struct PeerSnapshot {
     let certificates: OwnCertificates
     let replica: Replica
     let links: [PeerID: LinkStatus]
+    let clockLead: Duration?
     let lastContact: [PeerID: Instant]
     /// See `Group.visibleObstacle`.
     let obstacle: CanProduceReason?
@@ -77,7 +78,8 @@ extension RunningPeer {
         return PeerSnapshot(
             now: now, time: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()), settings: node.settings,
             configuration: live.configuration, certificates: live.certificates, replica: node.replica,
-            links: node.links?.links ?? [:], lastContact: reports.lastContact, obstacle: visibleObstacle(at: now),
+            links: node.links?.links ?? [:], clockLead: node.clockLead, lastContact: reports.lastContact,
+            obstacle: visibleObstacle(at: now),
             headAppliedAt: head.appliedAt, missedSlots: slots.ledger, membersInFile: problems.membersInFile,
             otherRegions: regions.documents(at: now), nodeos: attachment.map(snapshot(of:)),
             transactions: .init(

@@ -17,10 +17,6 @@ final class TransactionService {
     typealias Outcome = TransactionTracker.Outcome
     typealias Answer = TransactionTracker.Answer
 
-    /// Limit for nodeos's response. A paused nodeos does not respond at all.
-    static let nodeosTime = TimeAmount.seconds(5)
-    /// Limit for the response if the transaction goes through the leader.
-    static let peerTime = Duration.milliseconds(5500)
     /// Largest response of nodeos, in bytes. Traces may be long.
     static let longestReply = 8 << 20
     /// The most transactions in progress at this peer's nodeos: enough for three peers with the most attempts each.
@@ -290,7 +286,7 @@ final class TransactionService {
         atNodeos += 1
         let term = group.replica.raft.term
         let reply = attachment.client.api.using(http).relay(
-            .POST, call.path, body: ByteBuffer(bytes: body), timeout: Self.nodeosTime,
+            .POST, call.path, body: ByteBuffer(bytes: body), timeout: TimeAmount(TransactionTracker.nodeosTime),
             maxAnswerBytes: Self.longestReply, repetition: .leftToCaller
         ).map {
             NodeosReply(status: Int($0.status.code), body: Array($0.body.readableBytesView))
@@ -327,12 +323,14 @@ final class TransactionService {
     private func forward(_ call: TransactionCall, _ body: [UInt8], to peer: PeerID) -> EventLoopFuture<Outcome> {
         let loop = group.eventLoop
         guard let links = group.links else { return loop.makeSucceededFuture(.notTaken("this peer has no links yet")) }
-        return links.call(PeerCall.transaction(call: call.code, body: body).encoded(), to: peer, timeout: Self.peerTime)
-            .hop(to: group.workers.replyLoop)
-            .map { Outcome(encoded: $0) ?? .unknown("peer \(peer) gave an answer that this one cannot read") }
-            .recover { error in
-                if case CallError.notDelivered = error { return .notTaken("peer \(peer): \(error)") }
-                return .unknown("peer \(peer): \(error)")
-            }.hop(to: loop)
+        return links.call(
+            PeerCall.transaction(call: call.code, body: body).encoded(), to: peer, timeout: TransactionTracker.peerTime
+        )
+        .hop(to: group.workers.replyLoop)
+        .map { Outcome(encoded: $0) ?? .unknown("peer \(peer) gave an answer that this one cannot read") }
+        .recover { error in
+            if case CallError.notDelivered = error { return .notTaken("peer \(peer): \(error)") }
+            return .unknown("peer \(peer): \(error)")
+        }.hop(to: loop)
     }
 }

@@ -89,7 +89,7 @@ final class ChainCheckers {
 
     func stoodBy(hasOtherNodeosProduced: Bool) {
         count("regions that stood by")
-        check(hasOtherNodeosProduced, "no false alarm", "the region gives way to a survivor that does not exist")
+        check(hasOtherNodeosProduced, "no false alarm", "the region becomes standby for a survivor that does not exist")
     }
 
     /// Call this at the end of the run.

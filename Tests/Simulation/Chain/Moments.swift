@@ -160,10 +160,13 @@ public struct Moment: Sendable, CustomStringConvertible {
         },
         // Only its blocks can show the survivor.
         Moment("survivor-is-not-announced", at: [milliseconds(4000)], mostChanges: 2) { plan, absence in
-            plan.makeSole()
-            let start = turn.start + plan.signingTime(ofBlock: 3) + milliseconds(200)
-            plan.interlude = .survivor(from: start, othersReturnAt: start + absence, until: (turn + 4).end)
-            (plan.gatesDial, plan.duration) = (false, (turn + 9).end)
+            plan.leaveSurvivor(in: turn, aloneFor: absence)
+            plan.gatesDial = false
+        },
+        Moment("one-peer-hears-survivor", on: [.leap], at: (0..<8).map { milliseconds(4000 + 50 * $0) }, mostChanges: 3)
+        { plan, absence in
+            plan.leaveSurvivor(in: turn, aloneFor: absence)
+            plan.oneHearsSurvivor = true
         },
         Moment("failed-spare-is-passed-over", at: [milliseconds(2000)]) { plan, offset in
             (plan.hasSilentSpare, plan.duration) = (true, (turn + 8).end)
@@ -201,6 +204,13 @@ extension ChainPlan {
     fileprivate mutating func makeSole() {
         (otherProducers, schedules) = ([], [(Turn(number: 0), [Self.ownProducer])])
         (group.producers, producesOnStaleHead, hasBlockLog) = (.sole, true, true)
+    }
+
+    fileprivate mutating func leaveSurvivor(in turn: Turn, aloneFor absence: Time) {
+        makeSole()
+        let start = turn.start + signingTime(ofBlock: 3) + milliseconds(200)
+        interlude = .survivor(from: start, othersReturnAt: start + absence, until: (turn + 4).end)
+        (oneHearsSurvivor, duration) = (false, (turn + 9).end)
     }
 
     fileprivate mutating func cutOff(at time: Time, for length: Time) {

@@ -163,6 +163,7 @@ final class Peer {
 
     private func runPeriodicTasks() {
         after(milliseconds(1000)) { $0.runPeriodicTasks() }
+        if let id = links.localNode { handle(.p2p(.greeted(as: id))) }
         sendReport(to: nil)
         let facts = facts
         if let replica = process.replica, renewal.isDue(replica, nodeosGuard.handOverFacts(facts), at: now) {

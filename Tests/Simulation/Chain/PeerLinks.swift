@@ -18,15 +18,18 @@ extension Peer {
         /// The peer has started, or nodeos has ended, since the links were last made.
         var awaitsNodeos = true
         var nodeosIsBackSince: Time?
+        /// The node id in nodeos's latest handshake, which is new at each of its starts.
+        var localNode: String?
     }
 
-    /// After a start of either, the gate waits up to 5 s for nodeos to be ready.
+    /// After a start of either, the gate waits for nodeos to be ready.
     var acceptsLinks: Bool {
         guard !process.isStopped, nodeosGuard.status.chainID != nil else { return false }
         guard links.awaitsNodeos else { return true }
         let since = links.nodeosIsBackSince ?? run.timeline.time
         links.nodeosIsBackSince = since
-        links.awaitsNodeos = !nodeosGuard.takesBlocksFromOutside && run.timeline.time - since < milliseconds(5000)
+        let mayWait = run.timeline.time - since < NodeosGuard.longestWaitOfLinks.inNanoseconds
+        links.awaitsNodeos = !nodeosGuard.takesBlocksFromOutside && mayWait
         return !links.awaitsNodeos
     }
 
@@ -57,6 +60,7 @@ extension Peer {
     }
 
     func passOut(_ message: P2PMessage, over port: Port) {
+        if case .handshake = message { links.localNode = "\(nodeos.life)" }
         links.backlogs[port.number, default: []].append(message)
         readBacklog(of: port)
     }

@@ -24,9 +24,6 @@ extension Peer {
 
     typealias Outcome = TransactionTracker.Outcome
 
-    /// The time limits of `TransactionService`.
-    private static let (nodeosTime, peerTime) = (milliseconds(5000), milliseconds(5500))
-
     func handIn(_ transaction: Transaction) {
         let handIn = TransactionTracker.HandIn(
             ticket: UInt64(transaction.number), call: .sendTransaction, body: transaction.body,
@@ -129,7 +126,7 @@ extension Peer {
             isOver = true
             done(peer, outcome)
         }
-        after(Self.peerTime) { end($0, .unknown("no answer")) }
+        after(TransactionTracker.peerTime.inNanoseconds) { end($0, .unknown("no answer")) }
         guard let there = group.delay(from: host, to: leader) else { return }
         run.machines[leader]?.peer?.after(there) { [host] leader in
             leader.execute(transaction) { outcome in
@@ -145,7 +142,7 @@ extension Peer {
             return done(.notTaken("does not produce"))
         }
         let term = machine.replica.raft.term
-        machine.call(timeout: Self.nodeosTime) { [unowned nodeos, unowned run] respond in
+        machine.call(timeout: TransactionTracker.nodeosTime.inNanoseconds) { [unowned nodeos, unowned run] respond in
             run.execute(transaction, at: nodeos) { respond(.success(($0, nodeos.head))) }
         } then: { (peer, result: Result<(NodeosReply, Block), NodeosFailure>) in
             switch result {

@@ -34,6 +34,7 @@ extension ChainPlan {
             .formerProducer(until: start),
             .survivor(from: start, othersReturnAt: back, until: back + random.milliseconds(8000...16_000)),
         ])
+        oneHearsSurvivor = random.pick([false, true])
     }
 }
 
@@ -59,8 +60,7 @@ extension GuardedRun {
                 group.start(host, after: (host == survivor ? end : back) - start)
             }
             spare.resume()
-            guard plan.gatesDial, chain.random.pick([false, true]) else { return }
-            // Only one of the returning machines hears of the survivor's blocks, and it may not become the leader.
+            guard plan.oneHearsSurvivor else { return }
             let others = machines.compactMap(\.self).filter { $0.host != survivor }.dropFirst()
             for (nodeos, port) in chain.own where others.contains(where: { $0.nodeos === nodeos }) {
                 port.cutUntil = end
