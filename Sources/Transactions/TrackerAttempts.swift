@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import DequeModule
 import Raft
 
 /// Sends waiting transactions to the leader's nodeos, and decides from its responses whether to send them again.
@@ -27,7 +26,7 @@ extension TransactionTracker {
         guard new != destination?.leader else { return }
         destination = new.map { Destination(leader: $0, backoff: bounds.firstBackoff) }
         guard let new else { return }
-        (queue, pacedQueue) = ([], [])
+        queue.emptyForNewLeader()
         // Keys are in the order of arrival. What has only had errors goes last.
         for (_, key) in entries.map({ ($1.hasOnlyErrors ? 1 : 0, $0) }).sorted(by: <) {
             if case .sending = entries[key]?.phase { entries[key]?.mayBeHandedIn = true }
@@ -41,22 +40,26 @@ extension TransactionTracker {
     mutating func queueAgain(_ key: Key) {
         guard let entry = entries[key] else { return }
         let isPaced = entry.hasOnlyErrors || entry.body.count > bounds.cheapBytes
+        let keepsFailing = entry.unacceptedAttempts >= bounds.quickAttempts
+        let lane: SendQueue.Lane = keepsFailing ? .failing : isPaced ? .paced : .free
         entries[key]?.phase = .queued
-        entries[key]?.isPaced = isPaced
-        if isPaced { pacedQueue.append(key) } else { queue.append(key) }
+        entries[key]?.lane = lane
+        queue.append(key, to: lane)
+    }
+
+    /// A plain nodeos would execute each request, so a new one need not wait behind other callers' failures.
+    mutating func grantAttempt(to key: Key) {
+        guard let entry = entries[key], entry.unacceptedAttempts >= bounds.quickAttempts else { return }
+        entries[key]?.unacceptedAttempts = bounds.quickAttempts - 1
+        guard entry.phase == .queued else { return }
+        queue.removeAll { $0 == key }
+        queueAgain(key)
     }
 
     /// When a queued transaction can be sent, unless it waits for a leader or a response.
     var nextSending: Instant? {
-        guard let destination, !queue.isEmpty || !pacedQueue.isEmpty else { return nil }
-        return destination.pausedUntil ?? (destination.hasRoom(bounds) ? pace.next : nil)
-    }
-
-    private mutating func takeQueued(_ now: Instant) -> Key? {
-        guard pace.allows(at: now), let key = pacedQueue.popFirst() else { return queue.popFirst() }
-        guard let bytes = entries[key]?.body.count else { return key }
-        pace.charge(bounds.repetitionPacePerByte * max(bytes, bounds.cheapBytes), at: now)
-        return key
+        guard let destination, queue.count > 0 else { return nil }
+        return destination.pausedUntil ?? (destination.hasRoom(bounds) ? queue.nextWake : nil)
     }
 
     mutating func sendQueued(_ now: Instant) {
@@ -66,11 +69,14 @@ extension TransactionTracker {
             destination.pausedUntil = nil
             destination.isProbing = true
         }
-        while destination.hasRoom(bounds), let key = takeQueued(now) {
+        while destination.hasRoom(bounds), let key = queue.take(at: now) {
             guard let entry = entries[key], entry.phase == .queued else { continue }
             let attempt = nextAttempt
             nextAttempt += 1
             entries[key]?.phase = .sending(attempt)
+            entries[key]?.unacceptedAttempts += 1
+            let cost = bounds.repetitionPacePerByte * max(entry.body.count, bounds.cheapBytes)
+            queue.began(attempt, in: entry.lane, cost: cost, at: now)
             attempts[attempt] = key
             destination.inFlight.insert(attempt)
             if entry.mayBeHandedIn { counters.repeated += 1 }
@@ -94,7 +100,8 @@ extension TransactionTracker {
             }
         }
         // The transaction may have been committed before the response arrived.
-        guard let key, entries[key] != nil else { return }
+        guard let key, let lane = entries[key]?.lane else { return queue.ended(attempt, hasFailed: false, at: now) }
+        defer { queue.ended(attempt, hasFailed: entries[key]?.unacceptedAttempts != 0, at: now) }
         switch outcome {
         case .answered(let reply):
             entries[key]?.trouble = nil
@@ -102,7 +109,8 @@ extension TransactionTracker {
         case .notTaken(let why):
             entries[key]?.trouble = why
             entries[key]?.phase = .queued
-            if entries[key]?.isPaced == true { pacedQueue.prepend(key) } else { queue.prepend(key) }
+            entries[key]?.unacceptedAttempts -= 1
+            queue.prepend(key, to: lane)
         case .unknown(let why):
             entries[key]?.trouble = why
             entries[key]?.mayBeHandedIn = true
@@ -140,16 +148,14 @@ extension TransactionTracker {
                 entries[key]?.transaction = nil
             }
             keep(reply, for: key)
-            entries[key]?.mayBeHandedIn = true
-            entries[key]?.wasAccepted = true
+            entries[key]?.noteAcceptance()
             if hasBlocksBeforeIndex(nodeosOf: reply) { entries[key]?.isInNoBlock = true }
             keep(nil, for: key, as: \.refusal)
             answerClients(of: key, .nodeos(reply), waitingFor: .executed)
             if let place = index[id] { return finish(key, in: place, now) }
             scheduleResend(key, now)
         case .duplicate:
-            entries[key]?.mayBeHandedIn = true
-            entries[key]?.wasAccepted = true
+            entries[key]?.noteAcceptance()
             // No block can decide about a transaction whose id is unknown here.
             if entry.id == nil { return giveUp(key, reply, now) }
             scheduleResend(key, now)

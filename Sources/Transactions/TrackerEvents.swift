@@ -164,8 +164,10 @@ extension TransactionTracker {
         public var maxResendDelay = Duration.seconds(24)
         /// The time before a transaction is sent again if it is unknown whether a nodeos received it.
         public var resendDelayIfUnknown = Duration.milliseconds(250)
-        /// A caller sends a body once, but nodeos must read each repetition. So those of longer bodies, and of bodies that
-        /// have only had errors, are paced. Each counts as at least this many bytes.
+        /// After so many attempts in a row that no nodeos has accepted, a transaction waits in `SendQueue.Lane.failing`.
+        public var quickAttempts = 3
+        /// Repetitions of longer bodies, and of bodies that have only had errors, are paced. Each counts as at least this many
+        /// bytes.
         public var cheapBytes = 4 << 10
         /// 4 MB a second take about an eighth of nodeos's main thread.
         public var repetitionPacePerByte = Duration.nanoseconds(250)

@@ -53,8 +53,10 @@ public struct TransactionTracker: Sendable {
         var trouble: String?
         /// It has waited for `Bounds.longestWait`.
         var isOverdue = false
-        /// While it is queued, it waits in `pacedQueue`.
-        var isPaced = false
+        /// Attempts that may have reached a nodeos since one last accepted it.
+        var unacceptedAttempts = 0
+        /// Where it waits while it is queued.
+        var lane = SendQueue.Lane.free
 
         /// In seconds since 1970.
         var expiration: UInt32? { transaction?.expiration }
@@ -64,6 +66,8 @@ public struct TransactionTracker: Sendable {
 
         /// A nodeos may have it, or may be receiving it now.
         var mayBeAtNodeos: Bool { if case .sending = phase { true } else { mayBeHandedIn } }
+
+        mutating func noteAcceptance() { (mayBeHandedIn, wasAccepted, unacceptedAttempts) = (true, true, 0) }
     }
 
     struct Alarm: Comparable {
@@ -90,10 +94,7 @@ public struct TransactionTracker: Sendable {
     var keys: [TransactionID: [Key]] = [:]
     private var tickets: [Ticket: Key] = [:]
     var attempts: [Attempt: Key] = [:]
-    var queue: Deque<Key> = []
-    /// Costly repetitions: see `Bounds.cheapBytes`.
-    var pacedQueue: Deque<Key> = []
-    var pace = Pace(burst: .milliseconds(50))
+    var queue = SendQueue()
     private(set) var alarms = Heap<Alarm>()
     var expired: [TransactionID: Expired] = [:]
     var expiredInOrder: Deque<TransactionID> = []
@@ -172,6 +173,7 @@ public struct TransactionTracker: Sendable {
         guard let key else { return add(handIn, now) }
         if handIn.wait == .executed, let reply = entries[key]?.reply { return answer(handIn.ticket, .nodeos(reply)) }
         attach(handIn, to: key)
+        grantAttempt(to: key)
     }
 
     /// Whoever knows a transaction can send it with wrong signatures, and must not keep the right ones out.
@@ -199,9 +201,9 @@ public struct TransactionTracker: Sendable {
         counters.handedIn += 1
         attach(handIn, to: key)
         setAlarm(Alarm(at: now + bounds.longestWait, target: .overdue(key)))
-        queue.append(key)
+        queue.append(key, to: .free)
         // Drop the keys of entries that finished before they were sent.
-        if queue.count > 2 * entries.count + 64 { queue.removeAll { entries[$0] == nil } }
+        if queue.count > 2 * entries.count + 64 { queue.removeAll { [entries] in entries[$0] == nil } }
     }
 
     private mutating func attach(_ handIn: HandIn, to key: Key) {

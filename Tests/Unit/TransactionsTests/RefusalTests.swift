@@ -86,6 +86,40 @@ extension TransactionTracker.Answer {
         #expect(sizes(stage.step(.tick)) == [long.count])
     }
 
+    /// Two transactions have each had three attempts without an answer. Attempt 7 is on its way.
+    private func stageWithFailures() -> Stage {
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1), body: [1])
+        stage.handIn(2, trx(2), body: [2])
+        for round in 0..<3 as Range<TransactionTracker.Attempt> {
+            for attempt in 2 * round + 1...2 * round + 2 { stage.step(.outcome(attempt, .unknown("too long"))) }
+            stage.now = stage.now + .milliseconds(250)
+            #expect(stage.step(.tick).count == (round < 2 ? 2 : 1))
+        }
+        stage.now = stage.now + .milliseconds(20)
+        return stage
+    }
+
+    @Test func transactionsThatKeepFailingGetATenthOfTheTime() {
+        let stage = stageWithFailures()
+        #expect(stage.step(.outcome(7, .unknown("too long"))) == [])
+        stage.now = stage.now + .milliseconds(180)
+        #expect(stage.tracker.nextWake == stage.now)
+        #expect(stage.step(.tick).count == 1)
+        let actions = stage.step(.leader(stage.leader(3)))
+        #expect(actions == [.resent(2, stage.leader(3)), .send(9, to: PeerID(3), .sendTransaction, body: [1])])
+    }
+
+    @Test func neitherASuccessNorANewRequestWaitsForFailingTransactions() {
+        let stage = stageWithFailures()
+        stage.step(.leader(stage.leader(3)))
+        #expect(stage.handIn(3, trx(2), body: [2]) == [.send(9, to: PeerID(3), .sendTransaction, body: [2])])
+        stage.step(.outcome(9, .unknown("too long")))
+        stage.now = stage.now + .seconds(1)
+        #expect(stage.step(.tick) == [])
+        #expect(stage.step(.outcome(8, executed(1))) == [.send(10, to: PeerID(3), .sendTransaction, body: [2])])
+    }
+
     @Test func aNewLeaderGetsBodiesWithErrorsLast() {
         let stage = Stage(leader: 2)
         let honest = [UInt8](repeating: 1, count: 500_000)

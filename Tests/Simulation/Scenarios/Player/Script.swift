@@ -95,6 +95,7 @@ public struct Script {
                 step(id, .tick)
             }
         case "tick": for id in try words.peers(of: all) { step(id, .tick) }
+        case "suspend": now.wallAhead += try words.duration("how long").inNanoseconds
         case "advance": now = now + (try words.duration("how long"))
         case "campaign":
             let id = try words.number("peer")
