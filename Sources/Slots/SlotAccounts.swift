@@ -25,6 +25,8 @@ package struct SlotAccounts: Sendable {
     /// About an hour among 21 producers. Blocks of older turns are not found to be dropped.
     static let keptTurns = 32
     static let keptGaps = 100
+    /// A minute. Skipped slots that are further ahead count at once.
+    private static let furthestSkip: UInt32 = 120
 
     /// The slot in which the peer started. Slots up to it are listed, but not counted.
     package let start: UInt32
@@ -36,6 +38,9 @@ package struct SlotAccounts: Sendable {
     private(set) var gaps: [SlotGap] = []
     /// The first slot that was missed since the last block.
     private(set) var openSince: UInt32?
+    /// Future slots that a leader with a fast clock has skipped. They are listed, but count only when their time has passed,
+    /// because an activation can still go back to an earlier block.
+    private(set) var skipped: [UInt32: MissedSlotCause] = [:]
 
     init(start: UInt32) { self.start = start }
 
@@ -51,10 +56,20 @@ package struct SlotAccounts: Sendable {
         if turns.count > Self.keptTurns { turns.removeFirst() }
     }
 
-    mutating func miss(_ slot: UInt32, because cause: MissedSlotCause) {
-        set(slot, to: .lost(cause))
+    mutating func miss(_ slot: UInt32, because cause: MissedSlotCause, now: UInt32? = nil) {
+        let isAhead = now.map { slot > $0 && slot - $0 <= Self.furthestSkip } ?? false
+        if isAhead { skipped[slot] = cause } else { set(slot, to: .lost(cause)) }
         list(1, from: slot, because: cause)
     }
+
+    mutating func countSkipped(before end: UInt32) {
+        for (slot, cause) in skipped.sorted(by: { $0.key < $1.key }) where slot < end {
+            skipped[slot] = nil
+            set(slot, to: .lost(cause))
+        }
+    }
+
+    mutating func forgetSkipped() { skipped = [:] }
 
     /// For turns that are too old to be kept. Either all of them are after `start`, or none.
     mutating func miss(turns count: Int, from slot: UInt32, because cause: MissedSlotCause) {

@@ -101,12 +101,15 @@ package struct SlotLedger: Sendable {
     /// - Parameters:
     ///   - block: the entry's block.
     ///   - mayBeDropped: other producers could drop that block, so nodeos will be asked about it.
-    package mutating func saw(_ entry: Entry, _ block: BlockRef?, mayBeDropped: Bool = false) {
+    ///   - now: later slots are in the future; nil if that is unknown.
+    package mutating func saw(_ entry: Entry, _ block: BlockRef?, mayBeDropped: Bool = false, now: UInt32? = nil) {
         lastEntry = (entry.index, entry.term)
         leadership.saw(entry)
         switch entry.kind {
         case .block:
-            if let block { committed(block, as: mayBeDropped ? .committed(block.id, previous: block.previous) : .kept) }
+            if let block {
+                committed(block, as: mayBeDropped ? .committed(block.id, previous: block.previous) : .kept, now)
+            }
         case .region: if let change = RegionChange(encoded: entry.payload) { changed(change) }
         case .settings: group = GroupSettings(encoded: entry.payload)?.groupID
         default: break
@@ -125,9 +128,9 @@ package struct SlotLedger: Sendable {
         }
     }
 
-    private mutating func committed(_ block: BlockRef, as state: TurnRecord.Slot) {
+    private mutating func committed(_ block: BlockRef, as state: TurnRecord.Slot, _ now: UInt32?) {
         let slot = block.slot.slot
-        if duty.accepts(blockIn: slot) { miss(until: slot, horizon: slot) }
+        if duty.accepts(blockIn: slot) { miss(until: slot, horizon: slot, now: now) }
         accounts.set(slot, to: state)
         if slot >= accounts.openSince ?? 0 { accounts.closeGaps(at: place(slot, height: block.number)) }
         (lastBlockSlot, openEnd) = (slot, nil)
@@ -137,6 +140,7 @@ package struct SlotLedger: Sendable {
     }
 
     private mutating func changed(_ change: RegionChange) {
+        accounts.forgetSkipped()
         if service == .surviving, change.activity == .activating { return }
         guard change.activity == .active, !change.isPaused else { return restart(.off) }
         guard service != .off, let first = next else { return restart(.on) }
@@ -169,6 +173,8 @@ package struct SlotLedger: Sendable {
         // The clock may have been set back.
         lastNewsAt = min(lastNewsAt, present)
         let head = chain.head?.slot ?? 0
+        let (byClock, byChain) = (Self.settled(at: present), Self.settled(at: min(head, present)))
+        accounts.countSkipped(before: now.trustsClock ? byClock : byChain)
         if let round = now.round, duty.follow(round, head: head, at: present) {
             if now.log == .complete { missEndOfLastTurn() }
             next = next.map { max($0, present) }
@@ -183,7 +189,6 @@ package struct SlotLedger: Sendable {
         guard service != .off, log != .behind, present - lastNewsAt >= Self.patience else { return }
         if now.trustsClock { next = next ?? max(present, lastBlockSlot &+ 1) }
 
-        let (byClock, byChain) = (Self.settled(at: present), Self.settled(at: min(head, present)))
         if log == .complete, now.hasOpenEntries { return }
         guard log != .complete else { return miss(until: now.trustsClock ? byClock : byChain, horizon: present) }
         chainEnd = byChain
@@ -217,12 +222,14 @@ package struct SlotLedger: Sendable {
 
     /// No block will come for the slots from `next` up to `end`.
     /// - Parameter horizon: the slot of the next block, or else the present one.
-    private mutating func miss(until end: UInt32, horizon: UInt32) {
+    private mutating func miss(until end: UInt32, horizon: UInt32, now: UInt32? = nil) {
         guard let first = next, first < end else { return }
         var slot = max(first, end - min(end, Self.longestGap))
         while slot < end {
             let turnEnd = min(end, TurnRecord.end(of: slot))
-            for own in slot..<turnEnd where duty.contains(own) { accounts.miss(own, because: cause(of: own, horizon)) }
+            for own in slot..<turnEnd where duty.contains(own) {
+                accounts.miss(own, because: cause(of: own, horizon), now: now)
+            }
             slot = missWholeRounds(from: turnEnd, until: end, horizon: horizon)
         }
         next = end

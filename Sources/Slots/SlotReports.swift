@@ -26,7 +26,8 @@ extension SlotLedger {
     /// has had the time for that.
     var endedTurns: [(turn: SettledTurn, isSettled: Bool)] {
         let shown = withUnconfirmed
-        return shown.accounts.turns.filter { $0.end <= shown.next ?? .max }.compactMap { record in
+        let firstOpen = min(shown.next ?? .max, accounts.skipped.keys.min() ?? .max)
+        return shown.accounts.turns.filter { $0.end <= firstOpen }.compactMap { record in
             var turn = record.summary
             if record.end > next ?? .max { turn.kept = nil }
             let isRecent = present - min(present, record.end) < Self.verifyingSlots

@@ -42,6 +42,8 @@ package struct SlotWatch {
     private var question: Question?
     /// After this process has stood still, the leader's old messages arrive first, and make the log seem complete.
     private var catchingUp: Range<UInt32> = 0..<0
+    /// By the clocks of most peers, because this one's may be ahead.
+    private var slotOfNextTick: UInt32?
 
     /// - Parameter start: the slot in which the peer started.
     package init(start: UInt32, _ replica: Replica) {
@@ -61,7 +63,7 @@ package struct SlotWatch {
     package mutating func applied(_ entry: Entry, _ block: BlockRef?, mayBeDropped: Bool) {
         // The slot of a provisional block was not missed.
         let made = block ?? (entry.kind == .block ? try? BlockRef(BlockHeader(parsingPrefixOf: entry.payload)) : nil)
-        ledger.saw(entry, made, mayBeDropped: mayBeDropped)
+        ledger.saw(entry, made, mayBeDropped: mayBeDropped, now: slotOfNextTick ?? ledger.present)
     }
 
     // MARK: - Time
@@ -72,6 +74,9 @@ package struct SlotWatch {
         let newest = nodeos.peers.values.compactMap { $0.chain?.head?.slot.slot }.max() ?? 0
         let isLagging = nodeos.isAmongOthers && Int(newest) - Int(nodeos.status.headTime?.slot ?? 0) > Self.toleratedLag
         let isClockRight = facts.clockLead.map { max($0, .zero - $0) < Self.toleratedClockLead } ?? true
+        let untilNextTick = Duration.seconds(1) - (facts.clockLead ?? .zero)
+        let slots = untilNextTick / .milliseconds(BlockTimestamp.slotMilliseconds)
+        slotOfNextTick = UInt32(clamping: Int(facts.slot) + Int(slots.rounded()))
         let isOtherRegionActive = replica.regions.heard.values.contains {
             $0.report.activity == .active && $0.report.activatedEpoch >= replica.state.region.activatedEpoch
         }

@@ -42,11 +42,11 @@ import Testing
         }
 
         /// Each block's height is its slot.
-        mutating func commit(_ slots: some Sequence<UInt32>, mayBeDropped: Bool = false) throws {
+        mutating func commit(_ slots: some Sequence<UInt32>, mayBeDropped: Bool = false, now: UInt32? = nil) throws {
             for slot in slots {
                 var block = BlockRef(try BlockHeader(parsingPrefixOf: [UInt8].block(on: Self.id(slot - 1), slot: slot)))
                 block.id = Self.id(slot)
-                ledger.saw(Entry(index: 1, term: term, kind: .block), block, mayBeDropped: mayBeDropped)
+                ledger.saw(Entry(index: 1, term: term, kind: .block), block, mayBeDropped: mayBeDropped, now: now)
             }
         }
 
@@ -87,6 +87,20 @@ import Testing
     }
 
     // MARK: - From the log and the clock
+
+    @Test(arguments: [false, true]) func slotsThatAFastClockSkipsCountWhenTheyHavePassedEmpty(areFilled: Bool) throws {
+        var rig = Rig()
+        try rig.commit([12, 23], now: 12)
+        rig.wait(until: 12)
+        #expect(rig.counts.isEmpty && rig.announced.isEmpty)
+        if areFilled {
+            rig.changeRegion(to: .active)
+            try rig.commit(13...22, now: 12)
+        }
+        rig.wait(until: 36)
+        #expect(rig.counts.values.reduce(0, +) == (areFilled ? 0 : 10))
+        #expect(rig.announced.map(\.slots) == [12])
+    }
 
     @Test func turnsAreCountedWhileNoBlockArrives() throws {
         var rig = Rig()
