@@ -17,8 +17,7 @@ public struct NodeosCall<Answer: Sendable>: Sendable {
     let api: NodeosPlugin
     let name: String
     var body = "{}"
-    /// Generous, because nodeos answers no calls while it waits for a signature.
-    var timeout = TimeAmount.seconds(1)
+    var timeout = TimeAmount(NodeosRequest.usualTimeout)
     var maxAnswerBytes = 256 << 10
     /// If set, it is no failure that nodeos lacks the block.
     var answerForUnknownBlock: Answer?
@@ -122,7 +121,8 @@ extension NodeosCall<FeedBlock> {
     /// The whole block, packed.
     public static func rawBlock(_ id: BlockID) -> Self {
         Self(
-            api: .chain, name: "get_raw_block", body: naming(id.hex), timeout: .seconds(2),
+            api: .chain, name: "get_raw_block", body: naming(id.hex),
+            timeout: TimeAmount(NodeosRequest.rawBlockTimeout),
             maxAnswerBytes: SignedBlock.longestJSON
         ) { json in
             let block = try FeedBlock(SignedBlock(json: json).bytes)

@@ -42,6 +42,10 @@ public struct NodeosHeader: Hashable, Sendable {
 
 /// What the guard asks of nodeos. `LocalNodeos` makes the call.
 public enum NodeosRequest: Hashable, Sendable {
+    /// Generous, because nodeos answers no calls while it waits for a signature.
+    package static let usualTimeout = Duration.seconds(1)
+    package static let rawBlockTimeout = Duration.seconds(2)
+
     case info
     /// Whether production is paused. True immediately after a pause, even while nodeos still finishes a block.
     case isPaused

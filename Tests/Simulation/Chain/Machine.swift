@@ -11,8 +11,6 @@ import Simulation
 final class Machine {
     /// One way between two processes.
     static let loopback: Time = 200_000
-    /// The time limit of `NodeosCall`.
-    private static let callTimeout = milliseconds(1000)
 
     let host: Int
     let nodeos: Nodeos
@@ -77,8 +75,10 @@ final class Machine {
             peer?.after(0) { done($0, .success(.done)) }
             return
         }
+        let timeout = if case .rawBlock = request { NodeosRequest.rawBlockTimeout } else { NodeosRequest.usualTimeout }
         call(
-            needsMainThread: nodeos.needsMainThread(for: request), { [nodeos] in $0(nodeos.answer(request)) },
+            needsMainThread: nodeos.needsMainThread(for: request), timeout: timeout,
+            { [nodeos] in $0(nodeos.answer(request)) },
             then: done)
     }
 
@@ -94,7 +94,7 @@ final class Machine {
     /// Calls nodeos over HTTP. A call that has timed out may still be carried out.
     /// - Parameter work: runs in nodeos, and is given the function that responds.
     func call<Answer>(
-        needsMainThread: Bool = true, timeout: Time = callTimeout,
+        needsMainThread: Bool = true, timeout: Duration = NodeosRequest.usualTimeout,
         _ work: @escaping (_ respond: @escaping (Result<Answer, NodeosFailure>) -> Void) -> Void,
         then done: @escaping (Peer, Result<Answer, NodeosFailure>) -> Void
     ) {
@@ -112,7 +112,7 @@ final class Machine {
             guard nodeos.life == life else { return end(.failure(.noAnswer("connection closed"))) }
             nodeos.serve(onMainThread: needsMainThread) { work(end) }
             guard !call.isOver else { return }
-            timeline.after(timeout) {
+            timeline.after(timeout.inNanoseconds) {
                 end(.failure(nodeos.life == life ? .late("no answer in time") : .noAnswer("connection closed")))
             }
         }

@@ -142,7 +142,7 @@ extension Peer {
             return done(.notTaken("does not produce"))
         }
         let term = machine.replica.raft.term
-        machine.call(timeout: TransactionTracker.nodeosTime.inNanoseconds) { [unowned nodeos, unowned run] respond in
+        machine.call(timeout: TransactionTracker.nodeosTime) { [unowned nodeos, unowned run] respond in
             run.execute(transaction, at: nodeos) { respond(.success(($0, nodeos.head))) }
         } then: { (peer, result: Result<(NodeosReply, Block), NodeosFailure>) in
             switch result {
