@@ -387,7 +387,7 @@ extension Check {
             guard !files.changed.isEmpty else { return .passed }
             let step = files.needsRestart ? "restart" : "reload"
             return .it(
-                "needs a \(step) to run with what its files say of \(enumeration(files.changed))",
+                "needs a \(step) to apply the changes to \(enumeration(files.changed))",
                 remedy: "on {host}: systemctl \(step) {service}")
         }
     }

@@ -83,8 +83,9 @@ public struct RegionWatch: Sendable {
     }
 
     /// Two activations of which neither knew the other can have one epoch: two groups start active, or two regions are
-    /// forced. While both are active, neither produces. Afterwards a region gives way if the other has got as far with
-    /// blocks of its own. One that is not producing also gives way to any higher block at which the other has stopped.
+    /// forced. While both are active, neither produces. Afterwards a region gives way if the other has got further with
+    /// blocks of its own, or as far with a lower id. One that is not producing also gives way to any higher block
+    /// at which the other has stopped.
     private static func hasGoneFurther(_ report: RegionReport, than state: GroupState) -> Bool {
         let isTie = report.activatedEpoch == state.region.activatedEpoch
         let (isActive, isOtherActive) = (state.region.activity == .active, report.activity == .active)

@@ -116,7 +116,7 @@ struct Forwarding {
 
     private static func response(_ bytes: [UInt8], from peer: PeerID) -> Response {
         guard let (answer, body) = PeerCall.answer(to: bytes).flatMap({ try? ForwardedAnswer.unpack($0) }) else {
-            return unreachable("peer \(peer) does not take calls by way of another one: update its prodha")
+            return unreachable("peer \(peer) does not accept forwarded calls: update its prodha")
         }
         let headers: HTTPHeaders = answer.contentType.map { ["content-type": $0] } ?? [:]
         return Response(status: HTTPResponseStatus(statusCode: answer.status), headers: headers, body: Array(body))

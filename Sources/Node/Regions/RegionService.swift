@@ -54,8 +54,8 @@ final class RegionService {
                     + "try again in a second, or name it as base")
         case .overtaken(let region, let head):
             throw PlainError(
-                "region \(region) has taken over from this one, and ended at block \(head.blockNumber), \(head.hex): what this "
-                    + "region has beyond is not the chain's; force it, and name the block to go on from as base")
+                "region \(region) has taken over from this one, and ended at block \(head.blockNumber), \(head.hex): "
+                    + "this region's later blocks are not on the chain; force it, and give the starting block as base")
         }
     }
 

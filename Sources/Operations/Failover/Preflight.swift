@@ -121,8 +121,8 @@ public struct Preflight: Sendable {
         if all.count > 1 {
             add(
                 .severalActive, nil, "\(all.count) regions are active: \(enumeration(all.map(\.label)))",
-                "see prodha status; the one with the lower epoch of activation stops by itself, and of equal ones "
-                    + "prodha failover --region NAME --accept-loss says which goes on")
+                "see prodha status; the one with the lower epoch of activation stops by itself. "
+                    + "If the epochs are equal, choose with: prodha failover --region NAME --accept-loss")
             return nil
         }
         guard let old = active.first else {

@@ -203,7 +203,9 @@ extension BrokerTests {
             try broker.resume()
             let stuck = try await value("the first is forgotten") {
                 let session = try TestSession(port: broker.port, queue: "q", prefetch: 10, heartbeat: 2)
-                try await eventually("it opens or ends") { session.events.contains(.opened) || session.closed != nil }
+                try await eventually("the session opens or ends") {
+                    session.events.contains(.opened) || session.closed != nil
+                }
                 return session.closed == nil ? session : nil
             }
             try await stuck.delivered(1)

@@ -344,7 +344,7 @@ extension Acceptance {
                     command[3] = try write(document.text, "silent.json", cluster)
                     let process = try await ChildProcess.start(command, in: cwd, output: output, errors: errors)
                     defer { process.killGroup() }
-                    try await eventually("it asks") { silent.connections > 0 }
+                    try await eventually("the command connects") { silent.connections > 0 }
                     process.send(SIGINT)
                     try #require(try await process.end() == .signal(SIGINT))
                 default:

@@ -198,7 +198,7 @@ extension Acceptance {
                     }
                     try await load.advances(by: 2)
                     for peer in regions.east.peers { peer.send(SIGCONT) }
-                    try await eventually("east gives way") {
+                    try await eventually("east is superseded") {
                         for peer in regions.east.peers
                         where try await peer.status()["production.state"]?.string != "standby" { return false }
                         return true

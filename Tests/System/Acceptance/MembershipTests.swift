@@ -39,7 +39,7 @@ extension Acceptance {
                 }
                 let committed = try chain.next(10)
                 try await cluster.commitThrough(news, committed)
-                try await always("it stays out") {
+                try await always("the peer stays out of the group") {
                     let id = try await old.leaderID()
                     let height = try await old.committedHeight()
                     // Without other peers, it does not know yet that its last block was committed.

@@ -89,7 +89,7 @@ extension Acceptance {
                 }
                 try await cluster.start()
                 try await checkStandby(cluster, next)
-                try await always("it stays so") { try await isStandby(cluster.peers) }
+                try await always("the region stays standby") { try await isStandby(cluster.peers) }
             }
         }
 

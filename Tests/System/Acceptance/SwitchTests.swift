@@ -167,7 +167,7 @@ extension Acceptance {
                         try #require(text.contains("east was given up; ") && text.contains(record), "\(text)")
                     }
                     for peer in regions.east.peers { peer.send(SIGCONT) }
-                    try await eventually("east gives way", within: .seconds(10)) {
+                    try await eventually("east is superseded", within: .seconds(10)) {
                         for peer in regions.east.peers
                         where try await peer.status()["production.state"]?.string != "standby" {
                             return false

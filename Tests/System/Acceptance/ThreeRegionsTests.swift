@@ -97,7 +97,7 @@ extension Acceptance {
                     try #require(lost.output.hasPrefix("north: it has not answered; when it was given up"), "\(lost)")
                     for peer in north.peers { peer.send(SIGCONT) }
                     for peer in north.peers {
-                        try await eventually("north gives way", within: .seconds(10)) {
+                        try await eventually("north is superseded", within: .seconds(10)) {
                             try await peer.status()["production.superseded.by"]?.string == "east"
                         }
                     }
@@ -138,7 +138,7 @@ extension Acceptance {
                     regions.clusters[2], "failover", "--region", "west", "--force", "--accept-loss", "--confirm", "west"
                 )
                 try #require(forced.ending == .exit(0), "\(forced)")
-                try await eventually("east gives way") {
+                try await eventually("east is superseded") {
                     try await regions.east.leader().status()["production.superseded.by"]?.string == "west"
                 }
                 try await eventually("west goes on") {

@@ -42,7 +42,7 @@ import Testing
         try await TestGate.run(node: node.port, members: [isMember ? "127.0.0.1" : "192.0.2.2"]) { gate in
             let wire = try await Wire.dial(gate.groupPort)
             try? await wire.send(Frames.handshake(1))
-            try await eventually("it is decided") { wire.isClosed || node.count == 1 }
+            try await eventually("the gate accepts or closes the link") { wire.isClosed || node.count == 1 }
             #expect(wire.isClosed == !isMember)
         }
         await node.stop()
@@ -54,7 +54,7 @@ import Testing
             try await eventually("the name is looked up") { try await gate.on { !$0.names.addresses.isEmpty } }
             let wire = try await Wire.dial(gate.groupPort)
             try? await wire.send(Frames.handshake(1))
-            try await eventually("it is decided") { wire.isClosed || node.count == 1 }
+            try await eventually("the gate accepts or closes the link") { wire.isClosed || node.count == 1 }
             #expect(!wire.isClosed)
         }
         await node.stop()
@@ -67,7 +67,7 @@ import Testing
             for port in [gate.groupPort, gate.port] {
                 let wire = try await Wire.dial(port)
                 try? await wire.send(Frames.handshake(1))
-                try await eventually("it is decided") { wire.isClosed || node.count == 2 }
+                try await eventually("the gate accepts or closes the link") { wire.isClosed || node.count == 2 }
                 #expect(wire.isClosed == (port == gate.groupPort))
             }
         }

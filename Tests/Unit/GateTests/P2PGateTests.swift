@@ -158,7 +158,7 @@ import Testing
             let local = try await node.wire(0)
             try await local.receives(Frames.handshake())
             try await local.send(Frames.notice(1) + Frames.block(0))
-            try await eventually("it is held") { gate.owner.heldBlocks.count == 1 }
+            try await eventually("the block is held") { gate.owner.heldBlocks.count == 1 }
             try await gate.release(0)
             // A block that this session has not sent yet will be named in its handshake.
             try await gate.release(1)

@@ -73,7 +73,7 @@ import Testing
                 Frames.frame(0, [UInt8](repeating: 9, count: 100) + time + [UInt8](repeating: 9, count: 300)),
             ] {
                 try await local.send(Frames.time(3) + message + Frames.frame(3, Array(message.prefix(20))))
-                try await eventually("it is read") {
+                try await eventually("the gate reads the bytes") {
                     try await gate.on(\.nodeosClockOffset) == milliseconds
                 }
             }
@@ -164,10 +164,10 @@ import Testing
                 await (round.isMultiple(of: 2) ? outside : local).close()
             }
             await peer.stop()
-            try await eventually("it fails") { (try await gate.status.peers.first?.failures ?? 0) >= 10 }
+            try await eventually("dialling fails") { (try await gate.status.peers.first?.failures ?? 0) >= 10 }
             let start = NIODeadline.now()
             let failures = try await gate.status.peers.first?.failures ?? 0
-            try await eventually("it fails again") {
+            try await eventually("dialling fails again") {
                 (try await gate.status.peers.first?.failures ?? 0) >= failures + 3
             }
             #expect(NIODeadline.now() - start > .milliseconds(120), "the pause does not grow")
@@ -224,9 +224,9 @@ import Testing
             }
             let again = try await FakeNode.start(port: node.port)
             // The gate may have dialled the peer just before it missed nodeos.
-            try await eventually("it is looked for") { again.count > 3 }
+            try await eventually("the gate probes nodeos") { again.count > 3 }
             let (before, probes) = (peer.count, again.count)
-            try await eventually("it is looked for again and again") { again.count > probes + 3 }
+            try await eventually("the gate keeps probing nodeos") { again.count > probes + 3 }
             #expect(try await gate.on(\.nodeos.isReachable) == false && peer.count == before)
             gate.owner.state.withLockedValue { $0.isNodeosReady = true }
             _ = try await peer.wire(before)

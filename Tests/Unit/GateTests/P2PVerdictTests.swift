@@ -86,7 +86,7 @@ import Vocabulary
             gate.owner.state.withLockedValue { $0.isSlow = { $0.number == 2 } }
             for index in 0..<5 {
                 try await local.send(Frames.block(index))
-                try await eventually("it is read") { try await backlogs(gate) == [index + 1] }
+                try await eventually("the backlog grows") { try await backlogs(gate) == [index + 1] }
                 _ = try await gate.owner.slowRun(1)
             }
             try await local.send((5..<100).flatMap(Frames.block))

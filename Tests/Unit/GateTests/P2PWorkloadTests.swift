@@ -28,7 +28,7 @@ import Testing
             let stranger = try await gate.link(node, 30)
             #expect(try await gate.on { $0.links.map(\.isStranger) } == [false, false, true])
             try await stranger.outside.send(Frames.time(1))
-            try await eventually("it waits") { try await gate.on { $0.links[2].outside?.hasUnread } == true }
+            try await eventually("the link waits") { try await gate.on { $0.links[2].outside?.hasUnread } == true }
             try await member.outside.send(Frames.block(5))
             try await member.local.receives(Frames.handshake(10) + Frames.block(5))
             try await gate.release(0)
@@ -179,7 +179,7 @@ import Testing
             try await first.local.closes()
             #expect(first.local.bytes == Frames.handshake(10))
             try await second.outside.send(long)
-            try await eventually("it waits") {
+            try await eventually("the link waits") {
                 try await gate.on { $0.links.first?.outside?.backlog.unexaminedFrame != nil }
             }
             #expect(second.local.bytes == Frames.handshake(20))
@@ -196,7 +196,7 @@ import Testing
                 #expect(try await gate.status.links.count == index)
                 links.append(try await gate.link(node, UInt8(10 * index)))
                 try await links[index].outside.send(Self.transaction(bytes: 200_000, mark: mark).dropLast())
-                try await eventually("it is read") {
+                try await eventually("the gate reads the link") {
                     try await gate.on { $0.links.last?.outside?.reader.bufferedBytes ?? 0 } > 200_000
                 }
             }

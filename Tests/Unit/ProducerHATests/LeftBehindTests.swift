@@ -168,7 +168,7 @@ import Vocabulary
         #expect(!region.state.isOrphaned(by: report))
         try region.change(.active)
         try region.make(through: 101)
-        #expect(!region.state.isOrphaned(by: report), "an active one gives way")
+        #expect(!region.state.isOrphaned(by: report), "an active one is superseded")
         try region.change(.standby)
         #expect(region.state.isOrphaned(by: report))
     }

@@ -74,7 +74,7 @@ import Testing
     @Test func aNamedMemberIsKnownBeforeItHasConnected() async throws {
         let one = try await PeerHandle.make(settings(1, host: "localhost"))
         _ = try await one.start()
-        try await eventually("it is looked up") { try await one.with { $0.memberOrigins.contains(.loopback) } }
+        try await eventually("the name is resolved") { try await one.with { $0.memberOrigins.contains(.loopback) } }
         try await one.stop()
     }
 }

@@ -315,7 +315,7 @@ private final class NextVersion: Sendable {
         let dead = try await RawClient(port: port)
         try await dead.send(.frame(greeting(from: 2)))
         try await eventually("the dead peer is linked") { try await one.events().first == "up 2" }
-        try await eventually("it is given up") { try await one.events() == ["up 2", "down 2"] }
+        try await eventually("the link is closed") { try await one.events() == ["up 2", "down 2"] }
         #expect(try #require(try await one.status(of: 2).lastFailure).contains("nothing was heard"))
         #expect(try await dead.frames().filter { $0.type == .ping }.count >= 3)
 

@@ -34,7 +34,7 @@ import Vocabulary
         // The file of the new one names other peers than those of the group.
         let three = try await make(settings(3, of: 3, ports: [1: port]), hasGroup: false)
         _ = try await three.start()
-        try await eventually("it is refused") {
+        try await eventually("the link is refused") {
             try await three.status(of: 1).lastRefusal?.contains("not among") == true
         }
         try await take(one, [1: port, 2: 9, 3: 9], at: 5)
@@ -88,7 +88,7 @@ import Vocabulary
         }
         _ = try await former.start()
         try await former.with { $0.askWhetherRemoved() }
-        try await eventually("it is refused") { try await former.status(of: 2).lastRefusal != nil }
+        try await eventually("the link is refused") { try await former.status(of: 2).lastRefusal != nil }
         #expect(try await former.on { $0.wasRemoved } == isOfThisGroup)
         #expect(try await member.events().isEmpty)
         try await former.stop()

@@ -27,7 +27,7 @@ private func expectRefusal(
     }
     // Several more attempts, which are not logged again.
     let before = try await attempts(two)
-    try await eventually("it is tried again") { try await attempts(two) >= before + 2 }
+    try await eventually("the peer dials again") { try await attempts(two) >= before + 2 }
     for peer in [one, two] {
         #expect(peer.log.all(with: expected).count == 1, "\(peer.log.text)")
         #expect(peer.log.all(with: "warning").count == 1, "\(peer.log.text)")
