@@ -81,6 +81,10 @@ package struct SlotWatch {
             $0.report.activity == .active && $0.report.activatedEpoch >= replica.state.region.activatedEpoch
         }
         let producers = nodeos.producers
+        // A nodeos that has started from a snapshot reports the schedule of that time.
+        let knownSlot = max(newest, replica.state.head?.block.slot.slot ?? 0)
+        let isScheduleOld = Int(knownSlot) - Int(nodeos.status.headTime?.slot ?? 0) > Int(TurnRecord.length)
+        let schedule = producers == .all || isScheduleOld ? nil : nodeos.turns.schedule
         if Int(facts.slot) - Int(ledger.present) > SlotLedger.patience {
             catchingUp = facts.slot..<UInt32(clamping: Int(facts.slot) + Int(SlotLedger.patience))
         }
@@ -88,7 +92,7 @@ package struct SlotWatch {
         ledger.tick(
             .init(
                 slot: facts.slot, log: catchingUp.contains(facts.slot) ? .behind : log,
-                round: producers == .all ? nil : nodeos.turns.schedule?.producers.map(producers.contains),
+                round: schedule?.producers.map(producers.contains),
                 trustsClock: isClockRight && !isLagging, isOtherRegionActive: isOtherRegionActive,
                 hasOpenEntries: replica.raft.lastIndex > replica.state.index))
         return announcements.due(in: ledger)
