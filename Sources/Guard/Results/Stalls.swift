@@ -42,7 +42,10 @@ struct Stalls: Sendable {
 
     func tendToBeCommon(at now: Instant) -> Bool { common.areRepeated(at: now) }
 
-    mutating func note(doAllStall: Bool, at now: Instant) { common.note(doAllStall, since: now, at: now) }
+    /// One stall of the local nodeos counts once, however often the peers' reports change meanwhile.
+    mutating func note(isStalling: Bool, doOthersStall: Bool, at now: Instant) {
+        common.note(isStalling && (doOthersStall || common.isOpen), since: now, at: now)
+    }
 }
 
 extension NodeosGuard {
@@ -65,8 +68,8 @@ extension NodeosGuard {
     /// Call this several times a second.
     mutating func watchStalls(_ facts: Facts) {
         let others = peers.values.lazy.filter { $0.nodeos != nil }
-        let doAllStall = isStalling(at: facts.now) && !others.isEmpty && others.allSatisfy(\.isStalling)
-        control.stalls.note(doAllStall: doAllStall, at: facts.now)
+        let doOthersStall = !others.isEmpty && others.allSatisfy(\.isStalling)
+        control.stalls.note(isStalling: isStalling(at: facts.now), doOthersStall: doOthersStall, at: facts.now)
         let isWorse =
             doSuccessorsStallToo(facts) && !facts.replica.peersWithHealthyNodeos.isEmpty && isFailingNow(facts)
         worseThanOthersSince = isWorse ? worseThanOthersSince ?? facts.now : nil

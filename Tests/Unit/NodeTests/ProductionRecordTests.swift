@@ -83,6 +83,14 @@ import Testing
         #expect(stalls(calls).areGoingOn(waitingSince: now, at: later))
     }
 
+    @Test(arguments: [false, true]) func commonStallsRepeatOnlyIfTheLocalOneHasEnded(hasEnded: Bool) {
+        var stalls = Stalls()
+        stalls.note(isStalling: true, doOthersStall: true, at: at(1))
+        stalls.note(isStalling: !hasEnded, doOthersStall: false, at: at(2))
+        stalls.note(isStalling: true, doOthersStall: true, at: at(3))
+        #expect(stalls.tendToBeCommon(at: at(60)) == hasEnded)
+    }
+
     private func stalls(_ calls: String) -> Stalls {
         var stalls = Stalls()
         for (second, call) in zip(Int64(1)..., calls) {
