@@ -128,7 +128,7 @@ extension BrokerTests {
             #expect(delivery.blockQueue == "blocks")
             #expect(!delivery.isRedelivered)
             let reply = try await value("the reply") { try await broker.take(from: replies).first }
-            #expect(reply.text == "tseuqer", "it is converted, and on no event loop")
+            #expect(reply.text == "tseuqer", "the reply is converted outside the event loops")
             #expect(reply.correlationID == request.correlationID)
             #expect(reply.headers == [:])
             #expect(reply.contentType == "application/json")
@@ -361,7 +361,7 @@ extension BrokerTests {
                 #expect(text.contains("heartbeat"), "\(text)")
             }
             let log = try await String(contentsOf: Broker.shared().log, encoding: .utf8)
-            #expect(log.contains("missed heartbeats from client"), "the broker has not found out by itself")
+            #expect(log.contains("missed heartbeats from client"), "the broker did not notice the silence")
         }
 
         @Test func aSecondConsumerIsLetInAsSoonAsTheFirstHasClosed() async throws {

@@ -136,7 +136,8 @@ extension Guarded {
             #expect(Set(own.map(\.number)).count == own.count, "two blocks of one height")
             #expect(Set(own.map(\.timestamp)).count == own.count, "two blocks of one slot")
             for link in links {
-                #expect(link.named.filter(isInRange).isSubset(of: blocks.map(\.id)), "a vote for a block that stayed")
+                #expect(
+                    link.named.filter(isInRange).isSubset(of: blocks.map(\.id)), "a vote names an unpublished block")
             }
             #expect(own.isSubset(of: links[1].blocks), "only the slow node got a block")
         }

@@ -69,7 +69,7 @@ private let pem = """
     func secretsAreMaskedAndNothingElseChanges(_ text: String, _ expected: String) {
         let once = Scrubber().scrubbed(text)
         #expect(once == expected)
-        #expect(Scrubber().scrubbed(once) == once, "the second time does more")
+        #expect(Scrubber().scrubbed(once) == once, "scrubbing is not idempotent")
         #expect(Scrubber().scrubbed("line\n" + once + "\nline") == "line\n" + once + "\nline")
     }
 

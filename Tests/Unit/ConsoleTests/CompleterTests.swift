@@ -82,7 +82,7 @@ private func reports(of fixtures: PeerFixture...) -> [StatusReply] { fixtures.ma
         #expect(words("maintenance on ").prefix(3) == ["1", "2", "3"])
         #expect(words("log --from ") == ["120", "110", "20"])
         #expect(completer().offer("validate ").takesFile)
-        #expect(completer().offer("validate a.json ").takesFile, "several are taken")
+        #expect(completer().offer("validate a.json ").takesFile, "validate takes several files")
     }
 
     @Test func watchCompletesTheCommandInside() {

@@ -135,8 +135,8 @@ import Testing
         let slow = Inspection(reports: [missing(1, .noAnswer(withinMS: 1000))] + well.dropFirst())
         let refused = Inspection(reports: [missing(1)] + well.dropFirst())
         #expect(Watcher.smoothed(first, slow) == first)
-        #expect(Watcher.smoothed(slow, slow) == slow, "twice is gone")
-        #expect(Watcher.smoothed(first, refused) == refused, "nothing listens there: no doubt")
+        #expect(Watcher.smoothed(slow, slow) == slow, "a second timeout is shown")
+        #expect(Watcher.smoothed(first, refused) == refused, "a refused connection is shown at once")
         #expect(Watcher.smoothed(nil, slow) == slow)
     }
 }

@@ -12,7 +12,7 @@ import Testing
 
     @Test func aSpringNodeDialsTheGateAndTheWholeSessionPasses() async throws {
         let (dialler, dialled) = Frames.springSession
-        #expect(dialler[4] == 3 && dialled.count > 50_000, "it begins with its time")
+        #expect(dialler[4] == 3 && dialled.count > 50_000, "the dialler first sends its time")
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
             let outside = try await Wire.dial(gate.port)

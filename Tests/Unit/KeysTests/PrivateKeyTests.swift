@@ -112,7 +112,7 @@ import Testing
         for number in 0..<20 as Range<UInt64> {
             let signature = try key.sign(digest(number))
             #expect(signature.kind == .r1)
-            #expect(signature.bytes[33] < 0x80, "the higher s")
+            #expect(signature.bytes[33] < 0x80, "s must be in the lower half")
             #expect(try Signature(text: signature.text) == signature)
         }
     }

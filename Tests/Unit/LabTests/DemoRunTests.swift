@@ -50,7 +50,7 @@ struct DemoRunTests {
         #expect(output.contains("acknowledged, lost     0\n"), "\(output)")
         #expect(!output.contains("\u{1b}"), "no escapes where there is no terminal")
         #expect(processes() == [])
-        #expect(access(work + "/west.json", R_OK) == 0, "what was asked to stay stays")
+        #expect(access(work + "/west.json", R_OK) == 0, "the kept folder still has its files")
         clean()
     }
 

@@ -225,7 +225,7 @@ struct SwitchStateTests {
     @Test func aForcedSwitchEndsWhenTheRegionHasReportedItsLoss() {
         var scenario = scenario()
         scenario.state.killed(Self.east, at: .milliseconds(5200))
-        #expect(scenario.state.leadersKilled == 0, "it is no leader's death")
+        #expect(scenario.state.leadersKilled == 0, "no leader was killed")
         #expect(scenario.state.voting == [])
         scenario.state.beginSwitch(to: Self.west, .forced, at: .milliseconds(6200))
         scenario.number -= 1
@@ -251,7 +251,7 @@ struct SwitchStateTests {
         }
         #expect(scenario.state.isSuperseded(Self.east))
         scenario.answer(3, role: .follower, at: .seconds(9))
-        #expect(!scenario.state.isSuperseded(Self.east), "peer 3 is not so far")
+        #expect(!scenario.state.isSuperseded(Self.east), "peer 3 has not recorded the switch yet")
     }
 
     @Test func aRegionCatchesUpOnItsOwnBlocksAlone() {

@@ -142,7 +142,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
             at: Instant(nanoseconds: 2))
         for activity in [RegionActivity.active, .standby] {
             let east = report("east", id(7301), epoch: activity == .active ? 1 : 2, activated: 1, activity)
-            #expect(!heads.wants(east, as: watch), "west is right")
+            #expect(!heads.wants(east, as: watch), "the head of east is not needed")
         }
         // East is active again, and has come to the height of a block that it had before.
         let again = report("east", id(2000, 2), epoch: 1_000_002, activated: 1_000_002)

@@ -59,7 +59,7 @@ import Testing
             disagreement.sentence
                 == "they disagree about the leader: peers 2 and 3 say peer 2 leads (term 7); peer 1 says peer 1 leads "
                 + "(term 6), a minority; the higher term counts: peer 2 leads")
-        #expect(view.regions[0].disagreements.count == 1, "the terms differ between the same sides: said once")
+        #expect(view.regions[0].disagreements.count == 1, "one split of the peers is reported once")
     }
 
     @Test func twoAgainstTwoHasNoMinority() throws {
@@ -94,7 +94,7 @@ import Testing
             wrongQuorum.regions[0].disagreements.map(\.sentence) == [
                 "they disagree about the quorum: peers 1, 2 and 3 say it is 2; the file says it is 3, a minority"
             ])
-        #expect(wrongQuorum.regions[0].quorum == 2, "what runs counts, not what is written")
+        #expect(wrongQuorum.regions[0].quorum == 2, "the running quorum overrides the file's")
         let tooMany = view(reports + [missing(4)])
         #expect(
             tooMany.regions[0].disagreements.map(\.sentence) == [
@@ -245,7 +245,7 @@ import Testing
         #expect(known.from == 3 && known.age == 4000 && known.status == newer.status)
         // A last known status is never used to find the leader or the producer.
         #expect(seen.regions[0].leader?.id == 2 && seen.regions[0].producers == [2] && seen.alarms.isEmpty)
-        #expect(peers[1].lastKnown == nil && peers[2].lastKnown == nil, "who answers speaks for itself")
+        #expect(peers[1].lastKnown == nil && peers[2].lastKnown == nil, "answering peers need no second-hand report")
         #expect(view([missing(1)] + reports(of: .leader(), .follower(3))).regions[0].peers[0].lastKnown == nil)
     }
 

@@ -77,7 +77,7 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
         #expect(round(block, [leader, holder, third]) == [false, false, true])
         #expect(round(block, [leader, holder, missing(3)]) == [false, false, true], "all have answered")
         let well = PeerFixture.leader(1) { $0.nodeos = held }.report
-        #expect(round(block, [well, holder]) == [false, true], "enough hold it")
+        #expect(round(block, [well, holder]) == [false, true], "a quorum has the block")
         #expect(
             round(block, [PeerFixture.leader(1).report, PeerFixture.follower(2).report]) == [false, true],
             "there is no nodeos")
@@ -110,7 +110,7 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
                 == .nodeos(behind: 0, holders: 1, of: last, needed: 2), "the same height is not the same block")
         #expect(
             chain([nodeos(1034, "aa"), nodeos(1020, "cc"), nodeos(1010, "dd")], last: nil, head: last)
-                == .nodeos(behind: 14, holders: 0, of: nil, needed: 2), "as far as the second best")
+                == .nodeos(behind: 14, holders: 0, of: nil, needed: 2), "the second highest nodeos counts")
         #expect(
             chain([nodeos(1034, "aa"), nodeos(1034, "aa", condition: "diverged"), nil], last: last) == .unknown,
             "too few that can be believed")
@@ -217,7 +217,7 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
         var unknown = try LossDocument(json: loss(3, truncated: false))
         unknown.forkKnown = false
         let found = try await losses(unknown.json(), loss(2, truncated: false))
-        #expect(found[0].peerID == 2, "who knows is believed")
+        #expect(found[0].peerID == 2, "a peer that knows the fork is preferred")
         let none = LossDocument(
             region: "east", superseded: .init(by: "west", epoch: 1_000_000), forkKnown: false)
         for (told, words) in [(unknown, "up to 3 blocks"), (none, "up to 0 blocks")] {

@@ -53,7 +53,7 @@ import Vocabulary
                 expects: 1, epoch: 8, activity: .standby, isPaused: false, superseder: report(fork: nil), lostFrom: 21
             ).turn)
         blocks.follow(RegionChange(expects: 8, epoch: 9, activity: .standby, isPaused: true).turn)
-        #expect(blocks.index(ofHeight: 22) == 22, "it is asked what was lost")
+        #expect(blocks.index(ofHeight: 22) == 22, "a lost block can still be looked up")
         let base = try Chain.block(on: nil, slot: 1)
         let number = try Chain.ref(base).number
         blocks.follow(RegionChange(expects: 9, epoch: 10, activity: activity, isPaused: false, base: base).turn)

@@ -68,8 +68,8 @@ import Vocabulary
         }
         #expect(RegionWatch(others: ["west"]).continuation(of: group.state) == .ownHead)
         #expect(goesOn(from: above, activated: 4) == .block(above.id))
-        #expect(goesOn(from: try Chain.ref(own), activated: 4) == .ownHead, "it has not come further")
-        #expect(goesOn(from: above, activated: 2) == .below(above.id), "no forced switch has given that up")
+        #expect(goesOn(from: try Chain.ref(own), activated: 4) == .ownHead, "the other region has no higher block")
+        #expect(goesOn(from: above, activated: 2) == .below(above.id), "the higher block still binds")
         let fork = try Chain.ref(try Chain.block(on: nil, slot: 99))
         #expect(goesOn(from: fork, activated: 4) == .overtaken(by: "west", at: fork.id))
     }
@@ -305,7 +305,7 @@ import Vocabulary
         func verdict(_ block: BlockRef) -> BlockVerdict {
             group.state.verdict(number: block.number, id: block.id, blocks: blocks)
         }
-        #expect(verdict(other) == .notCommitted, "who does not know what the region is takes nothing")
+        #expect(verdict(other) == .notCommitted, "no block counts while the region's state is unknown")
         #expect(group.change(expects: 0, epoch: 1) == .accepted)
         #expect(verdict(two) == .accept)
         #expect(verdict(other) == .conflictsWithHead)

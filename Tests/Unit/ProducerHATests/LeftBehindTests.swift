@@ -354,7 +354,7 @@ import Vocabulary
         let end = trio.replicas[0].state.index
         trio.hear(report, at: 0)
         trio.lead(for: .seconds(1))
-        #expect(trio.replicas[0].state.index == end, "it says it again")
+        #expect(trio.replicas[0].state.index == end, "the record was written a second time")
         // The next leader heard it too.
         trio.cut = [0]
         trio.elect(1)

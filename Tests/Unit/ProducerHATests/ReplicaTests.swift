@@ -132,7 +132,7 @@ import Vocabulary
         let trio = try Trio.serving()
         trio.step(0, .transfer(to: PeerID(1)))
         trio.deliver()
-        #expect(trio.obstacle(1) == nil, "this one was handed over")
+        #expect(trio.obstacle(1) == nil, "this leader took over by a transfer")
         trio.step(0, .linkDown(PeerID(1)))
         trio.step(2, .linkDown(PeerID(1)))
         trio.cut = [1]
@@ -177,7 +177,7 @@ import Vocabulary
         #expect(trio.change(0, isPaused: true))
         #expect(trio.obstacle(0) == .regionPaused)
         #expect(!trio.change(0, isPaused: true), "it changes nothing")
-        #expect(!trio.change(0, expects: 0), "another epoch stands")
+        #expect(!trio.change(0, expects: 0), "the epoch has changed")
         #expect(!trio.change(1), "it does not lead")
         #expect(trio.change(0))
         #expect(trio.obstacle(0) == nil)

@@ -29,7 +29,7 @@ import Vocabulary
         stage.step(.committed(try block(10, [samples[1]])))
         #expect(stage.acknowledged.isEmpty && stage.replies.isEmpty)
         stage.step(.committed(try block(11, [samples[0]])))
-        #expect(stage.order == ["reply r", "ack 1"], "an answer twice is better than none")
+        #expect(stage.order == ["reply r", "ack 1"], "the reply precedes the acknowledgement")
         let reply = try #require(stage.replies.first)
         #expect(reply.correlationID == "c1 of r")
         let id = try reference(11).id.hex

@@ -328,7 +328,7 @@ private final class Queue {
         let calls = Queue(limit: 1 << 20)
         for number in 1...3 as ClosedRange<UInt64> { #expect(calls.append(number, size)) }
         #expect(calls.next()?.end == .more)
-        #expect(!calls.withdraw(1) && calls.holds(1), "a half is on its way")
+        #expect(!calls.withdraw(1) && calls.holds(1), "a partly sent call cannot be withdrawn")
         #expect(calls.withdraw(2) && !calls.holds(2) && !calls.withdraw(2))
         #expect(calls.next()?.end == .whole)
         #expect(!calls.holds(1) && !calls.withdraw(1))
