@@ -96,14 +96,16 @@ final class RegionLoad: Sendable {
         }
     }
 
+    private var slot: UInt32 { UInt32((Date().timeIntervalSince1970 - 946_684_800) * 2) }
+
     private func produce() async throws {
+        // Asking all peers between the slots would take the processors from them.
+        let known = try last.map { try SignedBlock(parsing: $0.packed).header.timestamp.slot } ?? 0
+        guard slot > known else { return }
         for peer in regions.peers where peer.runs {
             // The short timeout skips peers that hang.
             guard (try? await peer.get("/health/leader", within: .milliseconds(300)))?.status == 200 else { continue }
-            let slot = UInt32((Date().timeIntervalSince1970 - 946_684_800) * 2)
             let head = try await peer.head()
-            let known = try last.map { try SignedBlock(parsing: $0.packed).header.timestamp.slot } ?? 0
-            guard slot > known else { return }
             let previous = try head.map { try #require(BlockID(hex: $0.id)) } ?? BlockID(number: 999, digest: .zero)
             var builder = BlockBuilder(
                 previous: previous, timestamp: BlockTimestamp(slot: slot), producer: try Name("prodha.bp1"))

@@ -277,12 +277,13 @@ private func text(of error: CallError?, isDelivered: Bool) -> String {
         try await one.stop()
     }
 
-    /// It does not read the answers either.
     @Test func theCallsOfAPeerThatReadsNoAnswersAreBounded() async throws {
         let one = try await PeerHandle.make(settings(1))
         let port = try await one.start()
         try await one.on { [eventLoop = one.eventLoop] in
-            $0.onCall = { _ in eventLoop.makeSucceededFuture([UInt8](repeating: 0, count: 8 * mib)) }
+            // The sockets' buffers have room for far fewer than `maxCalls` of these.
+            let answer = [UInt8](repeating: 0, count: mib / 4)
+            $0.onCall = { _ in eventLoop.makeSucceededFuture(answer) }
         }
         let client = try await RawClient(port: port, reads: false)
         try await client.send(
