@@ -50,6 +50,7 @@ final class SwitchRun {
     private var finishedSteps: [FailoverOutcome.FinishedStep] = []
     private var current: (step: Step, region: String, since: Int64)?
     /// The last note about the current step, which is not repeated.
+    private var stage: SwitchStage?
     private var lastNote = ""
     /// A request was carried out, or may have been.
     private var mayHaveChanged = false
@@ -155,15 +156,16 @@ final class SwitchRun {
 
     private func enter(_ step: Step, region: String) {
         guard current?.step != step else { return }
-        let isNewStage = current.map { SwitchStage($0.step) } != SwitchStage(step)
+        let stage = SwitchStage(step, towards: engine.goal)
+        defer { self.stage = stage }
         finishStep()
         current = (step, region, now)
         lastNote = ""
         let isLost = engine.fromIsLost
         if runner.isVerbose {
             report(step, "\(step.action(record, fromIsLost: isLost)) (within \(span(Double(step.limitMS))))")
-        } else if isNewStage {
-            runner.progress("\(timeOfDay.prefix(8))Z \(SwitchStage(step).progress(record, fromIsLost: isLost))")
+        } else if stage != self.stage {
+            runner.progress("\(timeOfDay.prefix(8))Z \(stage.progress(record, fromIsLost: isLost))")
         }
     }
 

@@ -6,9 +6,11 @@ import Vocabulary
 enum SwitchStage: Hashable {
     case prepare, stop, start, check, rollBack
 
-    init(_ step: Step) {
+    init(_ step: Step, towards goal: Goal) {
         self =
             switch step {
+            // A rollback shares some steps with the switch.
+            case _ where goal == .back: .rollBack
             case .look, .begin, .catchUp: .prepare
             case .stop, .hold, .handOver: .stop
             case .activate: .start
@@ -18,7 +20,9 @@ enum SwitchStage: Hashable {
     }
 
     /// The stages of a switch that succeeds.
-    static func plan(fromIsLost: Bool) -> [SwitchStage] { Step.plan(fromIsLost: fromIsLost).map(Self.init).uniqued() }
+    static func plan(fromIsLost: Bool) -> [SwitchStage] {
+        Step.plan(fromIsLost: fromIsLost).map { Self($0, towards: .forward) }.uniqued()
+    }
 
     func text(_ record: SwitchRecord, fromIsLost: Bool) -> String {
         let (old, new) = (record.from, record.to)

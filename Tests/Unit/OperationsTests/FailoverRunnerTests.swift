@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Failover
 import Foundation
 import NIOConcurrencyHelpers
 import Testing
@@ -415,6 +416,10 @@ extension LoggedBlock {
             "\(outcome.message)")
         #expect(
             fakes["west"].ended.allSatisfy { $0.result == .rolledBack } && !fakes["west"].ended.isEmpty)
+    }
+
+    @Test func aRollbackAnnouncesNoStageOfTheSwitch() {
+        #expect(Set(Step.allCases.map { SwitchStage($0, towards: .back) }) == [.rollBack])
     }
 
     @Test func aRollbackReportsTheOldRegionsCurrentState() async throws {
