@@ -58,6 +58,12 @@ def request(path: str, body: object = None) -> bytes:
     return f'POST {path} HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: {len(text)}\r\n\r\n'.encode() + text
 
 
+def combining_marks(_: object) -> bytes:
+    """Requests with text whose Unicode normalization takes quadratic time."""
+    text = 'a' + 4000 * '\u0301' + 4000 * '\u0316'
+    return request('/').replace(b'127.0.0.1', text.encode()) + request('/v1/chain/send_transaction', {text: 1})
+
+
 def counted(count: int, element: bytes) -> bytes:
     """A list of equal elements."""
     return sized(bytes(count))[:-count] + count * element
@@ -98,6 +104,7 @@ FLOODS = [
     Flood('small-transactions', Port.API, Manner.REPEAT, 100, lambda _: b''.join(transaction(1, 'none') for _ in range(BATCH))),
     Flood('status-requests', Port.API, Manner.REPEAT, 100, lambda _: BATCH * request('/v1/prodha/status?group=true')),
     Flood('chain-reads', Port.API, Manner.REPEAT, 100, lambda _: BATCH * request('/v1/chain/get_abi', {'account_name': 'eosio'})),
+    Flood('combining-marks', Port.API, Manner.REPEAT, 20, combining_marks),
     Flood('api-connections', Port.API, Manner.CHURN, 30, nothing),
     Flood('peers-handshakes', Port.PEERS, Manner.ONCE, 100, client_hello),
     Flood('peers-connections', Port.PEERS, Manner.CHURN, 30, nothing),

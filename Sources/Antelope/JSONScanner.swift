@@ -16,12 +16,13 @@ package struct JSONScanner {
 
     /// Reads an object, and calls `member` for each member with its name. `member` must read or skip the value. A
     /// repeated name is an error.
+    /// - Parameter allowsEscapes: false if the names must mean the same to nodeos, which reads `\u0078` as `u0078`.
     package mutating func object(
-        _ member: (inout JSONScanner, String) throws(InvalidJSON) -> Void
+        allowsEscapes: Bool = true, _ member: (inout JSONScanner, String) throws(InvalidJSON) -> Void
     ) throws(InvalidJSON) {
         var seen: Set<String> = []
         try container("{", "}", "an object") { scanner, _ throws(InvalidJSON) in
-            let name = try scanner.string()
+            let name = Self.text(try allowsEscapes ? scanner.stringBytes() : scanner.plainString())
             // No document of nodeos has more members.
             guard seen.count < 256, seen.insert(name).inserted else { throw scanner.invalid("a new member") }
             try scanner.expect(":", "a colon")
@@ -45,10 +46,17 @@ package struct JSONScanner {
         try container("[", "]", "an array", element)
     }
 
-    /// Reads a string and resolves its escapes. Invalid Unicode is replaced.
-    package mutating func string() throws(InvalidJSON) -> String {
+    /// Reads a string and resolves its escapes. Invalid Unicode is replaced, and excess combining marks are left out.
+    package mutating func string() throws(InvalidJSON) -> String { Self.text(try stringBytes()) }
+
+    /// Reads a string that is to be passed on, and resolves its escapes.
+    package mutating func stringBytes() throws(InvalidJSON) -> ArraySlice<UInt8> {
         let (text, hasEscapes) = try rawString()
-        return hasEscapes ? try unescaped(text) : String(decoding: text, as: UTF8.self)
+        return hasEscapes ? try unescaped(text)[...] : text
+    }
+
+    private static func text(_ bytes: ArraySlice<UInt8>) -> String {
+        String(decoding: bytes, as: UTF8.self).withoutExcessMarks
     }
 
     /// Reads the bytes of a string that must not contain escapes.
@@ -209,7 +217,7 @@ package struct JSONScanner {
         throw invalid("the end of a text")
     }
 
-    private func unescaped(_ text: ArraySlice<UInt8>) throws(InvalidJSON) -> String {
+    private func unescaped(_ text: ArraySlice<UInt8>) throws(InvalidJSON) -> [UInt8] {
         var units: [UInt8] = []
         var rest = text
         func unit(_ digits: ArraySlice<UInt8>) throws(InvalidJSON) -> UInt16 {
@@ -241,7 +249,7 @@ package struct JSONScanner {
             default: throw invalid("an escape that JSON has")
             }
         }
-        return String(decoding: units, as: UTF8.self)
+        return units
     }
 }
 

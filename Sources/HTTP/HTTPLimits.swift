@@ -19,7 +19,7 @@ public struct HTTPLimits: Sendable {
     /// Whether a request to this path may change something. If there is no room for its response, the connection is
     /// closed, because 503 would tell the client that nothing was done.
     public var hasEffect: @Sendable (_ path: String) -> Bool = { _ in false }
-    /// Header fields of one request. Above it: 431.
+    /// Header fields of one request, and likewise the parameters in its query. Above it: 431.
     public var maxHeaderFields = 128
     /// Connections served at the same time. Above it: 503.
     public var maxConnections = 512

@@ -49,7 +49,7 @@ public enum HTTPRefusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .bodyTooLarge(let limit):
             "The body is over the \(limit) bytes that this call takes. Nothing was done."
         case .headersTooLarge(let limit):
-            "The request's head is over \(limit) bytes or has too many fields. Nothing was done."
+            "The request's head is over \(limit) bytes or has too many fields or parameters. Nothing was done."
         case .tooManyConnections(let limit):
             "All \(limit) connections are taken. Nothing was done; try again, and close connections that are not "
                 + "needed."

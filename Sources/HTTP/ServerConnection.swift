@@ -3,6 +3,7 @@ import Glibc
 import NIOCore
 import NIOHTTP1
 import Pacing
+import Vocabulary
 
 /// The system's `struct ucred`.
 private struct SocketCredentials {
@@ -188,7 +189,9 @@ final class ServerConnection: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch (unwrapInboundIn(data), phase) {
-        case (.head(let head), .idle): receive(head)
+        case (.head(var head), .idle):
+            head.headers = HTTPHeaders(head.headers.map { ($0.name, $0.value.withoutExcessMarks) })
+            receive(head)
         case (.body(let bytes), .receiving): receive(bytes)
         case (.end, .receiving):
             phase = .complete
@@ -208,6 +211,9 @@ final class ServerConnection: ChannelInboundHandler {
         self.head = head
         guard head.method != .CONNECT else {
             return reject(.malformedRequest(what: "CONNECT is for proxies, and this is none"))
+        }
+        guard head.uri.utf8.count(where: { $0 == UInt8(ascii: "&") }) < limits.maxHeaderFields else {
+            return reject(.headersTooLarge(limitBytes: limits.maxHeaderBytes))
         }
         guard let target = RequestTarget(head.uri) else {
             return reject(.malformedRequest(what: "the target is not a path, or has a broken percent escape"))

@@ -172,6 +172,6 @@ enum PackedReply {
     }
 
     private static func string(_ scanner: inout JSONScanner) throws(InvalidJSON) -> [UInt8] {
-        .counted(Array(try scanner.string().utf8))
+        .counted(Array(String(decoding: try scanner.stringBytes(), as: UTF8.self).utf8))
     }
 }

@@ -34,7 +34,9 @@ public enum TransactionCall: String, Hashable, Sendable, CaseIterable {
         switch self {
         case .pushTransaction, .sendTransaction: packed = try Self.members(&scanner)
         case .sendTransaction2:
-            try scanner.member("transaction") { scanner throws(InvalidJSON) in packed = try Self.members(&scanner) }
+            try scanner.object(allowsEscapes: false) { scanner, name throws(InvalidJSON) in
+                if name == "transaction" { packed = try Self.members(&scanner) } else { try scanner.skip() }
+            }
         }
         try scanner.end()
         return packed
@@ -43,7 +45,7 @@ public enum TransactionCall: String, Hashable, Sendable, CaseIterable {
     private static func members(_ scanner: inout JSONScanner) throws(InvalidJSON) -> Packed {
         var compression: PackedTransaction.Compression?
         var bytes: [UInt8]?
-        try scanner.object { scanner, name throws(InvalidJSON) in
+        try scanner.object(allowsEscapes: false) { scanner, name throws(InvalidJSON) in
             switch name {
             case "compression": compression = try self.compression(&scanner)
             case "packed_trx": bytes = try scanner.hexBytes()

@@ -63,7 +63,7 @@ public struct ServiceURL: Hashable, Sendable, Codable, CustomStringConvertible {
     }
 }
 
-/// Nil for a broken escape, a NUL, or bytes that are not UTF-8.
+/// Nil for a broken escape, a NUL, or bytes that are not UTF-8. Excess combining marks are left out.
 public func percentDecoded(_ text: some Collection<UInt8>) -> String? {
     var bytes: [UInt8] = []
     var iterator = text.makeIterator()
@@ -77,7 +77,7 @@ public func percentDecoded(_ text: some Collection<UInt8>) -> String? {
         }
     }
     guard !bytes.contains(0) else { return nil }
-    return String(validating: bytes, as: UTF8.self)
+    return String(validating: bytes, as: UTF8.self)?.withoutExcessMarks
 }
 
 /// A parameter in a URL's query, percent-decoded.

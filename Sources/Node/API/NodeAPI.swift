@@ -49,6 +49,8 @@ struct NodeAPI {
             let path = ForwardedPath(path)?.path ?? path
             // A block may come as hex within JSON.
             if Self.pathsOfBlocks.contains(path) { return 2 * Self.maxBlockBytes + 4096 }
+            // The only document that the node's loop decodes for a caller without a token.
+            if path == Endpoints.checkBlock.path { return 2 << 10 }
             return TransactionCall.allCases.contains { $0.path == path } ? TransactionCall.longestBody : 64 << 10
         }
         limits.hasEffect = { Self.pathsWithEffect.contains(ForwardedPath($0)?.path ?? $0) }

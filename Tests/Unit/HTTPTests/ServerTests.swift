@@ -35,6 +35,31 @@ import Vocabulary
         }
     }
 
+    @Test func noHandlerGetsExcessMarks() async throws {
+        let path = "/a" + String(repeating: "\u{301}", count: 30)
+        let routes: @Sendable (inout Router, any EventLoop) -> Void = { router, loop in
+            router.on([.GET], path) { request in
+                let texts = request.headers["host"] + request.query.items.flatMap { [$0.name, $0.value] }
+                return loop.makeSucceededFuture(.text(.ok, "\(texts.map(\.unicodeScalars.count))"))
+            }
+        }
+        try await TestServer.run(routes: routes) { server in
+            let (marks, escaped) = (String(repeating: "\u{301}", count: 99), String(repeating: "%CC%81", count: 99))
+            let raw = try await server.connect()
+            try await raw.send("GET /a\(escaped)?a\(escaped)=a\(escaped) HTTP/1.0\r\nhost: a\(marks)\r\n\r\n")
+            #expect(try await raw.receivedToTheEnd().hasSuffix("[31, 31, 31]"))
+            await raw.close()
+        }
+    }
+
+    @Test(arguments: [(128, 200), (129, 431)]) func aQueryHasFewParameters(count: Int, status: UInt) async throws {
+        try await TestServer.run(routes: plainRoutes) { server in
+            let url = server.url("/query?" + Array(repeating: "a", count: count).joined(separator: "&"))
+            let answer = try await client.send(HTTPCall(.GET, url, timeout: patience))
+            #expect(answer.status.code == status)
+        }
+    }
+
     @Test func randomBytesNeverStopTheServer() async throws {
         let seed = UInt64.random(in: 0...UInt64.max)
         try await TestServer.run(routes: plainRoutes) { server in

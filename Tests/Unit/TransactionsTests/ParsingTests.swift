@@ -101,9 +101,26 @@ private let recorded = (
             #"{"expiration":"2026-11-24T20:01:58","ref_block_num":4,"actions":[],"signatures":[]}"#,
             // With a duplicate key, it is unclear which value nodeos would use.
             #"{"compression":"none","packed_trx":"\#(good)","packed_trx":"00"}"#,
+            // nodeos reads another name, and so executes the unpacked transaction.
+            #"{"compression":"none","packed_tr\u0078":"\#(good)","transaction":{}}"#,
         ] {
             #expect(read(text) == nil, "\(text.prefix(80))")
         }
+    }
+
+    @Test func anEscapeInTheOuterNameMakesABodyUnreadable() {
+        for (name, isRead) in [("transaction", true), (#"transactio\u006e"#, false)] {
+            let text = "{\"\(name)\":\(body(recorded.packed, "0"))}"
+            #expect((TransactionCall.sendTransaction2.transaction(in: Array(text.utf8)) != nil) == isRead)
+        }
+    }
+
+    @Test(arguments: ["\u{301}", #"\u0316"#, "\u{F73}"]) func namesAndTextsLoseTheirExcessMarks(mark: String) throws {
+        let text = String(repeating: "a" + String(repeating: mark, count: 100), count: 2)
+        var scanner = JSONScanner(Array("{\"\(text)\":\"\(text)\"}".utf8))
+        var texts: [String] = []
+        try scanner.object { scanner, name throws(InvalidJSON) in texts = [name, try scanner.string()] }
+        #expect(texts.map(\.unicodeScalars.count) == [62, 62])
     }
 
     @Test func aCompressionBombIsNotInflated() {
