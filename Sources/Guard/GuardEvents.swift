@@ -95,6 +95,9 @@ extension NodeosGuard {
         case .performed(.renewTerm): endDrain(facts)
         case .performed: break
         case .heard(let report, let peer):
+            if report == nil, let head = announcedHead(reportedBy: peer) {
+                announcedToLostPeers.note(head, at: facts.now)
+            }
             keep(report, of: peer)
             guard report != nil else { break }
             reviewLeadership(facts)

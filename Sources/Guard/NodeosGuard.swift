@@ -78,7 +78,9 @@ package struct NodeosGuard {
     var agreedClock = AgreedClock()
     var soleCheck: SoleProducerCheck
     var votes = VoteWatch()
-    var announced = RecentMaximum<AnnouncedHead>(over: .seconds(15))
+    var announced = RecentMaximum<AnnouncedHead>(over: AnnouncedHead.lifetime)
+    /// From the last reports of peers whose links have ended. If it were reported on, two peers could keep it alive.
+    var announcedToLostPeers = RecentMaximum<AnnouncedHead>(over: AnnouncedHead.lifetime)
     package internal(set) var signedElsewhere = SignedElsewhereWatch()
     package internal(set) var turns = OwnTurns()
     package internal(set) var finalizer: FinalizerActivation?

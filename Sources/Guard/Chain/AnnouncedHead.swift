@@ -8,6 +8,8 @@ import Raft
 /// It must outlast its link: links end whenever nodeos is to ask for blocks again, and within milliseconds if the other node
 /// lacks the first block that nodeos asks for.
 package struct AnnouncedHead: Hashable, Comparable, Sendable {
+    static let lifetime = Duration.seconds(15)
+
     package let height: UInt32
     /// For the operator.
     package let source: String
@@ -26,12 +28,15 @@ extension NodeosGuard {
         producers == .all ? announced.value(at: now) : nil
     }
 
-    /// What the gate of any linked peer has heard of public blocks above this height.
+    /// What the gate of any peer has heard of public blocks above this height.
     func announcedHead(above height: UInt32, at now: Instant) -> AnnouncedHead? {
         guard producers == .all else { return nil }
-        let reported = peers.sorted { $0.key < $1.key }.compactMap { peer, report in
-            report.announcedHeight.map { AnnouncedHead(height: $0, by: "a p2p peer of peer \(peer)") }
-        }
-        return ([ownAnnouncedHead(at: now)].compactMap(\.self) + reported).first { $0.showsBlocks(above: height) }
+        let reported = peers.sorted { $0.key < $1.key }.map { announcedHead(reportedBy: $0.key) }
+        let all = [ownAnnouncedHead(at: now)] + reported + [announcedToLostPeers.value(at: now)]
+        return all.compactMap(\.self).first { $0.showsBlocks(above: height) }
+    }
+
+    func announcedHead(reportedBy peer: PeerID) -> AnnouncedHead? {
+        peers[peer]?.announcedHeight.map { AnnouncedHead(height: $0, by: "a p2p peer of peer \(peer)") }
     }
 }

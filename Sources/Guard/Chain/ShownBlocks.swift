@@ -41,13 +41,20 @@ extension NodeosGuard {
     private func isBeyondOwnBlocks(_ id: BlockID, at slot: BlockTimestamp?, _ facts: Facts) -> Bool {
         // The rest relies on the signature gate, past which a nodeos with its own key signs in a test.
         guard !productionTest.mayBeRival(in: slot) else { return false }
+        // An earlier process may have signed it: by a wrong clock, or under a longer log that `rejoin` has replaced.
+        guard id != firstHead || isAtOtherPeer(id) else { return false }
         guard let last = facts.state.lastBlock?.block else { return true }
         // The signature gate allows only one uncommitted block.
         let isTooHigh = producers == .all && id.blockNumber > last.number &+ 1
         // After a rebase, lost blocks can lie above the head.
         guard !mayRestOnLostBlocks(facts) else { return isTooHigh && !facts.state.wasRebased }
         if isTooHigh { return true }
-        guard let slot, hasSignatureGate, id != stampedAhead, id != firstHead else { return false }
+        guard let slot, hasSignatureGate, id != stampedAhead else { return false }
         return slot.unixMilliseconds > lastSignedAt + ShownBlock.maxLead
+    }
+
+    /// An uncommitted block never leaves the nodeos that has made it.
+    private func isAtOtherPeer(_ id: BlockID) -> Bool {
+        peers.values.contains { $0.nodeos?.recentBlocks.contains(id) == true }
     }
 }

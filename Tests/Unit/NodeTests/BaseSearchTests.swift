@@ -63,6 +63,16 @@ import Testing
         #expect(hindrance(at: block(108)) == nil, "the node is no longer linked")
     }
 
+    @Test func aFollowersAnnouncementOutlastsThatFollower() {
+        var report = peer.value.report(votingKeys: [], peer.facts)
+        report.announcedHeight = 110
+        for report in [report, nil] { _ = peer.value.step(.group(.heard(report, from: PeerID(3))), peer.facts) }
+        #expect(hindrance(at: block(108)) == .chainIsLonger(.init(height: 110, by: "a p2p peer of peer 3")))
+        #expect(peer.value.report(votingKeys: [], peer.facts).announcedHeight == nil)
+        peer.facts.now = peer.facts.now + .seconds(15)
+        #expect(hindrance(at: block(108)) == nil)
+    }
+
     @Test(arguments: [101, 110] as [UInt32]) func aProvisionalBaseIsCheckedLikeAnyOther(announced: UInt32) throws {
         let (earlier, region) = (try FakeGroup(activeAt: .other(99)).replica.state.head, peer.groupState.region)
         peer.becomeLeader()

@@ -50,6 +50,19 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true]) func theHeightOfAHeadFromBeforeTheStartProvesNothing(isLogEmpty: Bool) throws {
+        let peer = try GuardRig()
+        let (id, region) = (BlockID(number: 120, digest: .zero), peer.groupState.region)
+        if isLogEmpty { peer.groupState = GroupState() }
+        peer.groupState.region = region
+        peer.groupState.region.activity = .standby
+        (peer.nodeosStatus.chainID, peer.nodeosStatus.head) = (.zero, id)
+        peer.noteStatus()
+        #expect(!peer.value.mayShow(id, madeBy: nil, at: nil, peer.facts))
+        peer.value.keep(peer.value.report(votingKeys: [], peer.facts), of: PeerID(2))
+        #expect(peer.value.mayShow(id, madeBy: nil, at: nil, peer.facts), "another peer's nodeos has it, too")
+    }
+
     @Test func aLostBlockIsHiddenAmongOtherProducersToo() throws {
         let (producer, id) = (Name(rawValue: 1), BlockID(number: 100, digest: .zero))
         let peer = try GuardRig(producers: .only([producer]))
