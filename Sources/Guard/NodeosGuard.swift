@@ -25,9 +25,14 @@ package struct NodeosGuard {
         package var signingKeys: [PublicKey]?
         /// Nil unless `nodeos.finalizer` is configured.
         package var finalizer: FinalizerActivation.Settings?
+        package var hasP2PGate: Bool
 
-        package init(producers: GuardedProducers, signingKeys: [PublicKey]?, finalizer: FinalizerActivation.Settings?) {
+        package init(
+            producers: GuardedProducers, signingKeys: [PublicKey]?, finalizer: FinalizerActivation.Settings?,
+            hasP2PGate: Bool = true
+        ) {
             (self.producers, self.signingKeys, self.finalizer) = (producers, signingKeys, finalizer)
+            self.hasP2PGate = hasP2PGate
         }
     }
 
@@ -69,6 +74,7 @@ package struct NodeosGuard {
     var lastRefused: BlockID?
 
     // The p2p gate.
+    let hasP2PGate: Bool
     /// Ids of committed blocks by height, as far as the log has them.
     var committedIDs = CommittedIDs()
     var proofs = ProofQueue()
@@ -110,6 +116,7 @@ package struct NodeosGuard {
 
     package init(_ settings: Settings, _ facts: Facts) {
         producers = settings.producers
+        hasP2PGate = settings.hasP2PGate
         control = NodeosControl(producers: producers, at: facts.now)
         overdue = OverdueBlockWatch(producers: producers)
         signer = settings.signingKeys.map { SignatureGate(keys: $0) }

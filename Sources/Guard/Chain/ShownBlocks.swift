@@ -46,8 +46,9 @@ extension NodeosGuard {
         guard let last = facts.state.lastBlock?.block else { return true }
         // The signature gate allows only one uncommitted block.
         let isTooHigh = producers == .all && id.blockNumber > last.number &+ 1
-        // After a rebase, lost blocks can lie above the head.
-        guard !mayRestOnLostBlocks(facts) else { return isTooHigh && !facts.state.wasRebased }
+        // After a rebase or a `rejoin`, lost blocks can lie above the head. But only a p2p gate can show that nodeos has
+        // left them.
+        guard !mayRestOnLostBlocks(facts) else { return !hasP2PGate && isTooHigh && !facts.state.wasRebased }
         if isTooHigh { return true }
         guard let slot, hasSignatureGate, id != stampedAhead else { return false }
         return slot.unixMilliseconds > lastSignedAt + ShownBlock.maxLead

@@ -124,7 +124,7 @@ extension NodeosGuard {
     private mutating func findChainEnd(on chainID: Checksum256, _ facts: Facts) -> ChainEnd? {
         let now = facts.now
         let others = peers.values.compactMap(\.nodeos).filter { $0.chainID == chainID }
-        let heads = Set(others.compactMap(\.recentBlocks.first) + [status.head].compactMap { $0 })
+        let heads = Set(others.compactMap(\.head) + [status.head].compactMap { $0 })
         baseSearch.progress.observe(heads, at: now)
         guard isKnownPaused, !awaitsLostBlocks(at: now) else { return nil }
         // A sole producer must start at the very end of the chain. A forced activation cannot wait for that.

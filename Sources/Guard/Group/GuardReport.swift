@@ -15,8 +15,10 @@ package struct GuardReport: Hashable, Sendable {
         package var chainID: Checksum256
         /// The number of its last irreversible block.
         package var irreversible: UInt32
-        /// Its recent heads and irreversible blocks, latest first.
+        /// Its head, and then its other recent heads and irreversible blocks, latest first.
         package var recentBlocks: [BlockID]
+
+        var head: BlockID? { recentBlocks.first }
 
         package init(isHealthy: Bool, chainID: Checksum256, irreversible: UInt32, recentBlocks: [BlockID]) {
             (self.isHealthy, self.chainID) = (isHealthy, chainID)
@@ -83,12 +85,17 @@ extension NodeosGuard {
             // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
             GuardReport.Nodeos(
                 isHealthy: couldTakeOver(facts) && !facts.replica.isForbidden(), chainID: $0,
-                irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: recentBlocks.latestFirst)
+                irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: reportedBlocks)
         }
         guard status.isReachable else { return report }
         report.chain?.head = chainHead(facts)
         report.chain?.finalizerKeys = ((finalizer.map { [$0.settings.key] } ?? []) + votingKeys).map(\.fingerprint)
         return report
+    }
+
+    private var reportedBlocks: [BlockID] {
+        let (head, blocks) = (status.head, recentBlocks.latestFirst)
+        return blocks.filter { $0 == head } + blocks.filter { $0 != head }
     }
 
     mutating func noteReportToAll(_ facts: Facts) {

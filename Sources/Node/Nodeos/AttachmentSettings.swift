@@ -24,7 +24,7 @@ struct AttachmentSettings {
     var ofGuard: NodeosGuard.Settings {
         NodeosGuard.Settings(
             producers: producers, signingKeys: signer?.keys.map(\.publicKey),
-            finalizer: finalizer.map { .init(key: $0.finalizerKey, delay: $0.delay) })
+            finalizer: finalizer.map { .init(key: $0.finalizerKey, delay: $0.delay) }, hasP2PGate: p2p != nil)
     }
 
     /// Nil if no nodeos is configured.

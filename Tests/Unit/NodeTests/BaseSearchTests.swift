@@ -63,6 +63,15 @@ import Testing
         #expect(hindrance(at: block(108)) == nil, "the node is no longer linked")
     }
 
+    @Test func aReportNamesTheHeadWhateverNodeosHasReportedLast() {
+        peer.nodeosStatus.chainID = .zero
+        for (head, irreversible) in [(110, 108), (111, 108), (110, 109)] as [(UInt32, UInt32)] {
+            (peer.nodeosStatus.head, peer.nodeosStatus.irreversible) = (block(head), block(irreversible))
+            peer.noteStatus()
+            #expect(peer.value.report(votingKeys: [], peer.facts).nodeos?.head == block(head))
+        }
+    }
+
     @Test func aFollowersAnnouncementOutlastsThatFollower() {
         var report = peer.value.report(votingKeys: [], peer.facts)
         report.announcedHeight = 110

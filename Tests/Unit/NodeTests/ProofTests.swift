@@ -177,6 +177,7 @@ import Testing
         #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
         let isShown = { peer.value.mayShow($0, madeBy: Self.own, at: BlockTimestamp(slot: .max), peer.facts) }
         #expect(!isShown(lost))
+        #expect(!isShown(BlockID(number: 110, digest: .zero)), "a survivor's log can end below the lost blocks")
         peer.nodeosStatus.head = BlockID(number: 120, digest: .zero)
         let status = peer.nodeosStatus
         _ = peer.value.publicBlocks.followHead(of: status, isOfOtherProducer: true, ids: CommittedIDs())
