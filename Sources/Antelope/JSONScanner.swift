@@ -16,13 +16,14 @@ package struct JSONScanner {
 
     /// Reads an object, and calls `member` for each member with its name. `member` must read or skip the value. A
     /// repeated name is an error.
-    /// - Parameter allowsEscapes: false if the names must mean the same to nodeos, which reads `\u0078` as `u0078`.
+    /// - Parameter hasPlainNames: for a stranger's request to nodeos. Long names are costly, and nodeos reads `\u0078` as
+    ///   `u0078`.
     package mutating func object(
-        allowsEscapes: Bool = true, _ member: (inout JSONScanner, String) throws(InvalidJSON) -> Void
+        hasPlainNames: Bool = false, _ member: (inout JSONScanner, String) throws(InvalidJSON) -> Void
     ) throws(InvalidJSON) {
         var seen: Set<String> = []
         try container("{", "}", "an object") { scanner, _ throws(InvalidJSON) in
-            let name = Self.text(try allowsEscapes ? scanner.stringBytes() : scanner.plainString())
+            let name = try hasPlainNames ? scanner.word() : scanner.string()
             // No document of nodeos has more members.
             guard seen.count < 256, seen.insert(name).inserted else { throw scanner.invalid("a new member") }
             try scanner.expect(":", "a colon")
@@ -47,7 +48,9 @@ package struct JSONScanner {
     }
 
     /// Reads a string and resolves its escapes. Invalid Unicode is replaced, and excess combining marks are left out.
-    package mutating func string() throws(InvalidJSON) -> String { Self.text(try stringBytes()) }
+    package mutating func string() throws(InvalidJSON) -> String {
+        String(decoding: try stringBytes(), as: UTF8.self).withoutExcessMarks
+    }
 
     /// Reads a string that is to be passed on, and resolves its escapes.
     package mutating func stringBytes() throws(InvalidJSON) -> ArraySlice<UInt8> {
@@ -55,8 +58,11 @@ package struct JSONScanner {
         return hasEscapes ? try unescaped(text)[...] : text
     }
 
-    private static func text(_ bytes: ArraySlice<UInt8>) -> String {
-        String(decoding: bytes, as: UTF8.self).withoutExcessMarks
+    /// Reads a string of up to 64 bytes without escapes.
+    package mutating func word() throws(InvalidJSON) -> String {
+        let bytes = try plainString()
+        guard bytes.count <= 64 else { throw invalid("a short text") }
+        return String(decoding: bytes, as: UTF8.self)
     }
 
     /// Reads the bytes of a string that must not contain escapes.

@@ -79,6 +79,10 @@ public final class HTTPClient: Sendable {
         guard call.url.path.hasPrefix("/"), call.url.path.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
             return eventLoop.makeFailedFuture(HTTPClientError.badURL("\(call.url): its target is not percent-encoded"))
         }
+        // NIO sends no length with some methods, and the server would read the body as another request.
+        guard call.body.readableBytes == 0 || call.method == .POST || call.method == .GET else {
+            return eventLoop.makeFailedFuture(HTTPClientError.badURL("\(call.url): only POST and GET may have a body"))
+        }
         let exchange = Exchange(call, eventLoop: eventLoop)
         exchange.connectAgain = { self.connect(for: exchange) }
         cancellation?.assumeIsolated().whenComplete { _ in exchange.fail(.cancelled) }

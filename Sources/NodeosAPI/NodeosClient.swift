@@ -48,14 +48,15 @@ public struct NodeosClient: Sendable {
     }
 
     /// Passes somebody else's request to the chain API, and returns the response as it is. Fails only with
-    /// `HTTPClientError`, which says whether anything was sent.
+    /// `HTTPClientError`, which says whether anything was sent. The method is always POST: with TRACE or HEAD, nodeos and this
+    /// client would disagree about where a message ends.
     public func relay(
-        _ method: HTTPMethod, _ path: String, body: ByteBuffer, timeout: TimeAmount, maxAnswerBytes: Int,
+        _ path: String, body: ByteBuffer, timeout: TimeAmount, maxAnswerBytes: Int,
         repetition: HTTPCall.Repetition
     ) -> EventLoopFuture<HTTPAnswer> {
         http.send(
             HTTPCall(
-                method, url.appending(path), headers: Self.headers, body: body, timeout: timeout,
+                .POST, url.appending(path), headers: Self.headers, body: body, timeout: timeout,
                 maxAnswerBytes: maxAnswerBytes, repetition: repetition))
     }
 

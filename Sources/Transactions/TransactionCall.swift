@@ -34,7 +34,7 @@ public enum TransactionCall: String, Hashable, Sendable, CaseIterable {
         switch self {
         case .pushTransaction, .sendTransaction: packed = try Self.members(&scanner)
         case .sendTransaction2:
-            try scanner.object(allowsEscapes: false) { scanner, name throws(InvalidJSON) in
+            try scanner.object(hasPlainNames: true) { scanner, name throws(InvalidJSON) in
                 if name == "transaction" { packed = try Self.members(&scanner) } else { try scanner.skip() }
             }
         }
@@ -45,7 +45,7 @@ public enum TransactionCall: String, Hashable, Sendable, CaseIterable {
     private static func members(_ scanner: inout JSONScanner) throws(InvalidJSON) -> Packed {
         var compression: PackedTransaction.Compression?
         var bytes: [UInt8]?
-        try scanner.object(allowsEscapes: false) { scanner, name throws(InvalidJSON) in
+        try scanner.object(hasPlainNames: true) { scanner, name throws(InvalidJSON) in
             switch name {
             case "compression": compression = try self.compression(&scanner)
             case "packed_trx": bytes = try scanner.hexBytes()
@@ -61,7 +61,7 @@ public enum TransactionCall: String, Hashable, Sendable, CaseIterable {
         _ scanner: inout JSONScanner
     ) throws(InvalidJSON) -> PackedTransaction.Compression {
         var asText = scanner
-        if let word = try? asText.string(), word == "none" || word == "zlib" {
+        if let word = try? asText.word(), word == "none" || word == "zlib" {
             scanner = asText
             return word == "none" ? .none : .zlib
         }

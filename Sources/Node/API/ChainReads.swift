@@ -158,7 +158,7 @@ extension NodeosAttachment {
     private func proxy(_ request: Request, with http: HTTPClient) -> EventLoopFuture<Response> {
         // nodeos reads its arguments from the body. A query would be a way for `..` and escapes to reach it.
         client.api.using(http).relay(
-            request.method, request.path, body: request.body, timeout: ChainReads.timeout,
+            request.path, body: request.body, timeout: ChainReads.timeout,
             maxAnswerBytes: Forwarding.maxAnswerBytes, repetition: .harmless
         ).flatMapThrowing { [path = request.path] in
             if path == TransactionStatusFilter.path, (200..<300).contains($0.status.code) {

@@ -31,6 +31,7 @@ struct Forwarding {
     /// Longer than any call of the API takes.
     static let timeout = Duration.seconds(65)
     static let maxAnswerBytes = 32 << 20
+    private static let methods = ["GET", "HEAD", "POST"]
 
     let group: any Group
     let admission: Admission
@@ -46,7 +47,14 @@ struct Forwarding {
 
     /// Serves the request, or forwards it if its path names another peer.
     func handle(_ request: Request) -> EventLoopFuture<Response> {
-        guard let target = ForwardedPath(request.path) else { return serve(request) }
+        let target = ForwardedPath(request.path)
+        let method = request.method.rawValue
+        // The router does not see these requests, and a released peer would pass any method on to its nodeos.
+        if target != nil || ChainReads.isRead(request.path), !Self.methods.contains(method) {
+            let refusal = HTTPRefusal.methodNotAllowed(method: method, path: request.path, allowed: Self.methods)
+            return group.eventLoop.makeFailedFuture(refusal)
+        }
+        guard let target else { return serve(request) }
         guard ForwardedPath(target.path) == nil else {
             return answer(.error(.malformedRequest, message: "a call goes to one peer, and not on from there"))
         }

@@ -286,7 +286,7 @@ final class TransactionService {
         atNodeos += 1
         let term = group.replica.raft.term
         let reply = attachment.client.api.using(http).relay(
-            .POST, call.path, body: ByteBuffer(bytes: body), timeout: TimeAmount(TransactionTracker.nodeosTime),
+            call.path, body: ByteBuffer(bytes: body), timeout: TimeAmount(TransactionTracker.nodeosTime),
             maxAnswerBytes: Self.longestReply, repetition: .leftToCaller
         ).map {
             NodeosReply(status: Int($0.status.code), body: Array($0.body.readableBytesView))

@@ -163,6 +163,9 @@ extension Acceptance {
                         try await peer.call(method, target).error(405, nil)
                     }
                 }
+                for target in ["/v1/chain/get_info", "/v1/prodha/peer/east/2/v1/chain/get_info"] {
+                    for method in ["TRACE", "OPTIONS", "PUT"] { try await peer.call(method, target).error(405, nil) }
+                }
                 for target in ["/v1/prodha/status", "/v1/producer_ha/get_info", "/metrics", "/health/live"] {
                     try await peer.call("DELETE", target).error(405, nil)
                 }

@@ -34,6 +34,16 @@ import Vocabulary
         }
     }
 
+    @Test(arguments: [HTTPMethod.TRACE, .HEAD]) func aBodyIsNeverSentAsASecondRequest(method: HTTPMethod) async throws {
+        try await TestServer.run(routes: plainRoutes) { server in
+            let body = ByteBuffer(string: "GET /hello HTTP/1.1\r\n\r\n")
+            let error = await #expect(throws: HTTPClientError.self) {
+                try await client.send(HTTPCall(method, server.url("/echo"), body: body, timeout: patience)).get()
+            }
+            #expect(error?.conclusion == .nothingWasSent)
+        }
+    }
+
     @Test func harmlessCallsShareAConnectionAndHarmfulOnesDoNot() async throws {
         let server = try await OddServer.start { channel, number in
             channel.say("HTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\n\(number)")

@@ -103,6 +103,7 @@ private let recorded = (
             #"{"compression":"none","packed_trx":"\#(good)","packed_trx":"00"}"#,
             // nodeos reads another name, and so executes the unpacked transaction.
             #"{"compression":"none","packed_tr\u0078":"\#(good)","transaction":{}}"#,
+            #"{"compression":"none","packed_trx":"\#(good)","\#(String(repeating: "a", count: 65))":1}"#,
         ] {
             #expect(read(text) == nil, "\(text.prefix(80))")
         }
