@@ -51,6 +51,8 @@ package struct BaseSearch {
         /// This region or another one has committed the block of this height.
         case lacksCommittedBlock(height: UInt32)
         case chainIsLonger(AnnouncedHead)
+        /// A quorum of the other nodeos has the block of this height.
+        case leaderLacksBlock(height: UInt32)
     }
 
     package fileprivate(set) var activation: Activation?
@@ -135,24 +137,36 @@ extension NodeosGuard {
             if baseSearch.progress.takesLong(now) { baseSearch.hindrance = .otherNodeosProduces }
             return nil
         }
-        guard hasEnoughReports(others, facts) else { return nil }
-        // A start below the chain's head would sign its last heights again. Among other producers, it would only lag.
-        let ownHeight = status.head?.blockNumber ?? 0
-        let isBehind = BootstrapProgress.isBehind(
-            ownHeight: ownHeight, others: others.map(\.recentBlocks), quorum: facts.quorum)
         let common = highestCommonBlock(with: others, quorum: facts.quorum)
-        // The block after the log's last one may be the group's own, which never leaves its nodeos.
-        let settledHeight = common.map { max($0.blockNumber, (facts.state.lastBlock?.block.number ?? 0) + 1) }
-        let awaitsBlock = settledHeight.map { baseSearch.progress.awaitsBlock(above: $0, at: now) } ?? false
-        if needsChainAtRest, isBehind || awaitsBlock {
+        // A start below the chain's head would sign its last heights again. Among other producers, it would only lag.
+        if producers == .all, isBehindQuorum(others, facts) || awaitsBlock(above: common, facts) {
             if baseSearch.progress.shouldRelink(now) { actions.append(.relink) }
             return nil
         }
-        guard let id = common else { return nil }
+        guard hasEnoughReports(others, facts), let id = common else { return nil }
         let isOfOtherProducer = status.head == id && status.hasHead(ofOtherThan: producers)
         return ChainEnd(
             id, isFromOutside: isOfOtherProducer || isMadeElsewhere(id, facts),
             isAtRest: baseSearch.progress.areHeadsStable(now), wallClock: facts.wallClock)
+    }
+
+    private mutating func isBehindQuorum(_ others: [GuardReport.Nodeos], _ facts: Facts) -> Bool {
+        let (own, blocks) = (status.head?.blockNumber ?? 0, others.map(\.recentBlocks))
+        guard let height = BootstrapProgress.quorumHeight(above: own, others: blocks, quorum: facts.quorum) else {
+            return false
+        }
+        let goal = baseSearch.progress.noteLag(behind: height, at: facts.now)
+        if baseSearch.isForced, own >= goal { return false }
+        if baseSearch.progress.lagLasts(facts.now) { baseSearch.hindrance = .leaderLacksBlock(height: height) }
+        return true
+    }
+
+    /// Whether a block that fewer than a quorum have may still spread.
+    private mutating func awaitsBlock(above common: BlockID?, _ facts: Facts) -> Bool {
+        guard let common, !baseSearch.isForced else { return false }
+        // The block after the log's last one may be the group's own, which never leaves its nodeos.
+        let settled = max(common.blockNumber, (facts.state.lastBlock?.block.number ?? 0) + 1)
+        return baseSearch.progress.awaitsBlock(above: settled, at: facts.now)
     }
 
     /// A peer that has not reported yet may have a higher block, so linked peers are waited for.
@@ -167,7 +181,7 @@ extension NodeosGuard {
     /// The highest block that a quorum's nodeos have, unless one of them has made a later block irreversible.
     private func highestCommonBlock(with others: [GuardReport.Nodeos], quorum: Int) -> BlockID? {
         let irreversible = others.map(\.irreversible).reduce(status.irreversible?.blockNumber ?? 0, max)
-        return recentBlocks.latestFirst.filter { id in
+        return blocksUpToHead.filter { id in
             id.blockNumber >= irreversible && others.count { $0.recentBlocks.contains(id) } + 1 >= quorum
         }.max { $0.blockNumber < $1.blockNumber }
     }

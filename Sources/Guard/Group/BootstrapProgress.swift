@@ -14,8 +14,8 @@ struct BootstrapProgress {
 
     /// How long a nodeos that is behind may catch up by itself.
     static let catchUpTime = Duration.seconds(1)
-    /// How long a block that no quorum has may take to spread: the rest, `catchUpTime`, and a request on new links.
-    static let spreadTime = Duration.seconds(5)
+    /// How long a block may take to spread: `catchUpTime`, and a request on new links.
+    static let spreadTime = Duration.seconds(3)
     /// A start that takes longer is worth a warning.
     static let patience = Duration.seconds(10)
 
@@ -23,12 +23,16 @@ struct BootstrapProgress {
     private var heads: Set<BlockID> = []
     private var since: Instant?
     private var stableSince: Instant?
+    /// When the leader began to wait for one of `heads`.
+    private var spreadsSince: Instant?
+    /// When the leader was first seen behind a quorum, and that quorum's height.
+    private var lag: (since: Instant, goal: UInt32)?
 
     mutating func observe(_ new: Set<BlockID>, at now: Instant) {
         since = since ?? now
         guard new != heads || stableSince == nil else { return }
         heads = new
-        stableSince = now
+        (stableSince, spreadsSince) = (now, nil)
     }
 
     /// When the heads will have stood still for long enough; nil if they have.
@@ -40,18 +44,31 @@ struct BootstrapProgress {
     func areHeadsStable(_ now: Instant) -> Bool { endOfRest(isShort: false, at: now) == nil }
     func isReportWaitOver(_ now: Instant) -> Bool { since.map { now - $0 >= Self.reportWait } ?? false }
 
-    /// Whether a quorum of the other nodeos has a block above the leader's. A block that only one has may be one that it
-    /// signed and never published.
+    /// The height of the highest block above the leader's that a quorum of the other nodeos has. A block that only one has
+    /// may be one that it signed and never published.
     /// - Parameter others: the recent blocks of each.
-    static func isBehind(ownHeight: UInt32, others: [[BlockID]], quorum: Int) -> Bool {
-        others.joined().contains { id in
+    static func quorumHeight(above ownHeight: UInt32, others: [[BlockID]], quorum: Int) -> UInt32? {
+        others.joined().filter { id in
             id.blockNumber > ownHeight && others.count { $0.contains(id) } >= max(quorum, 2)
-        }
+        }.map(\.blockNumber).max()
     }
 
+    /// Call this while the leader is behind a quorum.
+    /// - Returns: the quorum's height at the first call. On a chain that moves, the leader might never reach the present one.
+    mutating func noteLag(behind height: UInt32, at now: Instant) -> UInt32 {
+        let first = lag ?? (now, height)
+        lag = first
+        return first.goal
+    }
+
+    func lagLasts(_ now: Instant) -> Bool { lag.map { now - $0.since >= Self.spreadTime } ?? false }
+
     /// Some nodeos has a higher block, which may be public. The wait ends, because it may also never have been published.
-    func awaitsBlock(above height: UInt32, at now: Instant) -> Bool {
-        heads.contains { $0.blockNumber > height } && now - (stableSince ?? now) < Self.spreadTime
+    mutating func awaitsBlock(above height: UInt32, at now: Instant) -> Bool {
+        guard heads.contains(where: { $0.blockNumber > height }) else { return false }
+        let start = spreadsSince ?? now
+        spreadsSince = start
+        return now - start < Self.spreadTime
     }
 
     /// Call this while a nodeos is behind. On a chain that stands still, Spring can end its synchronization one

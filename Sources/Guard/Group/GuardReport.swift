@@ -15,7 +15,7 @@ package struct GuardReport: Hashable, Sendable {
         package var chainID: Checksum256
         /// The number of its last irreversible block.
         package var irreversible: UInt32
-        /// Its head, and then its other recent heads and irreversible blocks, latest first.
+        /// Its head, and then its recent heads and irreversible blocks below that, latest first.
         package var recentBlocks: [BlockID]
 
         var head: BlockID? { recentBlocks.first }
@@ -85,7 +85,7 @@ extension NodeosGuard {
             // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
             GuardReport.Nodeos(
                 isHealthy: couldTakeOver(facts) && !facts.replica.isForbidden(), chainID: $0,
-                irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: reportedBlocks)
+                irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: blocksUpToHead)
         }
         guard status.isReachable else { return report }
         report.chain?.head = chainHead(facts)
@@ -93,9 +93,11 @@ extension NodeosGuard {
         return report
     }
 
-    private var reportedBlocks: [BlockID] {
-        let (head, blocks) = (status.head, recentBlocks.latestFirst)
-        return blocks.filter { $0 == head } + blocks.filter { $0 != head }
+    /// The head, and the recent blocks below it. A nodeos that was restored no longer has the others.
+    var blocksUpToHead: [BlockID] {
+        let blocks = recentBlocks.latestFirst
+        guard let head = status.head else { return blocks }
+        return blocks.filter { $0 == head } + blocks.filter { $0.blockNumber < head.blockNumber }
     }
 
     mutating func noteReportToAll(_ facts: Facts) {

@@ -80,6 +80,11 @@ extension BaseSearch.Hindrance {
             the region cannot start: block \(height) is committed, and no quorum of its nodeos has it. Link them to a node \
             that has it, or start them from a snapshot of that node
             """
+        case .leaderLacksBlock(let height):
+            """
+            the region cannot start: a quorum of its nodeos has block \(height), but not the leader's. Link that nodeos to \
+            them, or choose another leader with prodha transfer
+            """
         case .chainIsLonger(let head):
             """
             the region cannot start: \(head.source) has announced block \(head.height), and nodeos has not got that far. \

@@ -68,8 +68,65 @@ import Testing
         for (head, irreversible) in [(110, 108), (111, 108), (110, 109)] as [(UInt32, UInt32)] {
             (peer.nodeosStatus.head, peer.nodeosStatus.irreversible) = (block(head), block(irreversible))
             peer.noteStatus()
-            #expect(peer.value.report(votingKeys: [], peer.facts).nodeos?.head == block(head))
+            let report = peer.value.report(votingKeys: [], peer.facts).nodeos
+            #expect(report?.head == block(head) && report?.recentBlocks.map(\.blockNumber).max() == head)
         }
+    }
+
+    /// Every nodeos has the blocks from 110 to its head. The leader's comes first.
+    private func setHeads(_ own: UInt32, _ others: UInt32...) {
+        (peer.nodeosStatus.chainID, peer.nodeosStatus.head) = (.zero, block(own))
+        peer.noteStatus()
+        for (id, head) in zip(2..., others) {
+            var report = peer.value.report(votingKeys: [], peer.facts)
+            report.nodeos?.recentBlocks = (110...head).reversed().map(block)
+            peer.value.keep(report, of: PeerID(id))
+        }
+    }
+
+    private func activate(isForced: Bool) {
+        peer.becomeLeader()
+        peer.groupState.region.activity = .standby
+        let (epoch, act) = (
+            peer.groupState.region.epoch, OperatorAct(operation: "a", who: "b", from: "c", reason: "", at: 0)
+        )
+        let change = RegionChange(expects: epoch, epoch: epoch + 1, activity: .active, isPaused: false, act: act)
+        peer.value.begin(Activation(change, isForced: isForced, hasProducerEnded: false, deadline: nil), peer.facts)
+    }
+
+    /// What the leader has done since the last call.
+    private func search(forSeconds seconds: Int) -> [String] {
+        for _ in 0..<seconds {
+            peer.facts.now = peer.facts.now + .seconds(1)
+            peer.value.searchForBase(peer.facts)
+        }
+        defer { peer.value.actions = [] }
+        return peer.value.actions.compactMap {
+            switch $0 {
+            case .relink: "relink"
+            case .call(.base, .rawBlock(let id)): "start at \(id.blockNumber)"
+            default: nil
+            }
+        }
+    }
+
+    @Test func aForcedStartWaitsForTheQuorumsBlockButNotForLaterOnes() {
+        setHeads(110, 111, 111)
+        activate(isForced: true)
+        #expect(search(forSeconds: 3) == ["relink"])
+        #expect(peer.value.baseSearch.hindrance == .leaderLacksBlock(height: 111))
+        setHeads(111, 112, 112)
+        #expect(search(forSeconds: 1) == ["start at 111"])
+    }
+
+    @Test func aHigherBlockGetsNewLinksHoweverLongTheSearchWasHeldUp() {
+        setHeads(110, 111)
+        peer.value.control.production = .unknown
+        activate(isForced: false)
+        #expect(search(forSeconds: 6) == [])
+        peer.value.control.production = .paused
+        #expect(search(forSeconds: 3) == ["relink"])
+        #expect(search(forSeconds: 1) == ["start at 110"])
     }
 
     @Test func aFollowersAnnouncementOutlastsThatFollower() {

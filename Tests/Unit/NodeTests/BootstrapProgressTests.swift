@@ -15,15 +15,15 @@ import Vocabulary
 
     @Test func aLeaderWaitsForABlockThatAQuorumOfTheOtherNodeosHas() throws {
         let ahead = try [block(9), block(8)]
-        #expect(BootstrapProgress.isBehind(ownHeight: 8, others: [ahead, ahead], quorum: 2))
-        #expect(!BootstrapProgress.isBehind(ownHeight: 9, others: [ahead, ahead], quorum: 2))
-        #expect(!BootstrapProgress.isBehind(ownHeight: 8, others: [ahead, ahead], quorum: 3))
+        #expect(BootstrapProgress.quorumHeight(above: 8, others: [ahead, ahead], quorum: 2) == 9)
+        #expect(BootstrapProgress.quorumHeight(above: 9, others: [ahead, ahead], quorum: 2) == nil)
+        #expect(BootstrapProgress.quorumHeight(above: 8, others: [ahead, ahead], quorum: 3) == nil)
     }
 
     @Test func nobodyWaitsForABlockThatNeverLeftItsNodeos() throws {
         let others = try [[block(9, branch: 1), block(8)], [block(9, branch: 2), block(8)]]
-        #expect(!BootstrapProgress.isBehind(ownHeight: 8, others: others, quorum: 2))
-        #expect(!BootstrapProgress.isBehind(ownHeight: 8, others: others, quorum: 1))
+        #expect(BootstrapProgress.quorumHeight(above: 8, others: others, quorum: 2) == nil)
+        #expect(BootstrapProgress.quorumHeight(above: 8, others: others, quorum: 1) == nil)
     }
 
     @Test func aNodeosThatIsBehindGetsNewLinksOnlyAfterItHasHadTimeToCatchUp() {
