@@ -30,12 +30,12 @@ public struct Signature: Hashable, Sendable {
 
     /// Reads a packed signature, its kind first; nil if anything follows it.
     package init?(packed bytes: [UInt8]) {
-        guard let signature = Signature(parsingPrefixOf: bytes), signature.packed == bytes else { return nil }
+        var reader = ByteReader(bytes)
+        guard let signature = try? Signature(from: &reader, "signature"), signature.packed == bytes else { return nil }
         self = signature
     }
 
-    /// Longest signature that `parsingPrefixOf` reads, in bytes. The client data in WebAuthn signatures have some
-    /// hundred bytes.
+    /// Longest signature that `parsingPrefixOf` reads, in bytes. It is for the signatures of blocks, not of transactions.
     private static let longestParsed = 4096
 
     /// The form in a block: the kind, then `bytes`.

@@ -16,6 +16,9 @@ enum Base58 {
     /// The value of each ASCII character; 255 if it is not a digit.
     private static let values = (UInt8.min ... .max).map { alphabet.firstIndex(of: $0) ?? 255 }
 
+    /// So many digits, multiplied by a byte, fit into an `Int`.
+    private static let digitsPerPass = 9
+
     /// Only for keys and signatures: the time grows with the square of the length.
     static func encode(_ bytes: [UInt8]) -> String {
         let zeros = bytes.prefix { $0 == 0 }.count
@@ -58,15 +61,21 @@ enum Base58 {
         _ text: some Collection<UInt8>, into output: UnsafeMutableRawBufferPointer
     ) throws(InvalidKey) {
         for index in output.indices { output[index] = 0 }
+        let count = text.count
+        var (carry, factor) = (0, 1)
         for (position, character) in text.enumerated() {
-            var carry = values[Int(character)]
-            guard carry < 58 else { throw .badCharacter(position: position) }
-            for index in output.indices.reversed() {
-                carry += Int(output[index]) * 58
+            let digit = values[Int(character)]
+            guard digit < 58 else { throw .badCharacter(position: position) }
+            (carry, factor) = (carry * 58 + digit, factor * 58)
+            guard (position + 1).isMultiple(of: digitsPerPass) || position + 1 == count else { continue }
+            // A digit has less than six bits, so the bytes before these stay zero.
+            for index in output.indices.suffix(position * 6 / 8 + 2).reversed() {
+                carry += Int(output[index]) * factor
                 output[index] = UInt8(truncatingIfNeeded: carry)
                 carry >>= 8
             }
             guard carry == 0 else { throw .wrongLength }
+            factor = 1
         }
     }
 }

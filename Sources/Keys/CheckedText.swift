@@ -24,7 +24,11 @@ enum CheckedText {
     static let longest = 120
 
     static func encode(_ prefix: String, _ bytes: [UInt8], salt: String) -> String {
-        prefix + Base58.encode(bytes + RIPEMD160.hash(bytes + Array(salt.utf8)).prefix(checksumSize))
+        prefix + Base58.encode(bytes + checksum(of: bytes, salt: salt))
+    }
+
+    static func checksum(of bytes: [UInt8], salt: String) -> ArraySlice<UInt8> {
+        RIPEMD160.hash(bytes + Array(salt.utf8)).prefix(checksumSize)
     }
 
     /// Calls `body` with the `count` bytes that `text` encodes after `prefix`, and wipes them afterwards. Returns nil

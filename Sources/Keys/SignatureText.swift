@@ -16,9 +16,9 @@ extension Signature {
         self = signature
     }
 
-    /// A signature of more characters is not read, because the time grows with the square of their number. Only
-    /// WebAuthn signatures reach a few hundred.
-    static let longestText = 4096
+    /// A signature of more characters is not read, because the time grows with the square of their number. By default,
+    /// nodeos accepts WebAuthn signatures of 16 KiB (`maximum-variable-signature-length`), which are about 22,500.
+    static let longestText = 128 << 10
 
     /// Reads a signature of any kind that blocks may have.
     init?(inBlock text: String) {
@@ -29,8 +29,7 @@ extension Signature {
         guard text.hasPrefix("SIG_WA_"), text.utf8.count <= Self.longestText,
             let bytes = Base58.decode(text.utf8.dropFirst(7)), bytes.count > CheckedText.checksumSize,
             let signature = Signature(packed: [Kind.webAuthn.rawValue] + bytes.dropLast(CheckedText.checksumSize)),
-            // This compares the checksum as well.
-            signature.text == text
+            bytes.suffix(CheckedText.checksumSize) == CheckedText.checksum(of: signature.bytes, salt: "WA")
         else { return nil }
         self = signature
     }

@@ -12,12 +12,18 @@ import Vocabulary
 public final class LocalNodeos {
     public let api: NodeosClient
     private let feed: BlockFeedSession
+    private let blockLoop: () -> any EventLoop
     /// As nodeos last reported it. The first message of a p2p session contains it.
     private var chainID: Checksum256?
 
-    public init(url: ServiceURL, producerURL: ServiceURL? = nil, client: HTTPClient, feed: BlockFeedSession) {
+    /// - Parameter blockLoop: parses blocks, whose cost the senders of their transactions choose.
+    public init(
+        url: ServiceURL, producerURL: ServiceURL? = nil, client: HTTPClient, feed: BlockFeedSession,
+        blockLoop: @escaping () -> any EventLoop
+    ) {
         api = NodeosClient(url: url, producerURL: producerURL, http: client)
         self.feed = feed
+        self.blockLoop = blockLoop
     }
 
     /// Fails only with `NodeosFailure`.
@@ -41,7 +47,9 @@ public final class LocalNodeos {
             return api.send(NodeosCall.blockInfo(at: number).ifBlockIsKnown).map { .blockID($0?.id) }
         case .header(let id): return api.send(NodeosCall.header(of: id).ifBlockIsKnown).map { .header($0) }
         case .headerAt(let number): return api.send(NodeosCall.header(at: number).ifBlockIsKnown).map { .header($0) }
-        case .rawBlock(let id): return api.send(.rawBlock(id)).map { .rawBlock($0) }
+        case .rawBlock(let id):
+            return api.response(to: .rawBlock(id)).hop(to: blockLoop()).flatMapThrowing { .rawBlock(try $0.answer()) }
+                .hop(to: api.http.eventLoop)
         }
     }
 

@@ -47,7 +47,8 @@ final class NodeosAttachment {
             eventLoop: group.eventLoop, node: settings.p2pAddress, key: settings.p2pKey,
             wallClock: Clock.unixMilliseconds)
         client = LocalNodeos(
-            url: settings.http, producerURL: settings.producerHTTP, client: http, feed: feed)
+            url: settings.http, producerURL: settings.producerHTTP, client: http, feed: feed,
+            blockLoop: { Workers.blockLoop })
         poller = NodeosPoller(settings, client: client.api, workers: group.workers)
         if let signer = settings.signer {
             let port = SigningPort(

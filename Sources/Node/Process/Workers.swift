@@ -16,6 +16,8 @@ struct Workers {
     /// Receives and reads nodeos's replies to transactions. A flood of the API does not delay them.
     let replyLoop: any EventLoop
     let parser: Parser
+    /// Parses the blocks that the guard fetches. It starts with the first one, and no caller's work waits on it.
+    static let blockLoop = startLoop(named: "blocks")
 
     /// - Parameter makeLoop: others than the default are for tests.
     init(beside nodeLoop: any EventLoop, makeLoop: (_ name: String) -> any EventLoop = Workers.startLoop) {

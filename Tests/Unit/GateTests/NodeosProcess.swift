@@ -37,7 +37,8 @@ final class NodeosProcess: @unchecked Sendable {
             eventLoop: loop, node: HostPort(host: "127.0.0.1", port: process.p2p),
             wallClock: { Int64(Date().timeIntervalSince1970 * 1000) })
         client = LocalNodeos(
-            url: ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: process.http)), client: http, feed: feed)
+            url: ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: process.http)), client: http, feed: feed,
+            blockLoop: { MultiThreadedEventLoopGroup.singleton.next() })
     }
 
     func start() async throws {

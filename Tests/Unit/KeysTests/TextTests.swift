@@ -156,6 +156,22 @@ import Testing
         #expect(throws: InvalidKey.unknownForm(wanted: "SIG_K1_ or SIG_R1_")) { try Signature(text: "sig") }
     }
 
+    @Test func aLongWebAuthnSignatureIsRead() throws {
+        let clientData = (0..<4100).map { UInt8(truncatingIfNeeded: $0 * 7) }
+        let packed: [UInt8] = [2] + [UInt8](repeating: 255, count: 65) + [0] + .counted(clientData)
+        let text = try #require(Signature(packed: packed)).text
+        #expect(Signature(inBlock: text)?.packed == packed)
+        #expect(Signature(inBlock: text.dropLast() + (text.hasSuffix("2") ? "3" : "2")) == nil)
+    }
+
+    @Test func numbersOfEveryLengthSurviveBase58() {
+        for count in 1...80 {
+            for bytes in [255, 1].map({ [UInt8](repeating: $0, count: count) }) {
+                #expect(Base58.decode(Base58.encode(bytes).utf8) == bytes)
+            }
+        }
+    }
+
     @Test func signaturesOfOtherKindsAreWrittenToo() throws {
         // 0, 1, 2 to 64 as an R1 signature, encoded by another program.
         let packed = [1] + (0..<65).map { UInt8($0) }
