@@ -24,10 +24,14 @@ enum FileAccess {
     static func read(_ path: String) throws(FileProblem) -> [UInt8] {
         guard let file = fopen(path, "re") else { throw FileProblem() }
         defer { fclose(file) }
-        var bytes = [UInt8](repeating: 0, count: DocumentReader.maximumBytes + 1)
-        let count = fread(&bytes, 1, bytes.count, file)
+        // The checks read the files again and again, so a buffer of the limit's size would stay in a peer's memory.
+        var (bytes, piece) = ([UInt8](), [UInt8](repeating: 0, count: 16 << 10))
+        while bytes.count <= DocumentReader.maximumBytes, feof(file) == 0, ferror(file) == 0 {
+            let count = fread(&piece, 1, min(piece.count, DocumentReader.maximumBytes + 1 - bytes.count), file)
+            bytes += piece.prefix(count)
+        }
         guard ferror(file) == 0 else { throw FileProblem() }
-        return Array(bytes.prefix(count))
+        return bytes
     }
 
     /// The status of a regular file that this process can read.
