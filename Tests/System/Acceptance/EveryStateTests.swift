@@ -168,7 +168,9 @@ extension Acceptance {
                     try #require(
                         index < 2 ? !isColoured : true, "\(command) with \(environment): \(screen.debugDescription)")
                     let lines = screen.replacing(/\u{1b}\[[0-9;]*m/, with: "").split(separator: "\n")
-                    try #require(!lines.isEmpty && lines.allSatisfy { $0.count <= 60 }, "\(command): \(screen)")
+                    // A longer path stays whole, on a line of its own.
+                    let tooLong = lines.filter { $0.count > 60 && $0.wholeMatch(of: #/ +/\S+/#) == nil }
+                    try #require(!lines.isEmpty && tooLong.isEmpty, "\(command): \(screen)")
                 }
             }
         }

@@ -415,7 +415,9 @@ extension Acceptance {
                 try await leader.says("ALARM: another region is active too")
                 func metrics() async throws -> String { try await leader.get("/metrics").text }
                 try #require(try await metrics().contains(/prodha_regions_in_conflict\{[^}]*\} 1\n/))
-                try #require(try await metrics().contains(/prodha_regions_heard\{[^}]*\} 1\n/))
+                try await eventually("west counts as heard") {
+                    try await metrics().contains(/prodha_regions_heard\{[^}]*\} 1\n/)
+                }
                 try #require(try await post(regions.west, "deactivate", [:]).status == 200)
                 var chain = try Chain()
                 try await leader.says("no other region is active any more")
