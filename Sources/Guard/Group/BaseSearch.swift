@@ -80,6 +80,7 @@ extension NodeosGuard {
         guard activation.id != baseSearch.activation?.id else { return }
         endActivation(.refused(.busy))
         baseSearch.activation = activation
+        baseSearch.progress.forgetLag()
         searchForBase(facts)
     }
 
@@ -125,7 +126,7 @@ extension NodeosGuard {
 
     private mutating func findChainEnd(on chainID: Checksum256, _ facts: Facts) -> ChainEnd? {
         let now = facts.now
-        let others = peers.values.compactMap(\.nodeos).filter { $0.chainID == chainID }
+        let others = otherNodeos(on: chainID)
         let heads = Set(others.compactMap(\.head) + [status.head].compactMap { $0 })
         baseSearch.progress.observe(heads, at: now)
         guard isKnownPaused, !awaitsLostBlocks(at: now) else { return nil }
@@ -139,7 +140,8 @@ extension NodeosGuard {
         }
         let common = highestCommonBlock(with: others, quorum: facts.quorum)
         // A start below the chain's head would sign its last heights again. Among other producers, it would only lag.
-        if producers == .all, isBehindQuorum(others, facts) || awaitsBlock(above: common, facts) {
+        let isBehind = producers == .all && isBelowQuorum(common ?? status.head, on: chainID, facts)
+        if producers == .all, isBehind || awaitsBlock(above: common, facts) {
             if baseSearch.progress.shouldRelink(now) { actions.append(.relink) }
             return nil
         }
@@ -150,8 +152,13 @@ extension NodeosGuard {
             isAtRest: baseSearch.progress.areHeadsStable(now), wallClock: facts.wallClock)
     }
 
-    private mutating func isBehindQuorum(_ others: [GuardReport.Nodeos], _ facts: Facts) -> Bool {
-        let (own, blocks) = (status.head?.blockNumber ?? 0, others.map(\.recentBlocks))
+    private func otherNodeos(on chainID: Checksum256) -> [GuardReport.Nodeos] {
+        peers.values.compactMap(\.nodeos).filter { $0.chainID == chainID }
+    }
+
+    /// Whether a quorum of the other nodeos has a block above this base. The leader's head may be a rival of that block.
+    private mutating func isBelowQuorum(_ base: BlockID?, on chainID: Checksum256, _ facts: Facts) -> Bool {
+        let (own, blocks) = (base?.blockNumber ?? 0, otherNodeos(on: chainID).map(\.recentBlocks))
         guard let height = BootstrapProgress.quorumHeight(above: own, others: blocks, quorum: facts.quorum) else {
             return false
         }
@@ -204,12 +211,21 @@ extension NodeosGuard {
 
     mutating func baseWasFetched(_ result: Result<NodeosAnswer, NodeosFailure>, _ facts: Facts) {
         // A block may have been committed meanwhile, here or in another region.
-        guard let (end, chainID) = baseSearch.fetching.take(), checkStart(at: end, facts) else { return }
+        guard let (end, chainID) = baseSearch.fetching.take(), checkStart(at: end, facts),
+            isStillChainEnd(end.id, on: chainID, facts)
+        else { return }
         switch result {
         case .success(.rawBlock(let block)): start(at: end.id, block.bytes, chainID: chainID, facts)
         case .success: break
         case .failure(let failure): tell(.cannotStartAt(height: end.id.blockNumber, failure))
         }
+    }
+
+    /// Blocks may have arrived during the fetch, and another activation may have begun.
+    private mutating func isStillChainEnd(_ id: BlockID, on chainID: Checksum256, _ facts: Facts) -> Bool {
+        guard producers == .all else { return true }
+        if baseSearch.isForced { return !isBelowQuorum(id, on: chainID, facts) }
+        return findChainEnd(on: chainID, facts)?.id == id
     }
 
     private mutating func start(at base: BlockID, _ bytes: [UInt8], chainID: Checksum256, _ facts: Facts) {

@@ -61,6 +61,8 @@ struct BootstrapProgress {
         return first.goal
     }
 
+    mutating func forgetLag() { lag = nil }
+
     func lagLasts(_ now: Instant) -> Bool { lag.map { now - $0.since >= Self.spreadTime } ?? false }
 
     /// Some nodeos has a higher block, which may be public. The wait ends, because it may also never have been published.

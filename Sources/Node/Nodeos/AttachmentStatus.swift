@@ -97,7 +97,9 @@ extension NodeosAttachment {
         case nil: break
         }
         if nodeosGuard.isSearchingForBase(facts) {
-            document.problem = "waits until a quorum's nodeos hold one block and all heads stand still, to begin there"
+            document.problem =
+                nodeosGuard.baseSearch.hindrance?.text
+                ?? "waits until a quorum's nodeos hold one block and all heads stand still, to begin there"
         }
         describeChain(in: &document)
         document.signer = signing?.port.counters

@@ -49,8 +49,8 @@ final class SwitchRun {
 
     private var finishedSteps: [FailoverOutcome.FinishedStep] = []
     private var current: (step: Step, region: String, since: Int64)?
-    /// The last note about the current step, which is not repeated.
     private var stage: SwitchStage?
+    /// The last note about the current step, which is not repeated.
     private var lastNote = ""
     /// A request was carried out, or may have been.
     private var mayHaveChanged = false
@@ -92,6 +92,11 @@ final class SwitchRun {
             let (from, to) = reader.read(for: engine)
             for look in reader.looks.values where look.isDenied { denial = look.trouble }
             for case .facts(let facts) in [from, to] where facts.openSwitch?.id == record.id { job.isSeen = true }
+            if case .facts(let facts) = to, facts.activity != .active, engine.step == .activate,
+                let problem = reader.looks[.to]?.leader?.status.nodeos?.problem
+            {
+                note("the leader of \(record.to): \(printable(problem, limit: 400))")
+            }
             switch engine.next(from: from, to: to, at: now) {
             case .ended(let ending): return outcome(of: ending)
             case _ where interruptions > 1: return interrupted

@@ -119,6 +119,27 @@ import Testing
         #expect(search(forSeconds: 1) == ["start at 111"])
     }
 
+    @Test(arguments: [false, true]) func aLeadersRivalDoesNotReplaceTheQuorumsBlock(isForced: Bool) {
+        setHeads(110, 111, 111)
+        peer.nodeosStatus.head = BlockID(number: 111, digest: .sha256([9]))
+        peer.noteStatus()
+        activate(isForced: isForced)
+        #expect(Set(search(forSeconds: 7)) == ["relink"])
+        #expect(peer.value.baseSearch.hindrance == .leaderLacksBlock(height: 111))
+    }
+
+    @Test(arguments: [false, true], [110, 111] as [UInt32])
+    func theBaseIsJudgedAgainAfterItsFetch(isForced: Bool, followers: UInt32) throws {
+        setHeads(110, 110, 110)
+        activate(isForced: isForced)
+        #expect(search(forSeconds: 2) == ["start at 110"])
+        setHeads(110, followers, followers)
+        let fetched = try FeedBlock(.block(on: block(109), slot: 110))
+        peer.value.baseWasFetched(.success(.rawBlock(fetched)), peer.facts)
+        let starts = peer.value.actions.contains { if case .activationEnded(_, .found) = $0 { true } else { false } }
+        #expect(starts == (followers == 110))
+    }
+
     @Test func aHigherBlockGetsNewLinksHoweverLongTheSearchWasHeldUp() {
         setHeads(110, 111)
         peer.value.control.production = .unknown
