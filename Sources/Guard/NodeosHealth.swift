@@ -71,12 +71,21 @@ extension NodeosGuard {
         [.resumed, .unknown].contains(status.production) && [.notLeader, .noLeader].contains(facts.groupObstacle)
     }
 
+    /// The slot of the latest block of any producer.
+    private func latestSlot(_ facts: Facts) -> BlockTimestamp? {
+        guard let own = facts.state.head?.block.slot else { return nil }
+        return producers == .all ? own : max(own, status.headTime ?? own)
+    }
+
+    /// The time until the slot of the group's next block, negative if that block is late. Followers know it, too.
+    package func timeToNextBlock(_ facts: Facts) -> Duration? {
+        latestSlot(facts).flatMap { overdue.nextSlot(after: $0, turns.schedule) }
+            .map { .milliseconds($0.unixMilliseconds - facts.wallClock) }
+    }
+
     /// nodeos may produce, and has not made the block that is due.
     func isBlockOverdue(_ facts: Facts) -> Bool {
-        guard !facts.isCommitting, facts.groupObstacle == nil, let own = facts.state.head?.block.slot else {
-            return false
-        }
-        let head = producers == .all ? own : max(own, status.headTime ?? own)
+        guard !facts.isCommitting, facts.groupObstacle == nil, let head = latestSlot(facts) else { return false }
         let isOverdue = { (schedule: ProducerSchedule?) in
             overdue.isOverdue(
                 after: head, schedule: schedule, isSignatureOutstanding: outstandingDigest != nil, at: facts.now,

@@ -20,6 +20,8 @@ public struct TimeShare: Sendable {
 
     var fraction: Double { 1 / Double(parts) }
 
+    mutating func rest(until time: NIODeadline) { readyAt = max(readyAt, time) }
+
     /// Counts work that has just ended.
     /// - Parameter factor: by which the share is smaller at present.
     mutating func charge(_ work: TimeAmount, slowedBy factor: Double = 1, at now: NIODeadline) {

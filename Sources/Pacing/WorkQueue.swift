@@ -107,6 +107,9 @@ public final class WorkQueue: Sendable {
         }
     }
 
+    /// Replaces the time by which the process should have its next result; nil if it expects none. See `CommonLimit`.
+    public func expectResult(by time: NIODeadline?) { commonLimit.withLockedValue { $0.resultDue = time } }
+
     /// Must be called after anything that may have made a job ready.
     func wake() {
         let now = eventLoop.now

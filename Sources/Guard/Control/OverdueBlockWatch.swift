@@ -28,7 +28,7 @@ public struct OverdueBlockWatch: Sendable {
     /// nodeos may no longer produce.
     public mutating func stop() { readySince = nil }
 
-    private func nextSlot(after slot: BlockTimestamp, _ schedule: ProducerSchedule?) -> BlockTimestamp? {
+    func nextSlot(after slot: BlockTimestamp, _ schedule: ProducerSchedule?) -> BlockTimestamp? {
         producers == .all
             ? BlockTimestamp(slot: slot.slot &+ 1) : schedule?.nextSlot(of: producers.contains, after: slot)
     }

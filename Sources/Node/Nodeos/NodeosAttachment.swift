@@ -118,9 +118,16 @@ final class NodeosAttachment {
     private func timerFired() {
         handle(.tick)
         guard !nodeosGuard.hasStopped else { return }
+        expectNextBlock()
         poller.pollIfDue(status, node: p2p?.localNode, at: Clock.now()) { [weak self] in
             self?.observer?.nodeosWasPolled()
         }
+    }
+
+    /// Floods give way while that block is late, because nodeos may be waiting for a core.
+    private func expectNextBlock() {
+        let wait = nodeosGuard.timeToNextBlock(facts)
+        group.workers.queue.expectResult(by: wait.map { group.eventLoop.now + TimeAmount($0) })
     }
 
     // MARK: - Actions
@@ -188,6 +195,7 @@ final class NodeosAttachment {
             group.logger.critical("block \(block.number) was committed but cannot be sent: \(error)")
         }
         if let halt { (p2p?.commandsReceived() ?? done).whenSuccess { halt.at(.released) } }
+        expectNextBlock()
     }
 
     private func load(_ height: UInt32) {

@@ -27,6 +27,14 @@ import Testing
         #expect(actions.count { if case .notice(.notCommitted(height: 101, _)) = $0 { true } else { false } } == 1)
     }
 
+    @Test(arguments: [(100, 400), (700, -200)] as [(Int64, Int64)])
+    func aFollowerKnowsWhenTheNextBlockIsLate(sinceHead: Int64, wait: Int64) throws {
+        let peer = try GuardRig()
+        peer.facts.groupObstacle = .notLeader
+        peer.facts.wallClock = try #require(peer.groupState.head).block.slot.unixMilliseconds + sinceHead
+        #expect(peer.value.timeToNextBlock(peer.facts) == .milliseconds(wait))
+    }
+
     @Test func aBlockIsShownOnlyAfterItsCommit() throws {
         let peer = try GuardRig()
         let bytes = try [UInt8].block(on: try #require(peer.groupState.head?.block.id), slot: 101)

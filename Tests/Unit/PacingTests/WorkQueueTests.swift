@@ -156,6 +156,25 @@ private final class Stage {
         #expect(rests == [1, 1, 3, 3, 1].map(TimeAmount.milliseconds))
     }
 
+    @Test func floodsGiveWayForAtMostASecondWhileAResultIsLateAndOtherLanesDoNot() {
+        let quiet = Stage()
+        let flooded = Stage(beside: quiet)
+        let limits = Lane.Limits(share: TimeShare(oneIn: 4, burst: .milliseconds(2)))
+        let (quietLane, floodedLane) = (quiet.queue.lane(limits), flooded.queue.lane(limits))
+        for _ in 0..<2000 { flooded.add("", to: floodedLane, takes: .milliseconds(1)) }
+        quiet.queue.expectResult(by: quiet.loop.now + .seconds(3))
+        let jobs = (0..<5).map { _ in
+            let before = (quiet: quiet.ran.count, flooded: flooded.ran.count)
+            for _ in 0..<100 {
+                quiet.add("", to: quietLane, takes: .milliseconds(1))
+                for _ in 0..<10 { quiet.loop.advanceTime(by: .milliseconds(1)) }
+            }
+            #expect(quiet.ran.count - before.quiet == 100)
+            return flooded.ran.count - before.flooded
+        }
+        #expect(jobs[2] == 250 && (20...30).contains(jobs[3]) && jobs[4] > 235)
+    }
+
     @Test func anOpenJobHoldsItsLaneAndPaysWhenItCloses() {
         let stage = Stage()
         let lane = stage.queue.lane(.init(share: TimeShare(oneIn: 2, burst: .zero), openJobs: 1))
