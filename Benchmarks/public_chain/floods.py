@@ -69,11 +69,11 @@ def counted(count: int, element: bytes) -> bytes:
     return sized(bytes(count))[:-count] + count * element
 
 
-def transaction(extensions: int, compression: str) -> bytes:
+def transaction(extensions: int, compression: str, signature: str = 'none') -> bytes:
     """Without a valid signature. Each empty extension has three bytes, and must be read by itself."""
     packed = struct.pack('<I', int(time.time()) + 600) + os.urandom(6) + bytes(5) + counted(extensions, bytes(3))
     return request('/v1/chain/send_transaction', {
-        'signatures': ['none'], 'compression': compression, 'packed_context_free_data': '',
+        'signatures': [signature], 'compression': compression, 'packed_context_free_data': '',
         'packed_trx': (zlib.compress(packed, 9) if compression == 'zlib' else packed).hex()})
 
 
@@ -102,6 +102,8 @@ FLOODS = [
     Flood('inflating-transactions', Port.API, Manner.REPEAT, 100, lambda _: transaction(349_000, 'zlib')),
     Flood('large-transactions', Port.API, Manner.REPEAT, 30, lambda _: transaction(340_000, 'none')),
     Flood('small-transactions', Port.API, Manner.REPEAT, 100, lambda _: b''.join(transaction(1, 'none') for _ in range(BATCH))),
+    Flood('long-signatures', Port.API, Manner.REPEAT, 20,
+          lambda _: b''.join(transaction(1, 'none', 'SIG_K1_' + digits * 'z') for digits in 10 * (1300, 22_000, 31_000, 115_000))),
     Flood('status-requests', Port.API, Manner.REPEAT, 100, lambda _: BATCH * request('/v1/prodha/status?group=true')),
     Flood('chain-reads', Port.API, Manner.REPEAT, 100, lambda _: BATCH * request('/v1/chain/get_abi', {'account_name': 'eosio'})),
     Flood('combining-marks', Port.API, Manner.REPEAT, 20, combining_marks),

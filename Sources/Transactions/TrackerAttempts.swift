@@ -22,23 +22,36 @@ extension TransactionTracker {
         func hasRoom(_ bounds: Bounds) -> Bool { inFlight.count < (isProbing ? 1 : bounds.attempts) }
     }
 
-    mutating func leaderChanged(to new: Leader?) {
+    mutating func leaderChanged(to new: Leader?, _ now: Instant) {
         guard new != destination?.leader else { return }
         destination = new.map { Destination(leader: $0, backoff: bounds.firstBackoff) }
         guard let new else { return }
         queue.emptyForNewLeader()
         // Keys are in the order of arrival. What has only had errors goes last.
         for (_, key) in entries.map({ ($1.hasOnlyErrors ? 1 : 0, $0) }).sorted(by: <) {
-            if case .sending = entries[key]?.phase { entries[key]?.mayBeHandedIn = true }
+            if case .sending = entries[key]?.phase {
+                entries[key]?.mayBeHandedIn = true
+                countIfSlow(key, now)
+            }
             entries[key]?.resendDelay = bounds.resendDelay
             queueAgain(key)
         }
-        let resent = entries.values.count(where: \.mayBeHandedIn)
+        let resent = entries.values.count { $0.mayBeHandedIn && $0.phase == .queued }
         if resent > 0 { actions.append(.resent(resent, new)) }
+    }
+
+    /// Call this once for an attempt that may have reached a nodeos, when it has ended or is given up.
+    private mutating func countIfSlow(_ key: Key, _ now: Instant) {
+        if let sentAt = entries[key]?.sentAt, now - sentAt > bounds.slowAttempt { entries[key]?.slowAttempts += 1 }
     }
 
     mutating func queueAgain(_ key: Key) {
         guard let entry = entries[key] else { return }
+        guard entry.slowAttempts < bounds.slowAttempts else {
+            entries[key]?.phase = .held
+            entries[key]?.trouble = "\(entry.slowAttempts) attempts were slow, so only a new request sends it again"
+            return
+        }
         let isPaced = entry.hasOnlyErrors || entry.body.count > bounds.cheapBytes
         let keepsFailing = entry.unacceptedAttempts >= bounds.quickAttempts
         let lane: SendQueue.Lane = keepsFailing ? .failing : isPaced ? .paced : .free
@@ -49,9 +62,14 @@ extension TransactionTracker {
 
     /// A plain nodeos would execute each request, so a new one need not wait behind other callers' failures.
     mutating func grantAttempt(to key: Key) {
-        guard let entry = entries[key], entry.unacceptedAttempts >= bounds.quickAttempts else { return }
-        entries[key]?.unacceptedAttempts = bounds.quickAttempts - 1
-        guard entry.phase == .queued else { return }
+        guard let entry = entries[key] else { return }
+        entries[key]?.unacceptedAttempts = min(entry.unacceptedAttempts, bounds.quickAttempts - 1)
+        entries[key]?.slowAttempts = min(entry.slowAttempts, bounds.slowAttempts - 1)
+        if entry.phase == .held {
+            entries[key]?.trouble = nil
+            return queueAgain(key)
+        }
+        guard entry.phase == .queued, entry.lane == .failing else { return }
         queue.removeAll { $0 == key }
         queueAgain(key)
     }
@@ -75,6 +93,7 @@ extension TransactionTracker {
             nextAttempt += 1
             entries[key]?.phase = .sending(attempt)
             entries[key]?.unacceptedAttempts += 1
+            entries[key]?.sentAt = now
             let cost = bounds.repetitionPacePerByte * max(entry.body.count, bounds.cheapBytes)
             queue.began(attempt, in: entry.lane, cost: cost, at: now)
             attempts[attempt] = key
@@ -105,6 +124,7 @@ extension TransactionTracker {
         switch outcome {
         case .answered(let reply):
             entries[key]?.trouble = nil
+            countIfSlow(key, now)
             answered(key, reply, now)
         case .notTaken(let why):
             entries[key]?.trouble = why
@@ -114,6 +134,7 @@ extension TransactionTracker {
         case .unknown(let why):
             entries[key]?.trouble = why
             entries[key]?.mayBeHandedIn = true
+            countIfSlow(key, now)
             scheduleResend(key, for: bounds.resendDelayIfUnknown, now)
         }
     }

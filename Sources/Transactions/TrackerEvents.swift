@@ -112,6 +112,8 @@ extension TransactionTracker {
         case unknown(Unknown)
         /// Too much is waiting already. Nothing was done.
         case overloaded(waiting: Int, bytes: Int)
+        /// The body exceeds `ReadingCost.limit`, and has not reached the tracker.
+        case tooCostly
     }
 
     /// No committed block from `since` on contains the transaction, and none ever will, because the chain has passed
@@ -166,6 +168,10 @@ extension TransactionTracker {
         public var resendDelayIfUnknown = Duration.milliseconds(250)
         /// After so many attempts in a row that no nodeos has accepted, a transaction waits in `SendQueue.Lane.failing`.
         public var quickAttempts = 3
+        /// An attempt that lasts longer may have made a block overdue, and so may be the cause of the next change of leader.
+        public var slowAttempt = Duration.milliseconds(300)
+        /// After so many, whatever their outcomes, only a new request sends the body again.
+        public var slowAttempts = 3
         /// Repetitions of longer bodies, and of bodies that have only had errors, are paced. Each counts as at least this many
         /// bytes.
         public var cheapBytes = 4 << 10

@@ -3,7 +3,7 @@
 // Transactions that wait until a committed block contains them. Only then does the client get its response. If the
 // leader changes, they are given to the new one again; the chain refuses duplicates.
 //
-// Read in this order: TransactionCall, NodeosVerdict, NodeosErrors, CommittedTransactions, TrackerEvents,
+// Read in this order: TransactionCall, ReadingCost, NodeosVerdict, NodeosErrors, CommittedTransactions, TrackerEvents,
 // TransactionTracker, TrackerAttempts, TrackerCommits, IrreversibleBlocks, BlockShelf, ForwardingFormat.
 
 import Antelope

@@ -25,6 +25,8 @@ public struct TransactionTracker: Sendable {
         case sending(Attempt)
         /// A nodeos has it, or may have it. It is sent again at that time.
         case awaitingCommit(until: Instant)
+        /// It has used up `Bounds.slowAttempts`. Blocks still decide about it.
+        case held
     }
 
     /// A waiting transaction. Clients that send the same body share it.
@@ -55,6 +57,9 @@ public struct TransactionTracker: Sendable {
         var isOverdue = false
         /// Attempts that may have reached a nodeos since one last accepted it.
         var unacceptedAttempts = 0
+        var slowAttempts = 0
+        /// When its latest attempt began.
+        var sentAt: Instant?
         /// Where it waits while it is queued.
         var lane = SendQueue.Lane.free
 
@@ -130,7 +135,7 @@ public struct TransactionTracker: Sendable {
         switch event {
         case .handedIn(let handIn): accept(handIn, now)
         case .outcome(let attempt, let outcome): attemptEnded(attempt, outcome, now)
-        case .leader(let new): leaderChanged(to: new)
+        case .leader(let new): leaderChanged(to: new, now)
         case .committed(let block): committed(block, now)
         case .gap: resetIndex()
         case .orphaned:

@@ -114,6 +114,12 @@ extension Response {
             }
         case .expired(let expired): self = .json(.internalServerError, expired.inNodeosForm.body)
         case .unknown(let unknown): self = .unknown(unknown)
+        case .tooCostly:
+            self = .error(
+                .bodyTooLarge,
+                message:
+                    "its signatures or keys are so long that reading them would delay nodeos's blocks; use shorter ones"
+            )
         case .overloaded(let waiting, let bytes):
             self = .error(
                 .overloaded,

@@ -59,7 +59,7 @@ extension FinalizerActivation.Outcome {
             let text = NodeosFailure.text(of: reply.body)
             self = text.contains(Self.refusalOfActiveKey) ? .alreadyActive : .failed(reason: text)
         case .success(.expired): self = .failed(reason: "the transaction expired before a block had it")
-        case .success(.unknown), .success(.overloaded):
+        case .success(.unknown), .success(.overloaded), .success(.tooCostly):
             self = .failed(reason: "whether the transaction is in a block is not known")
         case .failure(let error): self = .failed(reason: "\(error)")
         }

@@ -9,14 +9,16 @@ import Transactions
 /// Inflates, unpacks and hashes on a thread of its own. A transaction of 2 kB can inflate to 1 MiB and take 20 ms,
 /// which the node's loop cannot spare. Every result arrives on the node's loop.
 struct Parser: Sendable {
-    /// There was no room for a caller's transaction, because so many wait. Nothing was done with it.
-    struct Full: Error, Equatable {
-        var jobs: Int
-        var bytes: Int
+    /// Why nothing was done with a caller's transaction.
+    enum Refusal: Error, Equatable {
+        /// So many wait.
+        case full(jobs: Int, bytes: Int)
+        /// It exceeds `ReadingCost.limit`.
+        case tooCostly
     }
 
     /// Nil if the body cannot be read.
-    typealias Parsed = Result<UnpackedTransaction?, Full>
+    typealias Parsed = Result<UnpackedTransaction?, Refusal>
 
     /// A transaction is first read as an ordinary one, which inflates to no more than its body or this many bytes.
     static let ordinaryBytes = 4 << 10
@@ -26,9 +28,8 @@ struct Parser: Sendable {
     /// The others are read again in a lane of their own, where each counts as `Inflate.maxSize`. So a flood of them
     /// displaces no ordinary transaction.
     static let inflatingLimits = Lane.Limits(bytes: 32 << 20, share: TimeShare(oneIn: 4, burst: .milliseconds(100)))
-    /// Longer bodies have a lane of their own, in which nodeos's time for them counts, too. It reads their JSON on the thread
-    /// that makes blocks, at about this speed.
-    static let longBody = (bytes: 128 << 10, nanosecondsPerByte: Int64(30))
+    /// Bodies above one of these have a lane of their own, in which their `ReadingCost` counts, too.
+    static let longBody = (bytes: 128 << 10, base58: Duration.microseconds(250))
     private static let longLimits = Lane.Limits(bytes: 32 << 20, share: TimeShare(oneIn: 4, burst: .milliseconds(250)))
     /// What the tracker does with callers' transactions, on the node's loop.
     private static let trackingLimits = Lane.Limits(
@@ -94,18 +95,31 @@ struct Parser: Sendable {
         @Sendable func add(to lane: Lane, bytes: Int, _ work: @escaping @Sendable () -> Void) {
             lane.add(from: Sender(origin), bytes: bytes, run: work) {
                 let (jobs, bytes) = lane.waiting
-                promise.succeed(.failure(Full(jobs: jobs, bytes: bytes)))
+                promise.succeed(.failure(.full(jobs: jobs, bytes: bytes)))
             }
         }
         @Sendable func deliver(_ transaction: UnpackedTransaction?) {
             add(to: tracking, bytes: body.count) { promise.succeed(.success(transaction)) }
         }
         let bytes = max(body.count, Self.ordinaryBytes)
-        let isLong = bytes > Self.longBody.bytes
-        add(to: isLong ? long : ordinary, bytes: bytes) {
-            if isLong { long.charge(.nanoseconds(Int64(bytes) * Self.longBody.nanosecondsPerByte), to: Sender(origin)) }
+        @Sendable func read() {
             if let found = call.transaction(in: body, limit: min(bytes, Inflate.maxSize)) { return deliver(found) }
             add(to: inflating, bytes: body.count + Inflate.maxSize) { deliver(call.transaction(in: body)) }
+        }
+        @Sendable func readAsLong() {
+            add(to: long, bytes: bytes) {
+                let cost = ReadingCost(of: body).total
+                guard cost <= ReadingCost.limit else { return promise.succeed(.failure(.tooCostly)) }
+                long.charge(TimeAmount(cost), to: Sender(origin))
+                read()
+            }
+        }
+        if bytes > Self.longBody.bytes {
+            readAsLong()
+        } else {
+            add(to: ordinary, bytes: bytes) {
+                ReadingCost(of: body).base58 > Self.longBody.base58 ? readAsLong() : read()
+            }
         }
         return promise.futureResult
     }

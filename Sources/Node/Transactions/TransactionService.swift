@@ -106,9 +106,10 @@ final class TransactionService {
                 let handIn = TransactionTracker.HandIn(
                     ticket: ticket, call: call, body: body, transaction: transaction, wait: wait, deadline: deadline)
                 return track(handIn, from: origin, over: over)
-            case .failure(let full):
+            case .failure(.tooCostly): return group.eventLoop.makeSucceededFuture(.tooCostly)
+            case .failure(.full(let jobs, let bytes)):
                 unparsedCount += 1
-                return group.eventLoop.makeSucceededFuture(.overloaded(waiting: full.jobs, bytes: full.bytes))
+                return group.eventLoop.makeSucceededFuture(.overloaded(waiting: jobs, bytes: bytes))
             }
         }.nonisolated()
     }

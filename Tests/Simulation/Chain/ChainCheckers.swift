@@ -141,7 +141,7 @@ final class ChainCheckers {
         case .nodeos where transaction.isRepeated: return count("transactions unknown")
         // Clients wait for the commit, so this is an error of nodeos.
         case .nodeos: name = "refused"
-        case .unknown, .overloaded: return count("transactions unknown")
+        case .unknown, .overloaded, .tooCostly: return count("transactions unknown")
         }
         timeline.note { "transaction \(transaction.number) is answered as \(name)" }
         count("transactions \(name)")

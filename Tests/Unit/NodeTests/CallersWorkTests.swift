@@ -77,13 +77,32 @@ import Transactions
         #expect(read == [2, 3, 4])
     }
 
-    @Test func longTransactionsWaitForNodeosAndHoldUpNoOrdinaryOne() {
+    @Test(arguments: [
+        ("SIG_K1_", "z", 40_000, 1, true), ("EOS", "z", 40_000, 1, true), ("PUB_R1\\_ \t", "\\z", 40_000, 1, true),
+        ("SIG_WA_", "z", 22_500, 3, true), ("SIG_WA_", "z", 22_500, 2, false), ("", "ff", 1_000_000, 1, false),
+        ("SIG_K1_", "z", 94, 5_000, false),
+    ])
+    func aBodyThatWouldStallNodeosIsRefused(prefix: String, digit: String, digits: Int, count: Int, isRefused: Bool) {
+        let loop = EmbeddedEventLoop()
+        let queue = WorkQueue(eventLoop: loop, beside: nil) { .zero }
+        let body = String(repeating: "\"\(prefix)\(String(repeating: digit, count: digits))\",", count: count)
+        var result: Parser.Parsed?
+        Parser(on: queue, answeringOn: queue).transaction(in: Array(body.utf8), of: .sendTransaction, from: .loopback)
+            .assumeIsolated().whenSuccess { result = $0 }
+        loop.advanceTime(by: .seconds(1))
+        #expect(result == (isRefused ? .failure(.tooCostly) : .success(nil)))
+    }
+
+    @Test(arguments: [("", 2 << 20), ("SIG_WA_", 22_400)])
+    func longTransactionsWaitForNodeosAndHoldUpNoOrdinaryOne(prefix: String, digits: Int) {
         let loop = EmbeddedEventLoop()
         loop.advanceTime(by: .hours(1))
         let queue = WorkQueue(eventLoop: loop, beside: nil) { .zero }
         let parser = Parser(on: queue, answeringOn: queue)
         // Each counts as 63 ms, and the lane may exceed its burst of 250 by one job.
-        let long = Self.ordinary + [UInt8](repeating: UInt8(ascii: " "), count: 2 << 20)
+        let long =
+            Array(#"{"signatures":["\#(prefix)\#(String(repeating: "z", count: digits))"],"#.utf8)
+            + Self.ordinary.dropFirst()
         var read: [Int] = []
         for (number, body) in (Array(repeating: long, count: 6) + [Self.ordinary]).enumerated() {
             parser.transaction(in: body, of: .sendTransaction, from: .loopback).assumeIsolated().whenSuccess { _ in

@@ -127,6 +127,7 @@ import Testing
                             generalErrors[client.transaction, default: 0] >= 2
                             && facts.refusal.map { NodeosVerdict($0) == .inconclusive } != false
                         #expect(stage.now >= client.deadline || isGivenUp, "seed \(seed)")
+                    case .tooCostly: Issue.record("seed \(seed)")
                     case .overloaded: #expect(stage.tracker.status.overloaded > 0, "seed \(seed)")
                     }
                 case .ended, .resent: break

@@ -120,6 +120,32 @@ extension TransactionTracker.Answer {
         #expect(stage.step(.outcome(8, executed(1))) == [.send(10, to: PeerID(3), .sendTransaction, body: [2])])
     }
 
+    @Test(arguments: [(400, 2), (100, 6)])
+    func aBodyThatStallsEachLeaderReachesOnlyThree(milliseconds: Int, repetitions: Int) {
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1), body: [1])
+        let sent = (3...8).count {
+            stage.now = stage.now + .milliseconds(milliseconds)
+            return !stage.step(.leader(stage.leader($0))).isEmpty
+        }
+        #expect(sent == repetitions && stage.tracker.waiting == 1)
+    }
+
+    @Test(arguments: [true, false])
+    func afterThreeSlowAttemptsEachRequestAllowsOneMore(isAccepted: Bool) {
+        let stage = Stage(leader: 2)
+        func isRepeated(after attempt: TransactionTracker.Attempt) -> Bool {
+            stage.now = stage.now + .milliseconds(400)
+            stage.step(.outcome(attempt, isAccepted ? executed(1) : .unknown("too long")))
+            stage.now = stage.now + .seconds(24)
+            return stage.step(.tick).contains(.send(attempt + 1, to: PeerID(2), .sendTransaction, body: [1]))
+        }
+        stage.handIn(1, trx(1), body: [1])
+        #expect((1...3).map(isRepeated) == [true, true, false])
+        #expect(stage.handIn(2, trx(1), body: [1]) == [.send(4, to: PeerID(2), .sendTransaction, body: [1])])
+        #expect(!isRepeated(after: 4))
+    }
+
     @Test func aNewLeaderGetsBodiesWithErrorsLast() {
         let stage = Stage(leader: 2)
         let honest = [UInt8](repeating: 1, count: 500_000)
