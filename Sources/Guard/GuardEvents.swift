@@ -95,9 +95,7 @@ extension NodeosGuard {
         case .performed(.renewTerm): endDrain(facts)
         case .performed: break
         case .heard(let report, let peer):
-            if report == nil, let head = announcedHead(reportedBy: peer) {
-                announcedToLostPeers.note(head, at: facts.now)
-            }
+            if report == nil { keepHeads(ofLost: peer, at: facts.now) }
             keep(report, of: peer)
             guard report != nil else { break }
             reviewLeadership(facts)

@@ -87,6 +87,8 @@ package struct NodeosGuard {
     var announced = RecentMaximum<AnnouncedHead>(over: AnnouncedHead.lifetime)
     /// From the last reports of peers whose links have ended. If it were reported on, two peers could keep it alive.
     var announcedToLostPeers = RecentMaximum<AnnouncedHead>(over: AnnouncedHead.lifetime)
+    /// The heads of their nodeos.
+    var headsOfLostPeers = RecentMaximum<AnnouncedHead>(over: AnnouncedHead.lifetime)
     package internal(set) var signedElsewhere = SignedElsewhereWatch()
     package internal(set) var turns = OwnTurns()
     package internal(set) var finalizer: FinalizerActivation?

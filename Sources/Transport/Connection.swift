@@ -4,6 +4,7 @@ import Configuration
 import NIOCore
 import NIOSSL
 import NIOTLS
+import POSIX
 import Pacing
 import Raft
 import Vocabulary
@@ -415,6 +416,7 @@ func failureReason(_ error: any Error) -> String? {
     switch error {
     case NIOSSLError.uncleanShutdown: nil
     case is NIOSSLError, is BoringSSLError: printable("TLS failed: \(tlsReason(error))", limit: .max)
+    case let error as IOError: errorText(error.errnoCode)
     default: printable("\(error)", limit: .max)
     }
 }

@@ -46,6 +46,12 @@ extension ConfigurationRules {
                 "peers",
                 "all peers but \(configuration.peers.count - witnesses) are witnesses, so none could take over",
                 "two peers or more need a nodeos")
+        } else if configuration.nodeos != nil, findings.isValid("leader_election_quorum_size"), witnesses > 0,
+            configuration.peers.count - witnesses < configuration.quorumSize
+        {
+            findings.warn(
+                "peers", "fewer peers than a quorum have a nodeos, so the region can neither start nor be activated",
+                "give \(configuration.quorumSize) peers a nodeos, or remove witnesses")
         }
     }
 

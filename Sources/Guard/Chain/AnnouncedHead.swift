@@ -36,7 +36,25 @@ extension NodeosGuard {
         return all.compactMap(\.self).first { $0.showsBlocks(above: height) }
     }
 
-    func announcedHead(reportedBy peer: PeerID) -> AnnouncedHead? {
+    /// A nodeos of the group that has public blocks above this height.
+    func headInGroup(above height: UInt32, at now: Instant) -> AnnouncedHead? {
+        guard producers == .all else { return nil }
+        let own = status.head.map { AnnouncedHead(height: $0.blockNumber, by: "the leader's nodeos") }
+        let all = [own] + peers.keys.sorted().map(nodeosHead(reportedBy:)) + [headsOfLostPeers.value(at: now)]
+        return all.compactMap(\.self).first { $0.showsBlocks(above: height) }
+    }
+
+    mutating func keepHeads(ofLost peer: PeerID, at now: Instant) {
+        if let head = announcedHead(reportedBy: peer) { announcedToLostPeers.note(head, at: now) }
+        if let head = nodeosHead(reportedBy: peer) { headsOfLostPeers.note(head, at: now) }
+    }
+
+    private func nodeosHead(reportedBy peer: PeerID) -> AnnouncedHead? {
+        guard let nodeos = peers[peer]?.nodeos, nodeos.chainID == status.chainID else { return nil }
+        return nodeos.head.map { AnnouncedHead(height: $0.blockNumber, by: "the nodeos of peer \(peer)") }
+    }
+
+    private func announcedHead(reportedBy peer: PeerID) -> AnnouncedHead? {
         peers[peer]?.announcedHeight.map { AnnouncedHead(height: $0, by: "a p2p peer of peer \(peer)") }
     }
 }

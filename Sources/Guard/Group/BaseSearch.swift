@@ -51,6 +51,8 @@ package struct BaseSearch {
         /// This region or another one has committed the block of this height.
         case lacksCommittedBlock(height: UInt32)
         case chainIsLonger(AnnouncedHead)
+        /// A nodeos of the group has later blocks.
+        case nodeosIsAhead(AnnouncedHead)
         /// A quorum of the other nodeos has the block of this height.
         case leaderLacksBlock(height: UInt32)
     }
@@ -206,7 +208,9 @@ extension NodeosGuard {
             return .lacksCommittedBlock(height: lost.blockNumber)
         }
         // The nodes of a region that is given up have a longer chain.
-        return isForced ? nil : announcedHead(above: end.id.blockNumber, at: facts.now).map { .chainIsLonger($0) }
+        guard !isForced else { return nil }
+        if let head = announcedHead(above: end.id.blockNumber, at: facts.now) { return .chainIsLonger(head) }
+        return headInGroup(above: end.id.blockNumber, at: facts.now).map { .nodeosIsAhead($0) }
     }
 
     mutating func baseWasFetched(_ result: Result<NodeosAnswer, NodeosFailure>, _ facts: Facts) {
@@ -243,6 +247,11 @@ extension NodeosGuard {
 }
 
 extension Replica {
+    /// Whether a leader without nodeos must leave an activation to another peer. Its log does not show where the chain ends.
+    package func needsNodeosForBase(hasExternalControl: Bool) -> Bool {
+        (state.chainID != nil || !peersWithHealthyNodeos.isEmpty) && (isWitness || !hasExternalControl)
+    }
+
     /// The committed block that a start at `end` would give up without the operator's consent. Force gives up only the blocks
     /// of other regions, and own ones that the chain has replaced.
     package func committedBlock(lostAt end: ChainEnd, isForced: Bool) -> BlockID? {

@@ -120,7 +120,9 @@ extension NodeosGuard {
         guard verdict == .pass else { return verdict }
         arrival.wasUncommitted =
             isForNodeosToJudge && isAmongOthers && ![.committed(block.id), .belowTheLog].contains(height)
-        publicBlocks.received(arrival, signature: isGuarded ? signature() : nil)
+        // The nodes that followed this region have its lost blocks, too. Only a later block shows that the chain has one.
+        let canBeProof = isGuarded && height != .maybeOrphaned
+        publicBlocks.received(arrival, signature: canBeProof ? signature() : nil)
         return .pass
     }
 

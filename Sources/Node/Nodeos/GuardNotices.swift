@@ -85,6 +85,11 @@ extension BaseSearch.Hindrance {
             the region cannot start: a quorum of its nodeos has block \(height), but not the leader's. Link that nodeos to \
             them, or choose another leader with prodha transfer
             """
+        case .nodeosIsAhead(let head):
+            """
+            the region cannot start below block \(head.height), which \(head.source) has. Link the other nodeos to it. If \
+            its blocks are not the chain's, restore it from a snapshot, or stop its peer
+            """
         case .chainIsLonger(let head):
             """
             the region cannot start: \(head.source) has announced block \(head.height), and nodeos has not got that far. \

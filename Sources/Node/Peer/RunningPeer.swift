@@ -50,7 +50,7 @@ final class RunningPeer {
         self.attachment = attachment
         leaders = LeaderHistory(node)
         transfers = Transfers(node, attachment: attachment)
-        regions = RegionService(node, attachment: attachment, transfers: transfers, beacon: beacon)
+        regions = RegionService(node, attachment: attachment, transfers: transfers, beacon: beacon, live: live)
         reports = PeerReports(node, attachment: attachment, beacon: beacon, leaders: leaders)
         survivors = SurvivorWatch(node, attachment: attachment)
         if let attachment {

@@ -47,7 +47,9 @@ final class FlagFollower {
             bootstrap?.withdrawActivationByFiles()
             return
         }
-        if change.activity == .active, let objection = group.replica.objectionToActivation(at: Clock.now()) {
+        if change.activity == .active,
+            let objection = group.replica.objectionToActivation(at: now) ?? regions.objectionToChoosingBase
+        {
             bootstrap?.withdrawActivationByFiles()
             if flagObjection != objection.kind {
                 flagObjection = objection.kind

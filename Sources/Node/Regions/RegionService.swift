@@ -11,16 +11,21 @@ final class RegionService {
     private let group: any Group
     private let attachment: NodeosAttachment?
     private let transfers: Transfers
+    private let live: LiveSettings
     /// nil when no other region is configured.
     let beacon: RegionBeacon?
     /// The alarm about another active region was raised.
     private var isInConflict = false
 
-    init(_ group: any Group, attachment: NodeosAttachment?, transfers: Transfers, beacon: RegionBeacon?) {
+    init(
+        _ group: any Group, attachment: NodeosAttachment?, transfers: Transfers, beacon: RegionBeacon?,
+        live: LiveSettings
+    ) {
         self.group = group
         self.attachment = attachment
         self.transfers = transfers
         self.beacon = beacon
+        self.live = live
         beacon?.onReport = { [weak self] report, peer, age in self?.hear(report, from: peer, age: age) }
     }
 
@@ -37,6 +42,18 @@ final class RegionService {
         guard !transfers.isHandingOver else { return group.eventLoop.makeSucceededFuture(.refused(.busy)) }
         return attachment.drain(for: .regionChange).assumeIsolated().flatMap { self.group.change(.region(change)) }
             .always { _ in attachment.handle(.request(.endDrain)) }.nonisolated()
+    }
+
+    /// Why this peer can neither find nor check the base of an activation.
+    var objectionToChoosingBase: (kind: ErrorKind, why: String)? {
+        let hasExternalControl = live.configuration.hasExternalControl
+        guard attachment == nil, group.replica.needsNodeosForBase(hasExternalControl: hasExternalControl) else {
+            return nil
+        }
+        return (
+            .busy,
+            "the leader, peer \(group.id), has no nodeos that shows where the chain ends: let a peer with a nodeos lead"
+        )
     }
 
     /// The base of an activation without nodeos: the last block of the region that was active since, or nil for this

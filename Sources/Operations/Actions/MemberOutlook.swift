@@ -24,6 +24,8 @@ struct MemberOutlook: Hashable {
 
     private var voters: [Member] { members.filter(\.isVoter) }
 
+    private var canFindBase: Bool { voters.count { !$0.isWitness } >= quorum }
+
     /// A member whose loss would leave the group without a leader that can produce.
     var indispensable: Int? {
         voters.map(\.id).first { lost in
@@ -53,6 +55,9 @@ struct MemberOutlook: Hashable {
     /// What is worse in `next` than now.
     func risks(of next: MemberOutlook) -> [String] {
         var risks = next.mistakes.filter { !mistakes.contains($0) }
+        if canFindBase, !next.canFindBase {
+            risks.append("fewer peers than a quorum would have a nodeos, so the region could not be activated")
+        }
         if indispensable == nil, let peer = next.indispensable {
             let down = next.voters.filter { !$0.isUp }.map { "peer \($0.id) is down" }
             let gaps = next.missingLinks.filter { $0.isSubset(of: next.voters.map(\.id)) }

@@ -33,15 +33,17 @@ func grouped(_ number: Int64) -> String {
 /// Removes the full stop, so that a sentence can become part of another.
 func clause(_ sentence: String) -> String { sentence.hasSuffix(".") ? String(sentence.dropLast()) : sentence }
 
-/// Splits text at its spaces, except within the quotes of a `ShellCommand`. An apostrophe begins no quotes.
+/// Splits text at its spaces, except within the quotes of a `ShellCommand`. An apostrophe begins no quotes. Like a shell,
+/// this sees a quote also where it forms one character with its neighbour.
 private func shellWords(_ text: String) -> [String] {
-    var (words, rest) = ([""], text[...])
+    var (words, rest) = ([""], text.unicodeScalars[...])
     while let character = rest.popFirst() {
-        let isApostrophe = words.last?.last.map { $0.isLetter || $0.isNumber } ?? false
+        let isApostrophe =
+            words.last?.last.map { $0.unicodeScalars.last != "'" && ($0.isLetter || $0.isNumber) } ?? false
         var kept = rest.prefix(0)
         if character == "'", !isApostrophe, let end = rest.firstIndex(of: "'") { kept = rest[...end] }
         if character == "\\" { kept = rest.prefix(1) }
-        if character == " " { words.append("") } else { words[words.count - 1] += "\(character)\(kept)" }
+        if character == " " { words.append("") } else { words[words.count - 1] += "\(character)\(String(kept))" }
         rest = rest[kept.endIndex...]
     }
     return words.filter { !$0.isEmpty }
@@ -54,7 +56,7 @@ package func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
     var lines: [String] = []
     var line = ""
     for var word in shellWords(printable(text, limit: .max)) {
-        let mayBreak = word.first != "/" && word.count { $0 == "'" } < 2
+        let mayBreak = word.unicodeScalars.first != "/" && word.unicodeScalars.count { $0 == "'" } < 2
         if !line.isEmpty, line.count + 1 + word.count > width {
             lines.append(line)
             line = ""

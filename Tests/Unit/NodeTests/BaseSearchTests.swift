@@ -140,6 +140,30 @@ import Testing
         #expect(starts == (followers == 110))
     }
 
+    @Test(arguments: [false, true]) func twoBlocksOfASingleNodeosAreNotReplaced(isLeaders: Bool) {
+        setHeads(110, 110, isLeaders ? 110 : 112)
+        if isLeaders { setHeads(112) }
+        activate(isForced: false)
+        #expect(Set(search(forSeconds: 8)) == ["relink"])
+        let head = AnnouncedHead(height: 112, by: isLeaders ? "the leader's nodeos" : "the nodeos of peer 3")
+        #expect(peer.value.baseSearch.hindrance == .nodeosIsAhead(head))
+        #expect(hindrance(at: block(110), isForced: true) == nil)
+        _ = peer.value.step(.group(.heard(nil, from: PeerID(3))), peer.facts)
+        #expect(search(forSeconds: 14).allSatisfy { $0 == "relink" })
+        #expect(search(forSeconds: 1) == (isLeaders ? [] : ["start at 110"]))
+    }
+
+    @Test func aGroupNeedsNodeosForItsBaseIfItBeganWithOneOrAPeerHasOne() {
+        var (began, heard) = (peer.facts.replica, peer.facts.replica)
+        began.state.chainID = .zero
+        heard.peersWithHealthyNodeos = [PeerID(2)]
+        #expect(
+            [peer.facts.replica, began, heard].map { $0.needsNodeosForBase(hasExternalControl: false) } == [
+                false, true, true,
+            ])
+        #expect(!began.needsNodeosForBase(hasExternalControl: true))
+    }
+
     @Test func aHigherBlockGetsNewLinksHoweverLongTheSearchWasHeldUp() {
         setHeads(110, 111)
         peer.value.control.production = .unknown

@@ -199,6 +199,7 @@ import Testing
         }
         #expect(verdict(afterForkAt: 40) == .drop(.orphaned))
         #expect(verdict(afterForkAt: 140) == .pass)
+        #expect(peer.value.standing(of: signed(block), peer.facts) == .doubtful, "a relay may have kept a lost block")
     }
 
     @Test func aLoggedBlockBelowTheBaseDoesNotBarTheChainsBlock() throws {

@@ -36,7 +36,10 @@ import Vocabulary
 
     @Test func foldingKeepsIndentationAndLinesThatFit() {
         #expect(folded("a  b", width: 18) == "a  b\n")
-        for path in ["/etc/main  net/it's  here", "/a/path/that/is/longer/than/a/line", "ends with\\"] {
+        let joined = [
+            "/etc/a  b\u{d4e}", "it'\u{301}s  $(x) y", "\u{301}a  long name", "/\u{301}a/long/path", "\u{d4e}'a  b",
+        ]
+        for path in joined + ["/etc/main  net/it's  here", "/a/path/that/is/longer/than/a/line", "ends with\\"] {
             let word = shell("\(path)")
             #expect(wrapped("peer 1's file: \(word) it's bad", width: 8) == ["peer 1's", "file:", word, "it's bad"])
         }

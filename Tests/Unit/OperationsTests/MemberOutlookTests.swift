@@ -27,6 +27,14 @@ import Testing
         #expect(risks(four, removing: 2).first?.hasSuffix("peer 1 (peers 3 and 4 have no link)") == true)
     }
 
+    @Test func aQuorumMustKeepItsNodeos() {
+        let five = group(of: 5).changing { ($0[0].isWitness, $0[1].isWitness) = (true, true) }
+        #expect(group(of: 5).risks(of: five) == [])
+        #expect(
+            five.risks(of: five.changing { $0[2].isWitness = true }).first?.hasPrefix("fewer peers than a quorum")
+                == true)
+    }
+
     @Test func aGroupThatIsFragileAlreadyMayChange() {
         var four = group(of: 4)
         four.members[3].isUp = false
