@@ -9,14 +9,14 @@ import NIOCore
 struct CommonLimit<Key: Hashable & Sendable> {
     /// In cores.
     static var total: Double { 0.5 }
-    /// A lane is flooded when it has been behind for so long.
-    static var onset: TimeAmount { .seconds(1) }
+    /// A lane is flooded when it has been behind for so long. Until then all shares add up, and can make a result late.
+    static var onset: TimeAmount { .milliseconds(100) }
     /// A lane has caught up when no job waits, and it has needed no rest for so long.
     static var calm: TimeAmount { .milliseconds(100) }
-    /// They give way while the result is so late. What takes longer does not wait for a core.
-    static var lateness: Range<TimeAmount> { .milliseconds(30) ..< .seconds(1) }
-    /// Then they rest at least so long after each job.
-    static var givingWay: TimeAmount { .milliseconds(50) }
+    /// They give way while the result is so late. One that takes longer does not wait for a core.
+    static var lateness: Range<TimeAmount> { .zero ..< .milliseconds(500) }
+    /// How often they look whether it has come.
+    static var givingWay: TimeAmount { .milliseconds(10) }
 
     private struct Load {
         let fraction: Double
@@ -31,6 +31,12 @@ struct CommonLimit<Key: Hashable & Sendable> {
     private var loads: [Key: Load] = [:]
     var resultDue: NIODeadline?
 
+    /// When a lane that has a job and time for it may ask again; nil if the job may run.
+    func endOfGivingWay(for lane: Key, at now: NIODeadline) -> NIODeadline? {
+        guard let resultDue, Self.lateness.contains(now - resultDue) else { return nil }
+        return loads[lane]?.isFlooded(at: now) == true ? now + Self.givingWay : nil
+    }
+
     /// Counts work that has just ended against the share of `lane`.
     /// - Parameter hasBacklog: jobs wait in it. A thread that gets too little of a core falls behind without any rest.
     mutating func charge(
@@ -42,9 +48,6 @@ struct CommonLimit<Key: Hashable & Sendable> {
         let flooded = loads.values.lazy.filter { $0.isFlooded(at: began) }
         let demand = load.isFlooded(at: began) ? flooded.reduce(0) { $0 + $1.fraction } : 0
         share.charge(work, slowedBy: max(1, demand / Self.total), at: now)
-        if load.isFlooded(at: began), let resultDue, Self.lateness.contains(now - resultDue) {
-            share.rest(until: now + Self.givingWay)
-        }
         if share.readyAt > now { load.calmAt = share.readyAt + Self.calm }
         load.hasBacklog = hasBacklog
         loads[lane] = load

@@ -156,7 +156,7 @@ public final class WorkQueue: Sendable {
     private func runJobs() {
         while true {
             let now = eventLoop.now
-            switch state.withLockedValue({ Self.nextStep(&$0, at: now) }) {
+            switch state.withLockedValue({ nextStep(&$0, at: now) }) {
             case .run(let job, let sender, let lane): run(job.run, of: sender, in: lane)
             case .pause: return pauseJobs()
             case .sleep(let alarm):
@@ -180,16 +180,20 @@ public final class WorkQueue: Sendable {
         wake()
     }
 
-    private static func nextStep(_ state: inout State, at now: NIODeadline) -> Step {
-        if state.worked >= slice {
+    private func nextStep(_ state: inout State, at now: NIODeadline) -> Step {
+        if state.worked >= Self.slice {
             state.worked = .zero
             return .pause
         }
         for offset in state.lanes.indices {
             let lane = (state.nextLane + offset) % state.lanes.count
-            guard let readyAt = state.lanes[lane].readyAt, readyAt <= now,
-                let (job, sender) = state.lanes[lane].waiting.next()
-            else { continue }
+            guard let readyAt = state.lanes[lane].readyAt, readyAt <= now else { continue }
+            let id = LaneID(queue: ObjectIdentifier(self), index: lane)
+            if let end = commonLimit.withLockedValue({ $0.endOfGivingWay(for: id, at: now) }) {
+                state.lanes[lane].share?.rest(until: end)
+                continue
+            }
+            guard let (job, sender) = state.lanes[lane].waiting.next() else { continue }
             state.lanes[lane].openings? -= 1
             state.nextLane = lane + 1
             return .run(job, sender, lane: lane)

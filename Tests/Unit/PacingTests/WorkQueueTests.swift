@@ -156,7 +156,7 @@ private final class Stage {
         #expect(rests == [1, 1, 3, 3, 1].map(TimeAmount.milliseconds))
     }
 
-    @Test func floodsGiveWayForAtMostASecondWhileAResultIsLateAndOtherLanesDoNot() {
+    @Test func floodsGiveWayForAtMostHalfASecondWhileAResultIsLateAndOtherLanesDoNot() {
         let quiet = Stage()
         let flooded = Stage(beside: quiet)
         let limits = Lane.Limits(share: TimeShare(oneIn: 4, burst: .milliseconds(2)))
@@ -172,7 +172,20 @@ private final class Stage {
             #expect(quiet.ran.count - before.quiet == 100)
             return flooded.ran.count - before.flooded
         }
-        #expect(jobs[2] == 250 && (20...30).contains(jobs[3]) && jobs[4] > 235)
+        #expect(jobs[2] == 250 && (120...130).contains(jobs[3]) && jobs[4] == 250)
+    }
+
+    @Test func aFloodThatHasJustBegunGivesWayUntilTheResultComes() {
+        let stage = Stage()
+        let lane = stage.queue.lane(.init(share: TimeShare(oneIn: 4, burst: .zero)))
+        for _ in 0..<200 { stage.add("", to: lane, takes: .milliseconds(1)) }
+        stage.queue.expectResult(by: stage.loop.now)
+        for _ in 0..<300 { stage.loop.advanceTime(by: .milliseconds(1)) }
+        let before = stage.ran.count
+        #expect((25...35).contains(before))
+        stage.queue.expectResult(by: nil)
+        stage.loop.advanceTime(by: .milliseconds(10))
+        #expect(stage.ran.count > before)
     }
 
     @Test func anOpenJobHoldsItsLaneAndPaysWhenItCloses() {
