@@ -103,7 +103,7 @@ FLOODS = [
     Flood('large-transactions', Port.API, Manner.REPEAT, 30, lambda _: transaction(340_000, 'none')),
     Flood('small-transactions', Port.API, Manner.REPEAT, 100, lambda _: b''.join(transaction(1, 'none') for _ in range(BATCH))),
     Flood('long-signatures', Port.API, Manner.REPEAT, 20,
-          lambda _: b''.join(transaction(1, 'none', 'SIG_K1_' + digits * 'z') for digits in 10 * (1300, 22_000, 31_000, 115_000))),
+          lambda _: b''.join(transaction(1, 'none', 'SIG_K1_' + digits * 'z') for digits in 10 * (1300, 5000, 23_000))),
     Flood('status-requests', Port.API, Manner.REPEAT, 100, lambda _: BATCH * request('/v1/prodha/status?group=true')),
     Flood('chain-reads', Port.API, Manner.REPEAT, 100, lambda _: BATCH * request('/v1/chain/get_abi', {'account_name': 'eosio'})),
     Flood('combining-marks', Port.API, Manner.REPEAT, 20, combining_marks),

@@ -3,9 +3,9 @@
 /// An estimate of the time in which nodeos reads a request's body. It does that on the thread that makes blocks, without a
 /// deadline, and before it has checked a signature.
 public struct ReadingCost: Sendable {
-    /// Enough for two of the longest signatures that nodeos accepts by default, or for one in the longest body. It makes no
-    /// block overdue.
-    public static let limit = Duration.milliseconds(130)
+    /// Enough for the longest body, or for the longest signature that nodeos accepts by default. On a busy machine, twice
+    /// as much can make a block overdue.
+    public static let limit = Duration.milliseconds(70)
     private static let perByte = Duration.nanoseconds(30)
     /// Decoding base 58 takes quadratic time (libfc's `base58.cpp`, `DecodeBase58`).
     private static let squaredDigitsPerNanosecond = 8
@@ -13,6 +13,9 @@ public struct ReadingCost: Sendable {
     public let total: Duration
     /// The part for keys and signatures.
     public let base58: Duration
+
+    /// The length of a body without signatures that costs as much.
+    var bytes: Int { Int((total / Self.perByte).rounded()) }
 
     /// nodeos also accepts bodies that are no JSON, so this reads none. It counts the digits after each `_` of `SIG_K1_` and its
     /// kin, and after each `O` of `EOS`. Hex follows a quote, and does not count.

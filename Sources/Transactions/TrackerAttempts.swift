@@ -31,7 +31,7 @@ extension TransactionTracker {
         for (_, key) in entries.map({ ($1.hasOnlyErrors ? 1 : 0, $0) }).sorted(by: <) {
             if case .sending = entries[key]?.phase {
                 entries[key]?.mayBeHandedIn = true
-                countIfSlow(key, now)
+                countIfSlow(key, isAnswered: false, now)
             }
             entries[key]?.resendDelay = bounds.resendDelay
             queueAgain(key)
@@ -41,18 +41,19 @@ extension TransactionTracker {
     }
 
     /// Call this once for an attempt that may have reached a nodeos, when it has ended or is given up.
-    private mutating func countIfSlow(_ key: Key, _ now: Instant) {
-        if let sentAt = entries[key]?.sentAt, now - sentAt > bounds.slowAttempt { entries[key]?.slowAttempts += 1 }
+    private mutating func countIfSlow(_ key: Key, isAnswered: Bool, _ now: Instant) {
+        guard let sentAt = entries[key]?.sentAt, now - sentAt > bounds.slowAttempt else { return }
+        entries[key]?.slowAttempts += isAnswered ? 1 : 2
     }
 
     mutating func queueAgain(_ key: Key) {
         guard let entry = entries[key] else { return }
         guard entry.slowAttempts < bounds.slowAttempts else {
             entries[key]?.phase = .held
-            entries[key]?.trouble = "\(entry.slowAttempts) attempts were slow, so only a new request sends it again"
+            entries[key]?.trouble = "several attempts were slow, so only a new request sends it again"
             return
         }
-        let isPaced = entry.hasOnlyErrors || entry.body.count > bounds.cheapBytes
+        let isPaced = entry.hasOnlyErrors || entry.weight > bounds.cheapBytes
         let keepsFailing = entry.unacceptedAttempts >= bounds.quickAttempts
         let lane: SendQueue.Lane = keepsFailing ? .failing : isPaced ? .paced : .free
         entries[key]?.phase = .queued
@@ -94,7 +95,7 @@ extension TransactionTracker {
             entries[key]?.phase = .sending(attempt)
             entries[key]?.unacceptedAttempts += 1
             entries[key]?.sentAt = now
-            let cost = bounds.repetitionPacePerByte * max(entry.body.count, bounds.cheapBytes)
+            let cost = bounds.repetitionPacePerByte * max(entry.weight, bounds.cheapBytes)
             queue.began(attempt, in: entry.lane, cost: cost, at: now)
             attempts[attempt] = key
             destination.inFlight.insert(attempt)
@@ -124,7 +125,7 @@ extension TransactionTracker {
         switch outcome {
         case .answered(let reply):
             entries[key]?.trouble = nil
-            countIfSlow(key, now)
+            countIfSlow(key, isAnswered: true, now)
             answered(key, reply, now)
         case .notTaken(let why):
             entries[key]?.trouble = why
@@ -134,7 +135,7 @@ extension TransactionTracker {
         case .unknown(let why):
             entries[key]?.trouble = why
             entries[key]?.mayBeHandedIn = true
-            countIfSlow(key, now)
+            countIfSlow(key, isAnswered: false, now)
             scheduleResend(key, for: bounds.resendDelayIfUnknown, now)
         }
     }

@@ -170,8 +170,9 @@ extension TransactionTracker {
         public var quickAttempts = 3
         /// An attempt that lasts longer may have made a block overdue, and so may be the cause of the next change of leader.
         public var slowAttempt = Duration.milliseconds(300)
-        /// After so many, whatever their outcomes, only a new request sends the body again.
-        public var slowAttempts = 3
+        /// After so many, whatever their outcomes, only a new request sends the body again. One without an answer counts twice,
+        /// because that nodeos may still be busy with it: a third one is left to make blocks.
+        public var slowAttempts = 4
         /// Repetitions of longer bodies, and of bodies that have only had errors, are paced. Each counts as at least this many
         /// bytes.
         public var cheapBytes = 4 << 10

@@ -37,6 +37,8 @@ public struct TransactionTracker: Sendable {
         var transaction: UnpackedTransaction?
         let call: TransactionCall
         let body: [UInt8]
+        /// See `ReadingCost.bytes`.
+        let weight: Int
         let since: Instant
         var clients: [Ticket: Wait] = [:]
         var phase = Phase.queued
@@ -198,7 +200,8 @@ public struct TransactionTracker: Sendable {
         let key = nextKey
         nextKey += 1
         entries[key] = Entry(
-            transaction: handIn.transaction, call: handIn.call, body: handIn.body, since: now,
+            transaction: handIn.transaction, call: handIn.call, body: handIn.body,
+            weight: ReadingCost(of: handIn.body).bytes, since: now,
             resendDelay: bounds.resendDelay)
         setID(handIn.transaction?.id, of: key)
         if let transaction = handIn.transaction, isInNoBlock(transaction) { entries[key]?.isInNoBlock = true }

@@ -79,7 +79,7 @@ import Transactions
 
     @Test(arguments: [
         ("SIG_K1_", "z", 40_000, 1, true), ("EOS", "z", 40_000, 1, true), ("PUB_R1\\_ \t", "\\z", 40_000, 1, true),
-        ("SIG_WA_", "z", 22_500, 3, true), ("SIG_WA_", "z", 22_500, 2, false), ("", "ff", 1_000_000, 1, false),
+        ("SIG_WA_", "z", 22_500, 2, true), ("SIG_WA_", "z", 22_500, 1, false), ("", "ff", 1_000_000, 1, false),
         ("SIG_K1_", "z", 94, 5_000, false),
     ])
     func aBodyThatWouldStallNodeosIsRefused(prefix: String, digit: String, digits: Int, count: Int, isRefused: Bool) {

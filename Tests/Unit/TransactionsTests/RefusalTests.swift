@@ -120,8 +120,8 @@ extension TransactionTracker.Answer {
         #expect(stage.step(.outcome(8, executed(1))) == [.send(10, to: PeerID(3), .sendTransaction, body: [2])])
     }
 
-    @Test(arguments: [(400, 2), (100, 6)])
-    func aBodyThatStallsEachLeaderReachesOnlyThree(milliseconds: Int, repetitions: Int) {
+    @Test(arguments: [(400, 1), (100, 6)])
+    func aBodyThatStallsEachLeaderReachesOnlyTwo(milliseconds: Int, repetitions: Int) {
         let stage = Stage(leader: 2)
         stage.handIn(1, trx(1), body: [1])
         let sent = (3...8).count {
@@ -132,7 +132,7 @@ extension TransactionTracker.Answer {
     }
 
     @Test(arguments: [true, false])
-    func afterThreeSlowAttemptsEachRequestAllowsOneMore(isAccepted: Bool) {
+    func afterSeveralSlowAttemptsEachRequestAllowsOneMore(isAccepted: Bool) {
         let stage = Stage(leader: 2)
         func isRepeated(after attempt: TransactionTracker.Attempt) -> Bool {
             stage.now = stage.now + .milliseconds(400)
@@ -141,9 +141,20 @@ extension TransactionTracker.Answer {
             return stage.step(.tick).contains(.send(attempt + 1, to: PeerID(2), .sendTransaction, body: [1]))
         }
         stage.handIn(1, trx(1), body: [1])
-        #expect((1...3).map(isRepeated) == [true, true, false])
-        #expect(stage.handIn(2, trx(1), body: [1]) == [.send(4, to: PeerID(2), .sendTransaction, body: [1])])
-        #expect(!isRepeated(after: 4))
+        let last: TransactionTracker.Attempt = isAccepted ? 4 : 2
+        #expect((1...last).filter(isRepeated) == Array(1..<last))
+        #expect(stage.handIn(2, trx(1), body: [1]) == [.send(last + 1, to: PeerID(2), .sendTransaction, body: [1])])
+        #expect(!isRepeated(after: last + 1))
+    }
+
+    @Test(arguments: [("", 3), ("SIG_WA_", 1)])
+    func longSignaturesAreRepeatedAtThePaceOfTheirCost(prefix: String, atOnce: Int) {
+        let stage = Stage(leader: 2)
+        let body = Array((prefix + String(repeating: "z", count: 20_000)).utf8)
+        stage.handIn(1, trx(1), body: body)
+        stage.handIn(2, trx(2), body: body)
+        stage.handIn(3, trx(3), body: body)
+        #expect(stage.step(.leader(stage.leader(3))).count { if case .send = $0 { true } else { false } } == atOnce)
     }
 
     @Test func aNewLeaderGetsBodiesWithErrorsLast() {
