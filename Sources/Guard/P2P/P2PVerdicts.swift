@@ -101,11 +101,12 @@ extension NodeosGuard {
         let isGuarded = producers.contains(block.producer)
         var arrival = ArrivedBlocks.Arrival(id: block.id, previous: block.previous, isGuarded: isGuarded)
         arrival.isFromStranger = isFromStranger
+        let height = height(of: block.id, facts)
+        let canBeProof = isGuarded && !mayBeLost(block.id, at: height, facts)
         if !isAmongOthers, admitsUncommittedBlocks(facts), production == .paused {
-            publicBlocks.received(arrival, signature: signature())
+            publicBlocks.received(arrival, signature: canBeProof ? signature() : nil)
             return .pass
         }
-        let height = height(of: block.id, facts)
         let nodeosHasIt =
             status.condition == .well && committedIDs[block.number] == block.id
             && status.head.map { block.number <= $0.blockNumber } ?? false
@@ -120,10 +121,15 @@ extension NodeosGuard {
         guard verdict == .pass else { return verdict }
         arrival.wasUncommitted =
             isForNodeosToJudge && isAmongOthers && ![.committed(block.id), .belowTheLog].contains(height)
-        // The nodes that followed this region have its lost blocks, too. Only a later block shows that the chain has one.
-        let canBeProof = isGuarded && height != .maybeOrphaned
         publicBlocks.received(arrival, signature: canBeProof ? signature() : nil)
         return .pass
+    }
+
+    /// The nodes that followed this region have its lost blocks, too, and the log forgets a loss at the next base. Only the
+    /// log or a later block shows that the chain has such a block.
+    private func mayBeLost(_ id: BlockID, at height: P2PHeight, _ facts: Facts) -> Bool {
+        guard producers == .all, facts.state.region.epoch > 1, height != .committed(id) else { return false }
+        return height == .maybeOrphaned || id.blockNumber < facts.state.head?.block.number ?? 0
     }
 
     private var production: P2PProduction {

@@ -106,7 +106,7 @@ struct RegionAPI: APISection {
             throw rejection(.baseRefused, "region \(other) has taken over since this switch began")
         }
         // A planned switch and a rebase know their block.
-        let needsEndOfChain = isForced ? body.base == nil : body.switch == nil
+        let needsEndOfChain = isForced ? body.base == nil || body.switch != nil : body.switch == nil
         if needsEndOfChain, let refusal = regions.objectionToChoosingBase { throw rejection(refusal.kind, refusal.why) }
         if let hex = body.base {
             let (bytes, header) = try parseBase(hex)

@@ -109,7 +109,8 @@ extension FailoverRunner {
     /// The highest obtainable block of the lost region, if it is above the new region's head. With nodeos it is nil,
     /// because the daemon then finds the base itself.
     private func forcedBase(_ new: RegionView, of old: RegionView?) -> LoggedBlock? {
-        guard new.peers.allSatisfy({ $0.status?.nodeos == nil }), let old else { return nil }
+        let producers = new.peers.filter { $0.isWitness != true }.compactMap(\.status)
+        guard !producers.isEmpty, producers.allSatisfy({ $0.nodeos == nil }), let old else { return nil }
         let own = new.head?.blockNum ?? 0
         // If the old region still supplies its last block, nothing is lost.
         if let head = old.head, head.blockNum > own, let found = group(old).block(head) { return found }

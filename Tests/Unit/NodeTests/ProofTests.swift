@@ -189,7 +189,7 @@ import Testing
     @Test func aTakeOverFromAboveTheHeadBarsNoBlockThatTheChainMayHave() throws {
         let block = try header(on: BlockID(number: 49, digest: .zero))
         peer.value.committedIDs.insert(block.id)
-        peer.groupState.region.activity = .standby
+        (peer.groupState.region.epoch, peer.groupState.region.activity) = (2, .standby)
         func verdict(afterForkAt height: UInt32) -> P2PIncomingVerdict {
             let north = RegionReport(
                 name: "north", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true,
@@ -200,6 +200,16 @@ import Testing
         #expect(verdict(afterForkAt: 40) == .drop(.orphaned))
         #expect(verdict(afterForkAt: 140) == .pass)
         #expect(peer.value.standing(of: signed(block), peer.facts) == .doubtful, "a relay may have kept a lost block")
+    }
+
+    @Test(arguments: [false, true]) func aLostBlockThatComesBackAfterTheNextBaseProvesNothing(isActive: Bool) throws {
+        let lost = try header(on: BlockID(number: 49, digest: .zero))
+        (peer.groupState.region.epoch, peer.groupState.region.activatedEpoch) = (8, 7)
+        peer.groupState.region.activity = isActive ? .active : .standby
+        peer.nodeosStatus.condition = .behind(by: 50)
+        #expect(peer.judgeIncoming(lost, signature: signature, isFromStranger: false) == .pass)
+        #expect(peer.value.standing(of: signed(lost), peer.facts) == .doubtful)
+        #expect(!peer.value.mayShow(lost.id, madeBy: Self.own, at: BlockTimestamp(slot: .max), peer.facts))
     }
 
     @Test func aLoggedBlockBelowTheBaseDoesNotBarTheChainsBlock() throws {

@@ -66,7 +66,7 @@ public struct ActivateAct: Act {
             """
             nothing was done: the leader found no block to start at. Either another nodeos still makes blocks (stop it, or \
             give --take-over), or the leader's nodeos lacks the latest block (prodha transfer to a peer that has it), or no \
-            quorum of the group's nodeos has it (see prodha status). If another region or a p2p peer has later blocks, the \
+            quorum of the group's nodeos has it (see prodha status). If another region or any node has later blocks, the \
             leader's log names them
             """)
     }
