@@ -76,6 +76,8 @@ public struct OrderedQueue: Sendable {
         public var isInNoBlock: (UnpackedTransaction) -> Bool = { _ in false }
         /// What nodeos executes now goes into a block of the group.
         public var mayExecute = true
+        /// `QueueFeed` knows that from earlier sessions.
+        var stallsNodeos: (TransactionID) -> Bool = { _ in false }
         /// The slot of the group's last block.
         public var lastOwnSlot: BlockTimestamp?
 
@@ -91,6 +93,8 @@ public struct OrderedQueue: Sendable {
         case acknowledge(UInt64)
         /// nodeos did not keep the transaction that it was given last.
         case notExecuted(TransactionID)
+        /// The transaction has stalled nodeos too often, and later ones go on without it.
+        case setAside(TransactionID)
         /// Drop the message instead of returning it to the queue.
         case reject(UInt64, why: String)
         /// End the session for this reason. Later events are ignored.
@@ -111,8 +115,8 @@ public struct OrderedQueue: Sendable {
         case duplicate(blocks: Int)
         /// nodeos refused it. That counts only if the earlier messages stay where nodeos executed them.
         case refused(NodeosReply)
-        /// nodeos refused it, but another attempt may bring it into a block until it expires.
-        case doubtful(NodeosReply)
+        /// nodeos refused it or, with nil, no longer gets it. Another attempt may bring it into a block until it expires.
+        case doubtful(NodeosReply?)
     }
 
     struct Item {
@@ -248,6 +252,11 @@ public struct OrderedQueue: Sendable {
                 commit(index, place, now)
                 continue
             }
+            if facts.stallsNodeos(items[index].id) {
+                actions.append(.setAside(items[index].id))
+                doubt(index, nil, now)
+                continue
+            }
             guard facts.mayExecute else { return }
             items[index].phase = .sending
             actions.append(.execute(body: items[index].body, id: items[index].id))
@@ -335,7 +344,7 @@ public struct OrderedQueue: Sendable {
             items[index].wasDuplicate = isEnough
         case .doubtful(let refusal): endDoubt(index, refusal, at: block, now, facts)
         case .queued where !facts.mayExecute && block.isAfter(items[index].transaction.expiration):
-            expire(index, now, facts)
+            expire(index, because: "before this producer's turn", now, facts)
         case .queued, .sending, .executed, .duplicate, .refused: break
         }
     }

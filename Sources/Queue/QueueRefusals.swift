@@ -56,6 +56,10 @@ extension OrderedQueue {
         guard items[index].mayBeElsewhere else {
             return fail(index, reply, needsDeletion: NodeosVerdict(reply) != .expired, now)
         }
+        doubt(index, reply, now)
+    }
+
+    mutating func doubt(_ index: Int, _ reply: NodeosReply?, _ now: Instant) {
         // Doubtful messages must leave room for others, because the broker delivers only `limit` at a time.
         guard items.count(where: \.isDoubtful) < limit / 2 else { return giveUp(index, reply, now) }
         items[index].phase = .doubtful(reply)
@@ -64,25 +68,26 @@ extension OrderedQueue {
 
     /// `block` does not contain the doubtful message.
     mutating func endDoubt(
-        _ index: Int, _ refusal: NodeosReply, at block: CommittedBlock.Reference, _ now: Instant, _ facts: Facts
+        _ index: Int, _ refusal: NodeosReply?, at block: CommittedBlock.Reference, _ now: Instant, _ facts: Facts
     ) {
         let item = items[index]
         guard block.isAfter(item.transaction.expiration) else {
             if now - item.since >= Self.longestDoubt { giveUp(index, refusal, now) }
             return
         }
+        guard let refusal else { return expire(index, because: "after it had stalled nodeos", now, facts) }
         if let place = facts.known(item.id) { return commit(index, place, now) }
         // The refusal is no proof: nodeos raises some before it looks for a duplicate, and it may be on another branch.
         if item.isInNoBlock { fail(index, refusal, now) } else { giveUp(index, refusal, now) }
     }
 
-    /// The chain has passed the expiration of a message that waits for the group's turn.
-    mutating func expire(_ index: Int, _ now: Instant, _ facts: Facts) {
+    /// The chain has passed the expiration of a message that nodeos has not refused.
+    mutating func expire(_ index: Int, because reason: String, _ now: Instant, _ facts: Facts) {
         let item = items[index]
         if let place = facts.known(item.id) { return commit(index, place, now) }
         guard item.isInNoBlock else { return giveUp(index, nil, now) }
         let expiration = item.transaction.expiration
-        fail(index, .expired(item.id, expiration: expiration, because: "before this producer's turn"), now)
+        fail(index, .expired(item.id, expiration: expiration, because: reason), now)
     }
 
     mutating func fail(_ index: Int, _ reply: NodeosReply, needsDeletion: Bool = false, _ now: Instant) {

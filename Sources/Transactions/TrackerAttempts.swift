@@ -8,6 +8,8 @@ extension TransactionTracker {
     public static let nodeosTime = Duration.seconds(5)
     /// Limit for the response if the transaction goes through the leader.
     public static let peerTime = Duration.milliseconds(5500)
+    /// An attempt that lasts longer may have made a block overdue, and so may be the cause of the next change of leader.
+    public static let slowAttempt = Duration.milliseconds(300)
 
     /// The current leader, and the state of flow control towards it.
     struct Destination {
@@ -40,9 +42,9 @@ extension TransactionTracker {
         if resent > 0 { actions.append(.resent(resent, new)) }
     }
 
-    /// Call this once for an attempt that may have reached a nodeos, when it has ended or is given up.
+    /// Counts the latest attempt once, when it has ended or is given up.
     private mutating func countIfSlow(_ key: Key, isAnswered: Bool, _ now: Instant) {
-        guard let sentAt = entries[key]?.sentAt, now - sentAt > bounds.slowAttempt else { return }
+        guard let sentAt = entries[key]?.sentAt.take(), now - sentAt > Self.slowAttempt else { return }
         entries[key]?.slowAttempts += isAnswered ? 1 : 2
     }
 
@@ -107,6 +109,13 @@ extension TransactionTracker {
 
     mutating func attemptEnded(_ attempt: Attempt, _ outcome: Outcome, _ now: Instant) {
         let key = attempts.removeValue(forKey: attempt)
+        if let key, entries[key]?.phase == .sending(attempt) {
+            switch outcome {
+            case .answered: countIfSlow(key, isAnswered: true, now)
+            case .unknown: countIfSlow(key, isAnswered: false, now)
+            case .notTaken: entries[key]?.sentAt = nil
+            }
+        }
         guard destination?.inFlight.remove(attempt) != nil else { return staleAttemptEnded(key, outcome) }
         switch outcome {
         case .answered, .unknown:
@@ -125,7 +134,6 @@ extension TransactionTracker {
         switch outcome {
         case .answered(let reply):
             entries[key]?.trouble = nil
-            countIfSlow(key, isAnswered: true, now)
             answered(key, reply, now)
         case .notTaken(let why):
             entries[key]?.trouble = why
@@ -135,7 +143,6 @@ extension TransactionTracker {
         case .unknown(let why):
             entries[key]?.trouble = why
             entries[key]?.mayBeHandedIn = true
-            countIfSlow(key, isAnswered: false, now)
             scheduleResend(key, for: bounds.resendDelayIfUnknown, now)
         }
     }
@@ -170,6 +177,7 @@ extension TransactionTracker {
                 entries[key]?.transaction = nil
             }
             keep(reply, for: key)
+            entries[key]?.wasExecuted = true
             entries[key]?.noteAcceptance()
             if hasBlocksBeforeIndex(nodeosOf: reply) { entries[key]?.isInNoBlock = true }
             keep(nil, for: key, as: \.refusal)

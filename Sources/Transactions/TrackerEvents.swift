@@ -168,9 +168,7 @@ extension TransactionTracker {
         public var resendDelayIfUnknown = Duration.milliseconds(250)
         /// After so many attempts in a row that no nodeos has accepted, a transaction waits in `SendQueue.Lane.failing`.
         public var quickAttempts = 3
-        /// An attempt that lasts longer may have made a block overdue, and so may be the cause of the next change of leader.
-        public var slowAttempt = Duration.milliseconds(300)
-        /// After so many, whatever their outcomes, only a new request sends the body again. One without an answer counts twice,
+        /// After so many of `slowAttempt`, whatever their outcomes, only a new request sends the body again. One without an answer counts twice,
         /// because that nodeos may still be busy with it: a third one is left to make blocks.
         public var slowAttempts = 4
         /// Repetitions of longer bodies, and of bodies that have only had errors, are paced. Each counts as at least this many

@@ -46,6 +46,7 @@ public struct TransactionTracker: Sendable {
         var mayBeHandedIn = false
         /// A nodeos has executed it, or has called it a duplicate.
         var wasAccepted = false
+        var wasExecuted = false
         /// An attempt has ended with `NodeosVerdict.inconclusive`.
         var wasInconclusive = false
         /// It is proved that no block up to the index's last contains it. The proof outlasts the eviction of old blocks
@@ -60,7 +61,7 @@ public struct TransactionTracker: Sendable {
         /// Attempts that may have reached a nodeos since one last accepted it.
         var unacceptedAttempts = 0
         var slowAttempts = 0
-        /// When its latest attempt began.
+        /// When its latest attempt began, until that is counted.
         var sentAt: Instant?
         /// Where it waits while it is queued.
         var lane = SendQueue.Lane.free
@@ -74,7 +75,12 @@ public struct TransactionTracker: Sendable {
         /// A nodeos may have it, or may be receiving it now.
         var mayBeAtNodeos: Bool { if case .sending = phase { true } else { mayBeHandedIn } }
 
-        mutating func noteAcceptance() { (mayBeHandedIn, wasAccepted, unacceptedAttempts) = (true, true, 0) }
+        /// Anybody can make a costly duplicate of somebody else's transaction, so that alone does not keep it out of the
+        /// failing lane.
+        mutating func noteAcceptance() {
+            (mayBeHandedIn, wasAccepted) = (true, true)
+            if wasExecuted { unacceptedAttempts = 0 }
+        }
     }
 
     struct Alarm: Comparable {

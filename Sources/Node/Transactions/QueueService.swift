@@ -254,15 +254,20 @@ final class QueueService {
         switch action {
         case .execute(let body, let id):
             given.insert(id)
+            let start = Clock.now()
             let outcome = transactions.execute(.sendTransaction, body, revealsTrace: false)
             outcome.assumeIsolated().whenSuccess { [weak self] outcome in
-                self?.feed.callEnded()
+                self?.feed.callEnded(for: id, after: Clock.now() - start)
                 guard self?.session?.consumer === session.consumer else { return }
                 self?.handle(.outcome(outcome))
             }
         case .publish(let reply): publish(reply, session)
         case .publishAfterAcknowledgement(let reply, let tag): publish(reply, session, afterAcknowledgementOf: tag)
         case .notExecuted: break
+        case .setAside(let id):
+            group.logger.warning(
+                "transaction \(id) of the queue \(settings.queue) keeps stalling nodeos, and waits for its expiration while later ones go on"
+            )
         case .acknowledge(let tag): session.consumer.acknowledge(tag)
         case .reject(let tag, let why):
             session.consumer.reject(tag)

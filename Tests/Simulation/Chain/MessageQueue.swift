@@ -87,7 +87,8 @@ extension Peer {
                 guard let transaction = broker.published.last(where: { $0.id == id }) else { continue }
                 note { "gives nodeos message \(transaction.number)" }
                 execute(transaction) { [self] outcome in
-                    consumer?.feed.callEnded()
+                    let time = self.now - now
+                    consumer?.feed.callEnded(for: id, after: time)
                     after(0) { if $0.consumer?.session == session { $0.feedQueue(.outcome(outcome)) } }
                 }
             case .acknowledge(let tag), .reject(let tag, _):
@@ -95,7 +96,7 @@ extension Peer {
                 broker.delivered -= 1
                 fetchMessages()
             case .end: endSession()
-            case .publish, .publishAfterAcknowledgement, .notExecuted, .done: break
+            case .publish, .publishAfterAcknowledgement, .notExecuted, .setAside, .done: break
             }
         }
     }

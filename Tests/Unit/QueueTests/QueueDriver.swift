@@ -110,7 +110,7 @@ final class Stage {
                 order.append("ack \(tag)")
             case .reject(let tag, _): rejected.append(tag)
             case .end(let why): ended = why
-            case .done, .notExecuted: break
+            case .done, .notExecuted, .setAside: break
             }
         }
     }

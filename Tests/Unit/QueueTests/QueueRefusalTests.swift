@@ -213,7 +213,7 @@ private final class ReturningConsumers {
             case .acknowledge(let tag): acknowledgements.append((tag, nil))
             case .publishAfterAcknowledgement(let reply, let tag): acknowledgements.append((tag, reply))
             case .publish(let reply): note(reply)
-            case .reject, .end, .done, .notExecuted: break
+            case .reject, .end, .done, .notExecuted, .setAside: break
             }
         }
     }

@@ -157,6 +157,34 @@ extension TransactionTracker.Answer {
         #expect(stage.step(.leader(stage.leader(3))).count { if case .send = $0 { true } else { false } } == atOnce)
     }
 
+    @Test func theTimeWithoutALeaderMakesNoAttemptSlow() {
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1), body: [1])
+        for attempt in 1...4 as ClosedRange<TransactionTracker.Attempt> {
+            stage.step(.leader(nil))
+            stage.step(.outcome(attempt, .unknown("the link has ended")))
+            stage.now = stage.now + .seconds(1)
+            #expect(
+                stage.step(.leader(stage.leader(3))).contains(
+                    .send(attempt + 1, to: PeerID(3), .sendTransaction, body: [1])))
+        }
+    }
+
+    @Test(arguments: [false, true]) func mereDuplicatesAreRepeatedOneAtATime(wereExecuted: Bool) {
+        let stage = Stage(leader: 2)
+        stage.handIn(1, trx(1), body: [1])
+        stage.handIn(2, trx(2), body: [2])
+        let duplicate = TransactionTracker.Outcome.answered(
+            NodeosReply(status: 409, body: Array(#"{"error":{"code":3040008}}"#.utf8)))
+        let sent = (0..<3 as Range<TransactionTracker.Attempt>).map { round in
+            stage.step(.outcome(2 * round + 1, wereExecuted && round == 0 ? executed(1) : duplicate))
+            stage.step(.outcome(2 * round + 2, wereExecuted && round == 0 ? executed(2) : duplicate))
+            stage.now = stage.now + .seconds(12)
+            return stage.step(.tick).count { if case .send = $0 { true } else { false } }
+        }
+        #expect(sent == [2, 2, wereExecuted ? 2 : 1])
+    }
+
     @Test func aNewLeaderGetsBodiesWithErrorsLast() {
         let stage = Stage(leader: 2)
         let honest = [UInt8](repeating: 1, count: 500_000)
