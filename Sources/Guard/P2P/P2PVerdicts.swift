@@ -128,8 +128,16 @@ extension NodeosGuard {
     /// The nodes that followed this region have its lost blocks, too, and the log forgets a loss at the next base. Only the
     /// log or a later block shows that the chain has such a block.
     private func mayBeLost(_ id: BlockID, at height: P2PHeight, _ facts: Facts) -> Bool {
-        guard producers == .all, facts.state.region.epoch > 1, height != .committed(id) else { return false }
-        return height == .maybeOrphaned || id.blockNumber < facts.state.head?.block.number ?? 0
+        if height == .maybeOrphaned { return true }
+        guard mayGetLostBlocks(above: id, facts), height != .committed(id) else { return false }
+        // While the loss is recorded, the log still tells the other region's blocks from its own.
+        guard let superseded = facts.state.region.superseded else { return true }
+        return id != superseded.by.inherited && committedIDs[id.blockNumber] ?? id == id
+    }
+
+    /// A nodeos with this head can get blocks through the gate that must not be shown.
+    package func mayGetLostBlocks(above head: BlockID, _ facts: Facts) -> Bool {
+        producers == .all && facts.state.region.epoch > 1 && head.blockNumber < facts.state.head?.block.number ?? 0
     }
 
     private var production: P2PProduction {

@@ -137,21 +137,36 @@ extension NodeosAttachment {
         -> EventLoopFuture<Response>
     {
         let signed = signing?.port.counters.signed
-        return client.call(.info).assumeIsolated().flatMapThrowing { [self] answer in
-            guard case .info(let info) = answer, group.replica.state.chainID.map({ $0 == info.chainID }) ?? true,
-                mayShow(info.head, madeBy: info.headProducer, at: info.headTime)
-            else { throw PlainError("its head is neither committed nor public") }
-        }.flatMap { [self] in
-            guard case .block(let id) = subject else { return proxy(request, with: http) }
-            return client.call(.blockID(id.blockNumber)).assumeIsolated().flatMap { [self] found in
-                found == .blockID(id)
-                    ? proxy(request, with: http) : group.eventLoop.makeSucceededFuture(ChainReads.unknownBlock(id))
+        return shownHead().assumeIsolated().flatMap { [self] head in
+            proxy(request, about: subject, with: http).assumeIsolated().flatMap { [self] response in
+                nodeosGuard.mayGetLostBlocks(above: head, facts)
+                    ? shownHead().map { _ in response } : group.eventLoop.makeSucceededFuture(response)
             }.nonisolated()
         }.flatMapThrowing { [self] (response: Response) in
             guard isAtRest, signing?.port.counters.signed == signed else {
                 throw PlainError("it may have begun to produce")
             }
             return response
+        }.nonisolated()
+    }
+
+    /// nodeos's present head. Fails if it may not be shown.
+    private func shownHead() -> EventLoopFuture<BlockID> {
+        client.call(.info).assumeIsolated().flatMapThrowing { [self] answer in
+            guard case .info(let info) = answer, group.replica.state.chainID.map({ $0 == info.chainID }) ?? true,
+                mayShow(info.head, madeBy: info.headProducer, at: info.headTime)
+            else { throw PlainError("its head is neither committed nor public") }
+            return info.head
+        }.nonisolated()
+    }
+
+    private func proxy(_ request: Request, about subject: ChainReads.Subject, with http: HTTPClient) -> EventLoopFuture<
+        Response
+    > {
+        guard case .block(let id) = subject else { return proxy(request, with: http) }
+        return client.call(.blockID(id.blockNumber)).assumeIsolated().flatMap { [self] found in
+            found == .blockID(id)
+                ? proxy(request, with: http) : group.eventLoop.makeSucceededFuture(ChainReads.unknownBlock(id))
         }.nonisolated()
     }
 

@@ -108,7 +108,9 @@ struct RegionAPI: APISection {
         // A planned switch and a rebase know their block.
         let needsEndOfChain = isForced ? body.base == nil || body.switch != nil : body.switch == nil
         if needsEndOfChain, let refusal = regions.objectionToChoosingBase { throw rejection(refusal.kind, refusal.why) }
-        if let hex = body.base {
+        // A forced switch names a base if it has seen no nodeos. One may have come since.
+        let searches = isForced && needsEndOfChain && bootstrap != nil
+        if let hex = body.base, !searches {
             let (bytes, header) = try parseBase(hex)
             if !isForced { try requireContinuation(from: header) }
             // A base ends the doubt about a late block, and a switch has not asked whether the chain has that.

@@ -200,6 +200,10 @@ import Testing
         #expect(verdict(afterForkAt: 40) == .drop(.orphaned))
         #expect(verdict(afterForkAt: 140) == .pass)
         #expect(peer.value.standing(of: signed(block), peer.facts) == .doubtful, "a relay may have kept a lost block")
+        let successors = try header(on: block.previous, slot: 7)
+        #expect(peer.judgeIncoming(successors, signature: signature, isFromStranger: false) == .pass)
+        #expect(peer.value.standing(of: signed(successors), peer.facts) == .proved)
+        #expect([block.id, head].map { peer.value.mayGetLostBlocks(above: $0, peer.facts) } == [true, false])
     }
 
     @Test(arguments: [false, true]) func aLostBlockThatComesBackAfterTheNextBaseProvesNothing(isActive: Bool) throws {
