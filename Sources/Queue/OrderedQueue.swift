@@ -76,8 +76,8 @@ public struct OrderedQueue: Sendable {
         public var isInNoBlock: (UnpackedTransaction) -> Bool = { _ in false }
         /// What nodeos executes now goes into a block of the group.
         public var mayExecute = true
-        /// `QueueFeed` knows that from earlier sessions.
-        var stallsNodeos: (TransactionID) -> Bool = { _ in false }
+        /// See `CostlyAttempts`.
+        var isTooCostly: (TransactionID) -> Bool = { _ in false }
         /// The slot of the group's last block.
         public var lastOwnSlot: BlockTimestamp?
 
@@ -93,7 +93,7 @@ public struct OrderedQueue: Sendable {
         case acknowledge(UInt64)
         /// nodeos did not keep the transaction that it was given last.
         case notExecuted(TransactionID)
-        /// The transaction has stalled nodeos too often, and later ones go on without it.
+        /// The transaction has used up its `CostlyAttempts`, and later ones go on without it.
         case setAside(TransactionID)
         /// Drop the message instead of returning it to the queue.
         case reject(UInt64, why: String)
@@ -162,6 +162,8 @@ public struct OrderedQueue: Sendable {
     public internal(set) var counters: StatusDocument.Queue
     public private(set) var isOver = false
     var items: Deque<Item> = []
+    /// The messages that were doubtful when the session ended.
+    private(set) var leftInDoubt: [TransactionID] = []
     private var replyBytes = 0
     private var lastBlock: BlockID?
     var actions: [Action] = []
@@ -197,6 +199,7 @@ public struct OrderedQueue: Sendable {
         guard !isOver else { return }
         isOver = true
         counters.requeued += UInt64(items.count { !$0.isAcknowledged })
+        leftInDoubt = items.filter(\.isDoubtful).map(\.id)
         items = []
     }
 
@@ -252,7 +255,7 @@ public struct OrderedQueue: Sendable {
                 commit(index, place, now)
                 continue
             }
-            if facts.stallsNodeos(items[index].id) {
+            if facts.isTooCostly(items[index].id) {
                 actions.append(.setAside(items[index].id))
                 doubt(index, nil, now)
                 continue

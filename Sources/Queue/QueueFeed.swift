@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import DequeModule
 import Raft
 import Transactions
 import Vocabulary
@@ -9,20 +8,16 @@ import Vocabulary
 /// One `OrderedQueue` after the other, for each session with the broker, and the `OvertakingWatch` that outlives them.
 /// A value without clock or I/O.
 package struct QueueFeed {
-    /// A transaction that stalls nodeos ends its session, and is the first of the next. So a peer gives it to nodeos only so
-    /// often. Fewer would also hit one that has only met a nodeos which hung.
-    private static let mostSlowCalls = 3
-    private static let rememberedSlowCalls = 256
-
     /// The latest session's. It is over while there is no session.
     package private(set) var queue: OrderedQueue
     private var overtaking = OvertakingWatch()
     private let isWatched: Bool
-    private var slowCalls: Deque<TransactionID> = []
+    private var costly: CostlyAttempts
 
     package init(mode: AckMode, limit: Int, hasSignatureGate: Bool) {
         queue = OrderedQueue(mode: mode, limit: limit)
         queue.close()
+        costly = CostlyAttempts(limit: limit)
         // In the other modes, a lost transaction is not delivered again.
         isWatched = mode == .inBlock && hasSignatureGate
     }
@@ -33,6 +28,7 @@ package struct QueueFeed {
     package var allowsSession: Bool { overtaking.isInOrder }
 
     package mutating func open() {
+        for id in queue.leftInDoubt { costly.note(id) }
         queue = OrderedQueue(mode: queue.mode, limit: queue.limit, counters: queue.counters)
     }
 
@@ -43,26 +39,30 @@ package struct QueueFeed {
         .Action]
     {
         if case .committed(let block) = event { sawInLog(block) }
-        var facts = facts
-        facts.stallsNodeos = { [slowCalls] id in slowCalls.count { $0 == id } >= Self.mostSlowCalls }
-        let actions = queue.step(event, at: now, facts: facts)
+        let actions = queue.step(event, at: now, facts: completed(facts))
         for action in actions {
             switch action {
             case .execute(_, let id): if isWatched { overtaking.gave(id) }
             case .notExecuted(let id), .setAside(let id): overtaking.finished(id)
-            case .done(let id, let ending, _): if ending != .committed { overtaking.finished(id) }
+            case .done(let id, let ending, _):
+                costly.forget(id)
+                if ending != .committed { overtaking.finished(id) }
             case .publish, .publishAfterAcknowledgement, .acknowledge, .reject, .end: break
             }
         }
         return actions
     }
 
+    private func completed(_ facts: OrderedQueue.Facts) -> OrderedQueue.Facts {
+        var facts = facts
+        facts.isTooCostly = costly.areUsedUp
+        return facts
+    }
+
     /// The call for an `execute` of any session has ended.
     package mutating func callEnded(for id: TransactionID, after time: Duration) {
         if isWatched { overtaking.answered() }
-        guard time > TransactionTracker.slowAttempt else { return }
-        slowCalls.append(id)
-        if slowCalls.count > Self.rememberedSlowCalls { slowCalls.removeFirst() }
+        if time > TransactionTracker.slowAttempt { costly.note(id) }
     }
 
     /// The group has committed this block. Among other producers, `step` gets it only when it is irreversible.

@@ -3,7 +3,7 @@
 // This does for messages what the module Transactions does for HTTP clients, and follows EOSIO-Taurus's
 // amqp_trx_plugin.
 //
-// Read in this order: QueueMessage, OrderedQueue, QueueRefusals, QueueReply, QueueFeed.
+// Read in this order: QueueMessage, OrderedQueue, QueueRefusals, QueueReply, CostlyAttempts, QueueFeed.
 
 import Antelope
 import Keys

@@ -75,7 +75,7 @@ extension OrderedQueue {
             if now - item.since >= Self.longestDoubt { giveUp(index, refusal, now) }
             return
         }
-        guard let refusal else { return expire(index, because: "after it had stalled nodeos", now, facts) }
+        guard let refusal else { return expire(index, because: "after three slow or failed attempts", now, facts) }
         if let place = facts.known(item.id) { return commit(index, place, now) }
         // The refusal is no proof: nodeos raises some before it looks for a duplicate, and it may be on another branch.
         if item.isInNoBlock { fail(index, refusal, now) } else { giveUp(index, refusal, now) }
@@ -102,5 +102,5 @@ extension OrderedQueue {
 }
 
 extension OrderedQueue.Item {
-    fileprivate var isDoubtful: Bool { if case .doubtful = phase { true } else { false } }
+    var isDoubtful: Bool { if case .doubtful = phase { true } else { false } }
 }

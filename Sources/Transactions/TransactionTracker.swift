@@ -58,7 +58,7 @@ public struct TransactionTracker: Sendable {
         var trouble: String?
         /// It has waited for `Bounds.longestWait`.
         var isOverdue = false
-        /// Attempts that may have reached a nodeos since one last accepted it.
+        /// Attempts that may have reached a nodeos since `noteAcceptance` last reset them.
         var unacceptedAttempts = 0
         var slowAttempts = 0
         /// When its latest attempt began, until that is counted.

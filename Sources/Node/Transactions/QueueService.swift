@@ -44,6 +44,7 @@ final class QueueService {
     private var nextAttempt: Instant?
     private lazy var timer = WakeTimer(on: group.eventLoop) { [weak self] in self?.follow() }
     private var rejections = OnceAMinute()
+    private var setAsides = OnceAMinute()
     private var lossWarnings = OnceAMinute()
     private(set) var lostReplies: UInt64 = 0
     /// Consecutive sessions that received messages but finished none.
@@ -265,8 +266,9 @@ final class QueueService {
         case .publishAfterAcknowledgement(let reply, let tag): publish(reply, session, afterAcknowledgementOf: tag)
         case .notExecuted: break
         case .setAside(let id):
+            guard setAsides.isDue(Clock.now()) else { return }
             group.logger.warning(
-                "transaction \(id) of the queue \(settings.queue) keeps stalling nodeos, and waits for its expiration while later ones go on"
+                "transaction \(id) of the queue \(settings.queue) was slow or failed three times; this peer no longer executes it, but another leader would"
             )
         case .acknowledge(let tag): session.consumer.acknowledge(tag)
         case .reject(let tag, let why):

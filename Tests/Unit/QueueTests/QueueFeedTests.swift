@@ -6,6 +6,32 @@ import Raft
 import Testing
 
 @Suite struct QueueFeedTests {
+    @Test(arguments: [false, true]) func doubtfulMessagesAreExecutedInThreeSessionsAndThenExpire(isProved: Bool) throws
+    {
+        let samples = (0..<300).map(Sample.init)
+        var feed = QueueFeed(mode: .inBlock, limit: 600, hasSignatureGate: false)
+        var facts = OrderedQueue.Facts { _ in nil }
+        facts.isInNoBlock = { _ in isProved }
+        func step(_ event: OrderedQueue.Event) -> [OrderedQueue.Action] {
+            feed.step(event, at: Instant(nanoseconds: 0), facts: facts)
+        }
+        let executions = (0..<5).map { _ in
+            feed.close()
+            feed.open()
+            return zip(UInt64(1)..., samples).count { tag, sample in
+                var delivery = OrderedQueue.Delivery(tag: tag, isRedelivered: true)
+                delivery.body = sample.message
+                let isExecuted = step(.delivered(.init(delivery))).contains(.execute(body: sample.body, id: sample.id))
+                if isExecuted { _ = step(.outcome(Sample.refused)) }
+                return isExecuted
+            }
+        }
+        #expect(executions == [300, 300, 300, 0, 0] && feed.queue.waiting == 300)
+        let ending = step(.committed(try block(Sample.lateSlot))).last
+        #expect(
+            ending == .done(samples[299].id, isProved ? .failed : .unknown, after: .zero) && feed.queue.waiting == 0)
+    }
+
     @Test(arguments: [(400, [0, 0, 0, 1]), (100, [0, 0, 0, 0])])
     func aMessageThatKeepsStallingNodeosIsKeptWhileLaterOnesGoOn(milliseconds: Int, executed: [Int]) {
         let samples = [Sample(0), Sample(1)]
