@@ -101,7 +101,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
     public var superseder: RegionReport?
     /// Only with a superseder: the height from which this region's blocks may be orphaned.
     public var lostFrom: UInt32 = 0
-    /// The operator confirms that no other region is active, or accepts the risk.
+    /// The operator confirms that no other region is active, or accepts the risk. It also marks the rebase of an active region.
     public var isForced = false
     /// The region that a forced activation gives up.
     public var givenUp: GivenUpRegion?
@@ -123,6 +123,13 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
         self.renews = renews
         self.superseder = superseder
         self.lostFrom = superseder == nil ? 0 : lostFrom
+    }
+
+    /// Makes a change that keeps the region's activity a rebase.
+    public mutating func rebase(onto block: [UInt8]) {
+        base = block
+        // Otherwise it would look like an activation, for which the other regions have vouched (`ChainTurn.isBlind`).
+        if activity == .active { (isForced, renews) = (true, false) }
     }
 
     /// True if the log rejoins the chain with this change, so that its orphaned blocks no longer count.

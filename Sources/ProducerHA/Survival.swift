@@ -91,6 +91,12 @@ extension Replica {
     }
 }
 
+extension RegionState {
+    /// The epoch at which the region becomes standby because the chain may have gone on without its log. An open switch
+    /// would take the next one for its own stop, and continue from the log's head.
+    public var epochAfterSurvival: UInt64 { epoch + (openSwitch == nil ? 1 : 2) }
+}
+
 extension GroupState {
     fileprivate mutating func begin(
         _ group: GroupID, of former: GroupMembers, survivor: PeerID, term: Term, _ act: OperatorAct
@@ -100,7 +106,8 @@ extension GroupState {
         maintenance = [:]
         for peer in former.voters where peer != survivor { addToHistory(.member(peer, .leave), place(), act: act) }
         let standby = RegionChange(
-            expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: region.isPaused, act: act,
+            expects: region.epoch, epoch: region.epochAfterSurvival, activity: .standby, isPaused: region.isPaused,
+            act: act,
             renews: true)
         _ = apply(Entry(index: index + 1, term: term, kind: .region, payload: standby.encoded()))
         (members, membersAt) = (former.reduced(to: survivor), index)

@@ -97,7 +97,8 @@ extension NodeosGuard {
             operation: "survivor-\(region.epoch)", who: OperatorAct.prodha, from: "peer \(facts.id)", reason: reason,
             at: facts.wallClock)
         let change = RegionChange(
-            expects: region.epoch, epoch: region.epoch + 1, activity: .standby, isPaused: region.isPaused, act: act)
+            expects: region.epoch, epoch: region.epochAfterSurvival, activity: .standby, isPaused: region.isPaused,
+            act: act)
         actions.append(.standBy(change))
     }
 

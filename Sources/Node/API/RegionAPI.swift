@@ -139,7 +139,7 @@ struct RegionAPI: APISection {
         guard let hex = body.base else {
             throw Rejection.malformed("base is missing: the block that is to be the head")
         }
-        change.base = try parseBase(hex).bytes
+        change.rebase(onto: try parseBase(hex).bytes)
         // A rebase raises the epoch. A switch that has stopped this region could then neither continue nor roll back.
         if body.switch == nil, let open = group.replica.openSwitchText { throw rejection(.switchRunning, open) }
         return answer(to: act, regions.change(change))

@@ -45,12 +45,11 @@ extension TwoRegions {
         let chain = checkers.chain.suffix(40)
         guard let last = chain.last, let block = random.chance(2, in: 3) ? last : chain.randomElement(using: &random)
         else { return }
-        send(
-            .region(
-                RegionChange(
-                    expects: facts.epoch, epoch: facts.epoch + 1, activity: facts.activity, isPaused: facts.isPaused,
-                    base: checkers.bytes[block.hex], act: act("rebase-\(time)", worlds[region]))),
-            to: region)
+        var change = RegionChange(
+            expects: facts.epoch, epoch: facts.epoch + 1, activity: facts.activity, isPaused: facts.isPaused,
+            act: act("rebase-\(time)", worlds[region]))
+        if let bytes = checkers.bytes[block.hex] { change.rebase(onto: bytes) }
+        send(.region(change), to: region)
     }
 
     private func send(_ change: ProducerHA.Change, to region: Int) {

@@ -120,6 +120,31 @@ private struct CutOffLeader {
         #expect(!group.trio.published[0].contains(group.last.id))
     }
 
+    @Test func anOpenSwitchCannotTakeASurvivalForItsOwnStop() throws {
+        let group = try CutOffLeader()
+        let epoch = group.state.region.epoch
+        let record = SwitchRecord(id: "s", kind: .planned, from: "east", to: "west", fromExpects: epoch, toExpects: 1)
+        group.trio.replicas[0].state.region.openSwitch = OpenSwitch(record, act: CutOffLeader.act)
+        group.survive()
+        #expect(group.state.region.activity == .standby && group.state.region.epoch == epoch + 2)
+    }
+
+    @Test(arguments: [RegionActivity.active, .standby]) func everyRebaseIsBlindAndConfirmsNothing(
+        activity: RegionActivity
+    ) throws {
+        let group = try CutOffLeader()
+        var state = group.state
+        state.region.activity = activity
+        var change = RegionChange(
+            expects: state.region.epoch, epoch: state.region.epoch + 1, activity: activity, isPaused: false,
+            renews: true)
+        change.rebase(onto: group.lastBytes)
+        #expect(
+            state.apply(Entry(index: state.index + 1, term: state.term, kind: .region, payload: change.encoded()))
+                == .accepted)
+        #expect(change.turn.isBlind && state.region.confirmedAt == group.state.region.confirmedAt)
+    }
+
     @Test func aSecondSurvivalKeepsTheProvisionalBlock() throws {
         let group = try CutOffLeader()
         group.survive()
