@@ -150,6 +150,10 @@ public struct OrderedQueue: Sendable {
     /// one in progress, and one more whose production was delayed.
     static let maxBlocksLate = 4
 
+    /// Messages that need no call to nodeos can pile up behind one that does. Further ones wait for the next event, because a
+    /// step keeps the node's loop.
+    static let mostInOneStep = 1000
+
     /// Limit for nodeos's responses that are kept until the commit, in bytes.
     static let maxReplyBytes = 64 << 20
 
@@ -165,6 +169,9 @@ public struct OrderedQueue: Sendable {
     /// The messages that were doubtful when the session ended.
     private(set) var leftInDoubt: [TransactionID] = []
     private var replyBytes = 0
+    var doubtfulCount = 0
+    /// The message after which this step has retried all refusals.
+    var retriedAfterTag: UInt64?
     private var lastBlock: BlockID?
     var actions: [Action] = []
     /// Queues that were told about this block, so that each is told once.
@@ -190,7 +197,7 @@ public struct OrderedQueue: Sendable {
         sendNext(now, facts)
         settleRefusals(now)
         if mode != .inBlock { acknowledgeEarly() }
-        defer { actions = [] }
+        defer { (actions, retriedAfterTag) = ([], nil) }
         return actions
     }
 
@@ -248,9 +255,11 @@ public struct OrderedQueue: Sendable {
     // MARK: - nodeos
 
     private mutating func sendNext(_ now: Instant, _ facts: Facts) {
-        while !isOver, !items.contains(where: { $0.phase == .sending }),
-            let index = items.firstIndex(where: { $0.phase == .queued })
-        {
+        guard !isOver, !items.contains(where: { $0.phase == .sending }) else { return }
+        var start = 0
+        for _ in 0..<Self.mostInOneStep {
+            guard let index = items[start...].firstIndex(where: { $0.phase == .queued }) else { return }
+            start = index
             if let place = facts.known(items[index].id) {
                 commit(index, place, now)
                 continue
@@ -262,7 +271,7 @@ public struct OrderedQueue: Sendable {
             }
             guard facts.mayExecute else { return }
             items[index].phase = .sending
-            actions.append(.execute(body: items[index].body, id: items[index].id))
+            return actions.append(.execute(body: items[index].body, id: items[index].id))
         }
     }
 
@@ -378,6 +387,7 @@ public struct OrderedQueue: Sendable {
         if item.isAcknowledged { earlyAcknowledgements -= 1 } else { acknowledge(index) }
         if let reply, needsDeletion { actions.append(.publishAfterAcknowledgement(reply, tag: item.delivery.tag)) }
         if case .executed(let reply?, _) = item.phase { replyBytes -= reply.body.count }
+        if item.isDoubtful { doubtfulCount -= 1 }
         items.remove(at: index)
         actions.append(.done(item.id, ending, after: now - item.since))
     }

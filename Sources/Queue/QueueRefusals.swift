@@ -40,13 +40,21 @@ extension OrderedQueue {
 
     /// Settles the refusals that no open message precedes.
     mutating func settleRefusals(_ now: Instant) {
-        while let index = items.firstIndex(where: { !$0.isDoubtful }), case .refused(let reply) = items[index].phase {
+        var start = 0
+        for _ in 0..<Self.mostInOneStep {
+            guard let index = items[start...].firstIndex(where: { !$0.isDoubtful }),
+                case .refused(let reply) = items[index].phase
+            else { return }
+            start = index
             settle(index, reply, now)
         }
     }
 
     /// The message at `index` came into a later block than expected, so nodeos had undone it in between.
     mutating func retryRefusals(after index: Int) {
+        let tag = items[index].delivery.tag
+        guard tag < retriedAfterTag ?? .max else { return }
+        retriedAfterTag = tag
         for later in items.indices.dropFirst(index + 1) {
             if case .refused = items[later].phase { items[later].phase = .queued }
         }
@@ -61,7 +69,8 @@ extension OrderedQueue {
 
     mutating func doubt(_ index: Int, _ reply: NodeosReply?, _ now: Instant) {
         // Doubtful messages must leave room for others, because the broker delivers only `limit` at a time.
-        guard items.count(where: \.isDoubtful) < limit / 2 else { return giveUp(index, reply, now) }
+        guard doubtfulCount < limit / 2 else { return giveUp(index, reply, now) }
+        doubtfulCount += 1
         items[index].phase = .doubtful(reply)
         items[index].body = []
     }
@@ -75,7 +84,7 @@ extension OrderedQueue {
             if now - item.since >= Self.longestDoubt { giveUp(index, refusal, now) }
             return
         }
-        guard let refusal else { return expire(index, because: "after three slow or failed attempts", now, facts) }
+        guard let refusal else { return expire(index, because: "after repeated slow or failed attempts", now, facts) }
         if let place = facts.known(item.id) { return commit(index, place, now) }
         // The refusal is no proof: nodeos raises some before it looks for a duplicate, and it may be on another branch.
         if item.isInNoBlock { fail(index, refusal, now) } else { giveUp(index, refusal, now) }

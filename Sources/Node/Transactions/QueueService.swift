@@ -268,7 +268,7 @@ final class QueueService {
         case .setAside(let id):
             guard setAsides.isDue(Clock.now()) else { return }
             group.logger.warning(
-                "transaction \(id) of the queue \(settings.queue) was slow or failed three times; this peer no longer executes it, but another leader would"
+                "transaction \(id) of the queue \(settings.queue) was slow or failed repeatedly, so this peer no longer executes it"
             )
         case .acknowledge(let tag): session.consumer.acknowledge(tag)
         case .reject(let tag, let why):

@@ -119,6 +119,18 @@ import Vocabulary
         #expect(stage.replies[0].text.contains(#""transaction_id":"\#(samples[0].id)""#))
     }
 
+    @Test func aStepFinishesOnlyAPartOfALongBacklog() throws {
+        let stage = Stage(limit: 2000)
+        stage.known[samples[1].id] = .init(block: try reference(7), receipt: receipt(samples[1]))
+        stage.deliver(1, samples[0])
+        for tag in 2...1101 as ClosedRange<UInt64> { stage.deliver(tag, samples[1]) }
+        stage.deliver(1102, samples[2])
+        stage.step(.outcome(samples[0].executed))
+        #expect(stage.acknowledged.count == 1000 && stage.executed.count == 1)
+        stage.step(.tick)
+        #expect(stage.acknowledged == Array(2...1101) && stage.executed.last == samples[2].body)
+    }
+
     @Test func aDuplicateWaitsForTheBlockThatHasIt() throws {
         let stage = Stage()
         stage.deliver(1, samples[0])
