@@ -111,6 +111,8 @@ extension RegionSwitch {
             if !isOpen(from) { return overtaken() }
             if progress(of: from) == .stopped { return restart(from) }
             guard let to else { return .wait(.seal) }
+            // A survivor skips an epoch, because its log may lack the activation.
+            if to.epoch > Self.after(record.toExpects) { return overtaken() }
             if to.epoch > record.toExpects { return restart(from) }
             return to.activity == .active || hasOtherSwitch(to) ? overtaken() : seal(to)
         case .restarted, .foreign:

@@ -101,6 +101,11 @@ extension Replica {
         return mayHaveSurvivor && (returnCheck.isAsking(at: now) || options.listensToChain && returnCheck.mustListen)
     }
 
+    /// A planned switch would end the check, and continue from the log's head. A paused region makes no check.
+    public func keepsSwitchWaiting(at now: Instant) -> Bool {
+        mayHaveSurvivor && checksReturn(at: now) && !state.region.isPaused
+    }
+
     /// A block since the return shows that a leader has made the check.
     public var mayHaveSurvivor: Bool {
         let isProducing = producesSince == state.region.activatedEpoch && returnCheck.hasNewBlock

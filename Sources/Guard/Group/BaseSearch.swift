@@ -208,9 +208,13 @@ extension NodeosGuard {
             return .lacksCommittedBlock(height: lost.blockNumber)
         }
         // The nodes of a region that is given up have a longer chain.
-        guard !isForced else { return nil }
-        if let head = announcedHead(above: end.id.blockNumber, at: facts.now) { return .chainIsLonger(head) }
-        return headInGroup(above: end.id.blockNumber, at: facts.now).map { .nodeosIsAhead($0) }
+        return isForced ? nil : laterBlocks(above: end.id.blockNumber, facts)
+    }
+
+    /// A sign that a sole producer's chain has gone on.
+    package func laterBlocks(above height: UInt32, _ facts: Facts) -> BaseSearch.Hindrance? {
+        if let head = announcedHead(above: height, at: facts.now) { return .chainIsLonger(head) }
+        return headInGroup(above: height, at: facts.now).map { .nodeosIsAhead($0) }
     }
 
     mutating func baseWasFetched(_ result: Result<NodeosAnswer, NodeosFailure>, _ facts: Facts) {

@@ -129,6 +129,11 @@ struct RegionAPI: APISection {
             do { change.base = try regions.baseWithoutNodeos(isForced: isForced) } catch {
                 if !isForced { throw rejection(.baseRefused, "\(error)") }
             }
+        } else if let attachment, region.activity != .active, let last = group.replica.state.lastBlock?.block,
+            let hindrance = attachment.nodeosGuard.laterBlocks(above: last.number, attachment.facts)
+        {
+            // Somebody has continued from the block at which the switch has stopped this region.
+            throw rejection(.baseRefused, hindrance.text)
         }
         return answer(to: act, regions.change(change))
     }
@@ -168,6 +173,7 @@ struct RegionAPI: APISection {
         if group.settings.region == body.from, group.replica.isRegionUnconfirmed {
             throw rejection(.busy, "this region has not heard all others since its return; see prodha confirm")
         }
+        if group.settings.region == body.from, body.kind != .forced { try requireEndOfSurvivorCheck() }
         return answer(to: act, group.change(.record(.switchBegins(OpenSwitch(body, act: act)))))
     }
 
@@ -210,11 +216,18 @@ struct RegionAPI: APISection {
         guard region.epoch > 0 else { throw rejection(.busy, "the group has not begun yet") }
     }
 
+    private func requireEndOfSurvivorCheck() throws {
+        guard group.replica.keepsSwitchWaiting(at: Clock.now()) else { return }
+        throw rejection(
+            .busy, "this region has returned without some peers, and has not ruled out a survivor; see prodha status")
+    }
+
     /// Checks the request's preconditions. Returns a change to the new epoch that keeps the current state.
     private func prepareChange(_ body: RegionRequest, _ act: OperatorAct) throws -> RegionChange {
         if let id = body.switch, id != region.openSwitch?.id { throw rejection(for: .doesNotFit(.noSuchSwitch)) }
         try requireEpoch(body.expects)
         try requireBootstrap()
+        if body.switch != nil, body.force != true { try requireEndOfSurvivorCheck() }
         // Until this peer holds the lease, an earlier leader may still produce, whatever the log says.
         guard case .held = group.replica.raft.lease(at: Clock.now()) else {
             throw rejection(.busy, "this peer does not hold the lease yet")

@@ -161,6 +161,18 @@ struct SwitchTests {
         #expect(!stage.steps.contains(.handOver))
     }
 
+    /// The survivor's lost peers may have committed the activation.
+    @Test func aSurvivorOfTheNewRegionIsNoFence() {
+        var stage = Stage()
+        stage.arrives = { $0.step != .activate }
+        _ = stage.run { $0.engine.step == .activate }
+        var west = stage.world.facts("west")
+        west.epoch += 2
+        let directive = stage.engine.next(
+            from: .facts(stage.world.facts("east")), to: .facts(west), at: stage.world.now)
+        guard case .ended(.overtaken) = directive else { return fail("\(directive)") }
+    }
+
     @Test func theOldRegionMayBeLostOnceItHasHandedOver() {
         var stage = Stage()
         stage.arrives = { $0.step != .activate }

@@ -96,6 +96,10 @@ import Vocabulary
         var listener = trio.replicas[0]
         listener.returnCheck.listened()
         #expect(listener.obstacle(at: trio.now) == nil)
+        var paused = trio.replicas[0]
+        paused.state.region.isPaused = true
+        #expect(
+            [trio.replicas[0], listener, paused].map { $0.keepsSwitchWaiting(at: trio.now) } == [true, false, false])
         trio.cut = []
         trio.lead(for: .milliseconds(100))
         #expect(trio.obstacle(0) == nil)
