@@ -129,10 +129,11 @@ struct RegionAPI: APISection {
             do { change.base = try regions.baseWithoutNodeos(isForced: isForced) } catch {
                 if !isForced { throw rejection(.baseRefused, "\(error)") }
             }
-        } else if let attachment, region.activity != .active, let last = group.replica.state.lastBlock?.block,
+        } else if let attachment, region.activity != .active || group.replica.mayHaveSurvivor,
+            let last = group.replica.state.lastBlock?.block,
             let hindrance = attachment.nodeosGuard.laterBlocks(above: last.number, attachment.facts)
         {
-            // Somebody has continued from the block at which the switch has stopped this region.
+            // A rollback continues from the region's last block, as somebody else has done.
             throw rejection(.baseRefused, hindrance.text)
         }
         return answer(to: act, regions.change(change))
@@ -219,7 +220,11 @@ struct RegionAPI: APISection {
     private func requireEndOfSurvivorCheck() throws {
         guard group.replica.keepsSwitchWaiting(at: Clock.now()) else { return }
         throw rejection(
-            .busy, "this region has returned without some peers, and has not ruled out a survivor; see prodha status")
+            .busy,
+            """
+            this region has returned without some peers, and has not ruled out a survivor. That takes up to 16 s, and needs \
+            the leader's nodeos and a confirmed region. If you are sure that none exists, prodha pause ends this wait
+            """)
     }
 
     /// Checks the request's preconditions. Returns a change to the new epoch that keeps the current state.
