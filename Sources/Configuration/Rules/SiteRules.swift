@@ -46,7 +46,7 @@ extension ConfigurationRules {
                 "peers",
                 "all peers but \(configuration.peers.count - witnesses) are witnesses, so none could take over",
                 "two peers or more need a nodeos")
-        } else if configuration.nodeos != nil, findings.isValid("leader_election_quorum_size"), witnesses > 0,
+        } else if findings.has("nodeos"), findings.isValid("leader_election_quorum_size"), witnesses > 0,
             configuration.peers.count - witnesses < configuration.quorumSize
         {
             findings.warn(

@@ -35,7 +35,9 @@ import Testing
         let nodeos = #""nodeos": {"http": "http://127.0.0.1:8888"},"#
         #expect(load(me: 5, nodeos).has(.error, "nodeos", "peer 5 is a witness"))
         #expect(load(me: 1, nodeos).configuration != nil)
-        let few = load(["", ""] + Array(repeating: #""witness": true"#, count: 3), nodeos)
+        let mostlyWitnesses = ["", ""] + Array(repeating: #""witness": true"#, count: 3)
+        #expect(!load(mostlyWitnesses).has(.warning, "peers", "fewer peers than a quorum"))
+        let few = load(mostlyWitnesses, nodeos)
         #expect(few.has(.warning, "peers", "fewer peers than a quorum"), "\(few.diagnostics)")
         let lonely = load([#""witness": true"#, #""witness": true"#, ""], me: 3)
         #expect(lonely.has(.error, "peers", "none could take over"), "\(lonely.diagnostics)")
