@@ -38,6 +38,7 @@ let layers: [Target] = [
             "Antelope", "Keys", "Leadership", "ProducerHA", "Raft", "Vocabulary",
             product("DequeModule", "swift-collections"),
         ]),
+    .target(name: "RegionRules", dependencies: ["API", "Antelope", "Guard", "ProducerHA", "Raft", "Vocabulary"]),
     .target(name: "Slots", dependencies: ["API", "Antelope", "Guard", "ProducerHA", "Raft"]),
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(
@@ -114,7 +115,8 @@ let layers: [Target] = [
         dependencies: [
             "AMQP", "API", "Antelope", "Checks", "Configuration", "Gate", "HTTP", "Keys", "Leadership", "NodeosAPI",
             "POSIX",
-            "Pacing", "ProducerHA", "Queue", "Raft", "Slots", "Storage", "Transactions", "Transport", "Vocabulary",
+            "Pacing", "ProducerHA", "Queue", "Raft", "RegionRules", "Slots", "Storage", "Transactions", "Transport",
+            "Vocabulary",
             product("DequeModule", "swift-collections"),
             product("Logging", "swift-log"),
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
@@ -207,7 +209,8 @@ let tests: [Target] = [
     .target(
         name: "Simulation",
         dependencies: [
-            "Antelope", "Failover", "ProducerHA", "Raft", "SimulatedDisk", "Storage", "Transactions", "Vocabulary",
+            "API", "Antelope", "Failover", "ProducerHA", "Raft", "RegionRules", "SimulatedDisk", "Storage",
+            "Transactions", "Vocabulary",
         ], path: "Tests/Simulation/Replicas"),
     .target(
         name: "ChainSimulation",
@@ -226,7 +229,9 @@ let tests: [Target] = [
             "ChainSimulation", "Scenarios", "Simulation", product("ArgumentParser", "swift-argument-parser"),
         ],
         path: "Tests/Simulation/Soak"),
-    .testTarget(name: "ProducerHATests", dependencies: ["Antelope", "ProducerHA", "Raft", "Vocabulary"]),
+    .testTarget(
+        name: "ProducerHATests",
+        dependencies: ["API", "Antelope", "Guard", "ProducerHA", "Raft", "RegionRules", "Vocabulary"]),
     .testTarget(
         name: "NodeosAPITests",
         dependencies: ["Antelope", "Keys", "NodeosAPI", "Vocabulary", product("NIOCore", "swift-nio")]),
@@ -295,7 +300,7 @@ let tests: [Target] = [
     .testTarget(
         name: "NodeosTests",
         dependencies: [
-            "Antelope", "BrokerHarness", "Harness", "Keys", "Lab", "NodeosFaults", "Repository",
+            "Antelope", "BrokerHarness", "Harness", "Keys", "Lab", "NodeosFaults", "Raft", "Repository",
             product("Crypto", "swift-crypto"),
         ],
         path: "Tests/System/Nodeos", exclude: ["README.md", "get-nodeos"]),

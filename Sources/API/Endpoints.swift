@@ -3,6 +3,9 @@
 /// Every request that a peer serves. The operators' changes are in `OperatorCalls.swift`, beside their bodies. The table
 /// in Documentation/reference.md is generated from `all`.
 public enum Endpoints {
+    /// Limit for a packed block.
+    public static let maxBlockBytes = 8 << 20
+
     public static let all: [any AnyEndpoint] = reads + ofBlocks + ofOperators + ofTaurus + checks
 
     // MARK: - The peer and its group

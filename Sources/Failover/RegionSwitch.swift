@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Vocabulary
 
 /// The engine that moves the active role from one region to another. Anyone with the switch record can run it.
@@ -44,6 +45,7 @@ public struct RegionSwitch: Sendable {
     var isProofOverdue = false
     private var sent: (request: SwitchRequest, at: Int64)?
     private var refusal: String?
+    private var refusedBases = 0
     /// Why the present step's request was not carried out yet.
     private var delay: String?
     /// When the current phase started: going forward, rolling back, or finishing.
@@ -84,8 +86,7 @@ public struct RegionSwitch: Sendable {
         if goal == .forward, !isIrreversible { turnBack(why) }
     }
 
-    /// Reports a permanent refusal. Do not call it for `epoch_changed`, `not_leader`, `busy` or a missing reply, which
-    /// the next reading resolves.
+    /// Reports a permanent refusal.
     public mutating func refused(_ request: SwitchRequest, because why: String) {
         refusal = "\(request.region) refused to \(request.step.rawValue): \(why)"
         if let refusal { rollBack(because: refusal) }
@@ -94,6 +95,27 @@ public struct RegionSwitch: Sendable {
     /// Reports a temporary refusal. The request will be retried.
     public mutating func postponed(_ request: SwitchRequest, because why: String) {
         delay = "\(request.region) does not \(request.step.rawValue) yet: \(why)"
+    }
+
+    /// Reports a peer's refusal by the name of its error.
+    public mutating func refused(_ request: SwitchRequest, with error: String, because why: String) {
+        if isFinal(error) { refused(request, because: why) } else { postponed(request, because: why) }
+    }
+
+    /// Whether a refusal is permanent. Those that the next reading of the region resolves are not.
+    private mutating func isFinal(_ name: String) -> Bool {
+        switch name {
+        case ErrorKind.notLeader.name, ErrorKind.noQuorum.name, ErrorKind.epochChanged.name, ErrorKind.busy.name,
+            ErrorKind.switchRunning.name, ErrorKind.noSuchSwitch.name, ErrorKind.overloaded.name,
+            CanProduceReason.termNotApplied.rawValue, CanProduceReason.leaseExpired.rawValue,
+            // The peer's report of the other region may be a second old.
+            ErrorKind.otherRegionActive.name, ErrorKind.tooManyConnections.name:
+            return false
+        case ErrorKind.baseRefused.name:
+            refusedBases += 1
+            return refusedBases >= SwitchLimits.baseTries
+        default: return true
+        }
     }
 
     /// Returns what to do next. Both regions must have been read after the last request was answered or timed out.

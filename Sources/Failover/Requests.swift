@@ -35,24 +35,21 @@ public struct SwitchRequest: Hashable, Sendable {
     public var base: BlockReference? { if case .activate(_, _, let base, _, _) = change { base } else { nil } }
 
     /// The call of the API that carries the request out.
-    public func call(packedBase: [UInt8]?, givenUp: GivenUpRegion?) -> OperatorCall {
+    public func call(packedBase: [UInt8]?, givenUp: GivenUpRegion?) -> RegionCall {
         switch change {
-        case .begin(let record): return OperatorCall(Endpoints.beginSwitch, record)
+        case .begin(let record): return .beginSwitch(record)
         case .deactivate(let activity, let expects, let epoch, let id):
-            return OperatorCall(
-                Endpoints.deactivate, RegionRequest(expects: expects, epoch: epoch, state: activity, switch: id))
+            return .state(.deactivate, RegionRequest(expects: expects, epoch: epoch, state: activity, switch: id))
         case .seal(let expects, let id):
-            return OperatorCall(
-                Endpoints.deactivate, RegionRequest(expects: expects, state: .standby, switch: id, renew: true))
+            return .state(.deactivate, RegionRequest(expects: expects, state: .standby, switch: id, renew: true))
         case .activate(let expects, let epoch, _, let isForced, let id):
             let body = RegionRequest(
                 expects: expects, epoch: epoch, base: packedBase.map { Hex.encode($0) }, switch: id, renew: true,
                 force: isForced ? true : nil, givenUp: isForced ? givenUp : nil)
-            return OperatorCall(Endpoints.activate, body)
+            return .state(.activate, body)
         case .end(let id, let result, let summary, let gapMS):
             let line = printable(summary, limit: 500).cut(toBytes: OperatorAct.longestReason)
-            return OperatorCall(
-                Endpoints.endSwitch, SwitchEndRequest(id: id, result: result, words: line, gapMS: gapMS))
+            return .endSwitch(SwitchEndRequest(id: id, result: result, words: line, gapMS: gapMS))
         }
     }
 }

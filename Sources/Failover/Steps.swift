@@ -79,6 +79,8 @@ public enum SwitchLimits {
     public static let phaseMS: Int64 = 120_000
     /// A request without a visible effect is sent again after this time.
     public static let retryMS: Int64 = 500
+    /// How often a refused base is offered: the leader's nodeos may be about to receive that block.
+    public static let baseTries = 4
     /// The pause between two readings while there is nothing to send.
     public static let pauseMS: Int64 = 50
     /// The old region is stopped once the new region's nodeos are at most this many blocks behind.

@@ -146,6 +146,12 @@ public struct Replica: Sendable {
     /// term.
     public var hasCaughtUp: Bool { raft.leader != nil && state.term == raft.term }
 
+    /// Why this peer cannot judge an operator's request by its state.
+    public var refusalOfRequests: ChangeRefusal? {
+        guard raft.role == .leader else { return .notLeader }
+        return hasCaughtUp ? nil : .termNotApplied
+    }
+
     /// The state here is the group's present state, or was a moment ago.
     public func isCurrent(at now: Instant) -> Bool {
         guard hasCaughtUp else { return false }

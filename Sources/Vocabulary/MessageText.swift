@@ -44,3 +44,10 @@ public struct PlainError: Error, Hashable, CustomStringConvertible {
 
     public init(_ description: String) { self.description = description }
 }
+
+extension String {
+    public func isLine(ofAtMost bytes: Int) -> Bool {
+        let breaks: [Unicode.GeneralCategory] = [.control, .lineSeparator, .paragraphSeparator]
+        return utf8.count <= bytes && !unicodeScalars.contains { breaks.contains($0.properties.generalCategory) }
+    }
+}

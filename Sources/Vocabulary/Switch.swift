@@ -88,3 +88,8 @@ public struct Drill: Codable, Hashable, Sendable {
         self.gapMS = gapMS
     }
 }
+
+extension OpenSwitch {
+    /// For example "east to west, planned".
+    public var summary: String { "\(self.from.isEmpty ? "no region" : self.from) to \(self.to), \(self.kind)" }
+}

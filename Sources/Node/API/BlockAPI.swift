@@ -50,9 +50,9 @@ struct BlockAPI: APISection {
                 type.hasPrefix("application/octet-stream")
                 ? Array(request.body.readableBytesView)
                 : try request.body.withUnsafeReadableBytes { try CommitBlockRequest(body: $0).block.bytes }
-            guard bytes.count <= NodeAPI.maxBlockBytes else {
+            guard bytes.count <= Endpoints.maxBlockBytes else {
                 throw Rejection(
-                    .bodyTooLarge, "the block has \(bytes.count) bytes, \(NodeAPI.maxBlockBytes) are allowed")
+                    .bodyTooLarge, "the block has \(bytes.count) bytes, \(Endpoints.maxBlockBytes) are allowed")
             }
             return (BlockRef(try SignedBlock(checking: bytes).header), bytes)
         } catch {

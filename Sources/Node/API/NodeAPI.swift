@@ -31,8 +31,6 @@ struct NodeAPI {
             chainClient: HTTPClient(eventLoop: group.workers.outerLoop, maxIdleConnectionsPerHost: ChainReads.most))
     }
 
-    /// Limit for a packed block.
-    static let maxBlockBytes = 8 << 20
     /// Each client that waits for a transaction holds a connection. 512 file descriptors are kept for other uses.
     static let maxConnections = max(64, min(4096, Int(getdtablesize()) - 512))
     /// For decrypting and parsing what strangers send. A connection has one job at most, which may outlast it.
@@ -48,7 +46,7 @@ struct NodeAPI {
         limits.maxBodyBytes = { _, path in
             let path = ForwardedPath(path)?.path ?? path
             // A block may come as hex within JSON.
-            if Self.pathsOfBlocks.contains(path) { return 2 * Self.maxBlockBytes + 4096 }
+            if Self.pathsOfBlocks.contains(path) { return 2 * Endpoints.maxBlockBytes + 4096 }
             // The only document that the node's loop decodes for a caller without a token.
             if path == Endpoints.checkBlock.path { return 2 << 10 }
             return TransactionCall.allCases.contains { $0.path == path } ? TransactionCall.longestBody : 64 << 10

@@ -46,10 +46,8 @@ extension APISection {
             at: Clock.unixMilliseconds())
     }
 
-    /// Throws unless this peer leads and has applied everything that was committed before its term.
     func requireLeadership() throws {
-        guard group.isLeader else { throw rejection(for: .notLeader) }
-        guard group.replica.hasCaughtUp else { throw rejection(for: .termNotApplied) }
+        if let refusal = group.replica.refusalOfRequests { throw rejection(for: refusal) }
     }
 
     /// The history's record of an earlier request with the same operation id. Such a request is not repeated.
@@ -106,12 +104,5 @@ extension RequestMetadata {
             }
         }
         if operation == "" { throw Rejection.malformed("operation is empty") }
-    }
-}
-
-extension String {
-    func isLine(ofAtMost bytes: Int) -> Bool {
-        let breaks: [Unicode.GeneralCategory] = [.control, .lineSeparator, .paragraphSeparator]
-        return utf8.count <= bytes && !unicodeScalars.contains { breaks.contains($0.properties.generalCategory) }
     }
 }

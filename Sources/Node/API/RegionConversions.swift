@@ -7,28 +7,12 @@ import Raft
 
 // Converts between the replicated state of regions and the API's documents.
 
-extension OpenSwitch {
-    /// For example "east to west, planned".
-    var summary: String { "\(self.from.isEmpty ? "no region" : self.from) to \(self.to), \(self.kind)" }
-}
-
 extension RegionReport {
     /// Describes where the region continued.
     var forkText: String { Self.forkText(name, from: inherited?.blockNumber, epoch: activatedEpoch) }
 
     static func forkText(_ region: String, from fork: UInt32?, epoch: UInt64) -> String {
         "\(region) went on\(fork.map { " from block \($0)" } ?? ""), epoch \(epoch)"
-    }
-}
-
-extension GivenUpRegion {
-    /// Whether the log can store what a caller has sent.
-    var isValid: Bool {
-        guard region.isLine(ofAtMost: OperatorAct.longestName) else { return false }
-        guard let known else { return true }
-        return KnowledgeSource.known.contains(known.source)
-            && BlockID(hex: known.block.blockID)?.blockNumber == known.block.blockNum
-            && known.toldBy ?? 0 >= 0 && UInt64(exactly: known.ageMS.value.rounded()) != nil
     }
 }
 

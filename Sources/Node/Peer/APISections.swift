@@ -15,7 +15,7 @@ extension RunningPeer {
             OperatorAPI(group: node, transfers: transfers, membership: membership, leaders: leaders, slots: slots),
             members,
             SurvivorAPI(group: node, attachment: attachment, survivors: survivors, members: { members.members }),
-            RegionAPI(group: node, attachment: attachment, regions: regions, bootstrap: bootstrap),
+            RegionAPI(group: node, regions: regions, bootstrap: bootstrap),
         ]
         let admission = Admission(group: node, live: live, traffic: apiTraffic)
         return NodeAPI(sections, admission: admission, attachment: attachment, beacon: regions.beacon)

@@ -2,6 +2,7 @@
 
 import API
 import ProducerHA
+import RegionRules
 
 /// Lets the region follow `is_active_raft_cluster` in the configuration files. `FileFlags` has the rules.
 final class FlagFollower {
@@ -48,7 +49,7 @@ final class FlagFollower {
             return
         }
         if change.activity == .active,
-            let objection = group.replica.objectionToActivation(at: now) ?? regions.objectionToChoosingBase
+            let objection = regions.rules.objectionToActivation ?? regions.rules.objectionToChoosingBase
         {
             bootstrap?.withdrawActivationByFiles()
             if flagObjection != objection.kind {
@@ -66,7 +67,7 @@ final class FlagFollower {
         }
         if change.activity == .active {
             // If the other region's last block is still being fetched, the next call finds it.
-            do { change.base = try regions.baseWithoutNodeos(isForced: false) } catch { return }
+            do { change.base = try regions.rules.baseWithoutNodeos(isForced: false) } catch { return }
         }
         regions.change(change)
     }

@@ -153,7 +153,7 @@ final class RegionBeacon {
             heads.wants(report, as: group.replica.regions), fetching.insert(report.name).inserted
         else { return }
         let path = Endpoints.regionHead.path(query: "id=\(head.hex)")
-        client.send(call(api, path, accept: "application/octet-stream", maxBytes: NodeAPI.maxBlockBytes))
+        client.send(call(api, path, accept: "application/octet-stream", maxBytes: Endpoints.maxBlockBytes))
             .assumeIsolated().whenComplete { [weak self] result in
                 guard let self else { return }
                 fetching.remove(report.name)

@@ -4,6 +4,7 @@ import API
 import NIOCore
 import ProducerHA
 import Raft
+import RegionRules
 import Vocabulary
 
 /// Changes this region's state, and follows the states of the other regions.
@@ -44,36 +45,17 @@ final class RegionService {
             .always { _ in attachment.handle(.request(.endDrain)) }.nonisolated()
     }
 
-    /// Why this peer can neither find nor check the base of an activation.
-    var objectionToChoosingBase: (kind: ErrorKind, why: String)? {
-        let hasExternalControl = live.configuration.hasExternalControl
-        guard attachment == nil, group.replica.needsNodeosForBase(hasExternalControl: hasExternalControl) else {
-            return nil
-        }
-        return (
-            .busy,
-            "the leader, peer \(group.id), has no nodeos that shows where the chain ends: let a peer with a nodeos lead"
-        )
-    }
+    /// They hold a copy of the replica, so do not keep them across a change.
+    var rules: RegionRules { RegionRules(region: group.settings.region, group.replica, chain: chain, at: Clock.now()) }
 
-    /// The base of an activation without nodeos: the last block of the region that was active since, or nil for this
-    /// region's own head. Fails if that block has not been fetched.
-    func baseWithoutNodeos(isForced: Bool) throws -> [UInt8]? {
-        switch group.replica.regions.continuation(of: group.replica.state, isForced: isForced) {
-        case .ownHead: return nil
-        case .below(let higher):
-            throw PlainError(
-                "another region has committed block \(higher.blockNumber), \(higher.hex): name it as base, or force it")
-        case .block(let id):
-            if let block = beacon?.block(id) { return block }
-            throw PlainError(
-                "another region has come to block \(id.blockNumber), \(id.hex), which this peer has not fetched yet: "
-                    + "try again in a second, or name it as base")
-        case .overtaken(let region, let head):
-            throw PlainError(
-                "region \(region) has taken over from this one, and ended at block \(head.blockNumber), \(head.hex): "
-                    + "this region's later blocks are not on the chain; force it, and give the starting block as base")
+    private var chain: ChainSource {
+        guard let attachment else {
+            return .logs(hasExternalControl: live.configuration.hasExternalControl) { [beacon] in beacon?.block($0) }
         }
+        return .guarded(
+            .init(
+                hasRecent: { attachment.nodeosGuard.recentBlocks.contains($0) },
+                laterBlocks: { attachment.nodeosGuard.laterBlocks(above: $0, attachment.facts) }))
     }
 
     // MARK: - The other regions

@@ -39,8 +39,6 @@ struct SwitchJob {
 
 /// Drives one switch to its end: reads both regions, asks the engine what to do, sends the request, and repeats.
 final class SwitchRun {
-    /// How often a refused base is offered: the leader's nodeos may be about to receive that block.
-    static let baseTries = 4
 
     private let runner: FailoverRunner
     private var job: SwitchJob
@@ -56,7 +54,6 @@ final class SwitchRun {
     private var mayHaveChanged = false
     /// The message with which a peer rejected the token.
     private var denial: String?
-    private var refusedBases = 0
 
     private var record: SwitchRecord { job.record }
     private var now: Int64 { runner.timing.now() }
@@ -120,7 +117,7 @@ final class SwitchRun {
             return note("no peer of \(record.from) gives block \(base.blockNum), which is to be the base")
         }
         let call = request.call(packedBase: packedBase, givenUp: job.givenUp)
-        switch group.send(call, runner.metadata(request.operation), to: leader.target) {
+        switch group.send(OperatorCall(call), runner.metadata(request.operation), to: leader.target) {
         case .done: mayHaveChanged = true
         case .unknown(let why):
             mayHaveChanged = true
@@ -133,27 +130,7 @@ final class SwitchRun {
             // The peer may have made the change before it failed.
             if name == ErrorKind.internalError.name { mayHaveChanged = true }
             note(why)
-            if isFinal(name) {
-                engine.refused(request, because: why)
-            } else {
-                engine.postponed(request, because: why)
-            }
-        }
-    }
-
-    /// Whether a refusal is permanent. Those that the next reading of the region resolves are not.
-    private func isFinal(_ name: String) -> Bool {
-        switch name {
-        case ErrorKind.notLeader.name, ErrorKind.noQuorum.name, ErrorKind.epochChanged.name, ErrorKind.busy.name,
-            ErrorKind.switchRunning.name, ErrorKind.noSuchSwitch.name, ErrorKind.overloaded.name,
-            CanProduceReason.termNotApplied.rawValue, CanProduceReason.leaseExpired.rawValue,
-            // The peer's report of the other region may be a second old.
-            ErrorKind.otherRegionActive.name, ErrorKind.tooManyConnections.name:
-            return false
-        case ErrorKind.baseRefused.name:
-            refusedBases += 1
-            return refusedBases >= Self.baseTries
-        default: return true
+            engine.refused(request, with: name, because: why)
         }
     }
 

@@ -24,7 +24,7 @@ PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
 # Tests of a layer that take a minute with a bug that others find in seconds, and those that need a real nodeos.
 SLOW = {"Gate": "NodeosControl", "Guard": "NodeosControl"}
 # Layers that the tests of other layers cover, too.
-TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Gate", "Node"], "Slots": ["Node"]}
+TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Gate", "Node"], "Slots": ["Node"], "RegionRules": ["ProducerHA"]}
 NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.
 LONGEST = 3600

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import Failover
 import ProducerHA
@@ -28,7 +29,7 @@ extension TwoRegions {
     /// active only after the other one has stopped and changed its epoch. With forced switches it may be false.
     private func confirmRegion(to region: Int) {
         guard let epoch = facts(region)?.epoch else { return }
-        send(.record(.confirm(expects: epoch, act("word-\(time)", worlds[region]))), to: region)
+        send(.confirm, RegionRequest(expects: epoch), to: region)
     }
 
     /// Whether its leader waits only for the other region or for a confirmation.
@@ -45,35 +46,28 @@ extension TwoRegions {
         let chain = checkers.chain.suffix(40)
         guard let last = chain.last, let block = random.chance(2, in: 3) ? last : chain.randomElement(using: &random)
         else { return }
-        var change = RegionChange(
-            expects: facts.epoch, epoch: facts.epoch + 1, activity: facts.activity, isPaused: facts.isPaused,
-            act: act("rebase-\(time)", worlds[region]))
-        if let bytes = checkers.bytes[block.hex] { change.rebase(onto: bytes) }
-        send(.region(change), to: region)
+        send(
+            .rebase, RegionRequest(expects: facts.epoch, base: checkers.bytes[block.hex].map { Hex.encode($0) }),
+            to: region)
     }
 
-    private func send(_ change: ProducerHA.Change, to region: Int) {
-        trace.add(time, nil) { "somebody sends \(RegionsPlan.names[region]) \(change)" }
-        carry(.byHand(change, region: region), from: Self.operators, to: region)
+    private func send(_ verb: RegionCall.Verb, _ body: RegionRequest, to region: Int) {
+        trace.add(time, nil) { "somebody sends \(RegionsPlan.names[region]) \(verb)" }
+        func call(_ attempt: Int) -> Occurrence {
+            .byHand(.state(verb, body), act("\(verb)-\(time)-\(attempt)", worlds[region]), region: region)
+        }
+        carry(call(1), from: Self.operators, to: region)
         if random.chance(1, in: 4) {
             // Once more, after other things.
-            agenda.add(.byHand(change, region: region), at: time + random.milliseconds(1...random.pick([300, 10_000])))
+            agenda.add(call(2), at: time + random.milliseconds(1...random.pick([300, 10_000])))
         }
     }
 
-    /// Handles the change as `RegionAPI` does.
-    func receive(byHand change: ProducerHA.Change, _ region: Int) {
+    func receive(byHand call: RegionCall, _ act: OperatorAct, _ region: Int) {
         let world = enter(region)
-        guard let leader = world.newestLeader, !world.hosts[leader].isStopped,
-            let replica = world.hosts[leader].replica
-        else { return }
-        let now = world.hosts[leader].clock.reading(at: time)
-        if case .region = change {
-            guard case .held = replica.raft.lease(at: now), replica.state.region.openSwitch == nil else { return }
-        }
-        trace.add(time, nil) { "\(RegionsPlan.names[region]) gets by hand: \(change)" }
-        world.hand(change, to: leader, at: now)
-        world.check()
+        guard let leader = world.newestLeader, !world.hosts[leader].isStopped else { return }
+        trace.add(time, nil) { "\(RegionsPlan.names[region]) gets \(act.operation)" }
+        receive(call, act, at: leader, of: region, from: nil)
     }
 
     func changeByHand(_ region: Int, _ make: (RegionState) -> RegionChange) {

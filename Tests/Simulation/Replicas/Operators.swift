@@ -81,7 +81,7 @@ extension TwoRegions {
     func answer(_ id: Int, _ turn: Int, _ reply: Reply) {
         guard let command = commands[id], command.turn == turn, let sent = command.sent else { return }
         trace.add(time, nil) { "command \(id) is answered: \(reply)" }
-        if case .refused(let why) = reply, reply.isFinal { commands[id]?.engine.refused(sent, because: why) }
+        if case .refused(let error) = reply { commands[id]?.engine.refused(sent, with: error, because: error) }
         look(id)
     }
 

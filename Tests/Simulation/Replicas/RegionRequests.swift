@@ -1,24 +1,25 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Antelope
+import API
 import Failover
 import ProducerHA
 import Raft
+import RegionRules
 import Vocabulary
 
-// Handles requests as `RegionAPI` in the Node module does.
+// Takes requests to a peer, and carries out what the product's `RegionRules` decide.
 
 enum Reply {
     case done
     case unchanged
+    case unknown
     case refused(String)
 
-    /// It would be refused again.
-    var isFinal: Bool {
-        switch self {
-        case .done, .unchanged: false
-        case .refused(let why):
-            !["epoch_changed", "not_leader", "term_not_applied", "busy", "outcome_unknown"].contains(why)
+    init(_ refusal: RegionRules.Refusal) {
+        switch refusal {
+        case .group(let refusal): self.init(.refused(refusal))
+        case .malformed: self = .refused(ErrorKind.malformedRequest.name)
+        case .objection(let kind, _): self = .refused(kind.name)
         }
     }
 
@@ -32,7 +33,7 @@ enum Reply {
         case .refused(.doesNotFit), .refused(.busy), .refused(.member): self = .refused("busy")
         case .refused(.notLeader): self = .refused("not_leader")
         case .refused(.termNotApplied): self = .refused("term_not_applied")
-        case .leadershipLost: self = .refused("outcome_unknown")
+        case .leadershipLost: self = .unknown
         }
     }
 }
@@ -49,16 +50,18 @@ extension TwoRegions {
         trace.add(time, nil) {
             "\(request.operation) of command \(command) reaches peer \(host + 1) of \(request.region)"
         }
-        if let reply = carryOut(request, world, region, host, command, turn) {
-            reached(reply, region, command, turn)
-        }
-        world.check()
+        let call = request.call(packedBase: request.base.flatMap { checkers.bytes[$0.blockID] }, givenUp: nil)
+        receive(call, act(request.operation, world), at: host, of: region, from: (command, turn))
         if !isCalm, random.chance(1, in: 12) {
             agenda.add(.crashLeader(region: region), at: time + random.milliseconds(0...40))
         }
     }
 
-    private func reached(_ reply: Reply, _ region: Int, _ command: Int, _ turn: Int) {
+    /// A command that waits for the answer.
+    typealias Caller = (command: Int, turn: Int)
+
+    private func respond(_ reply: Reply, to caller: Caller?, from region: Int) {
+        guard let (command, turn) = caller else { return }
         carry(.answer(command: command, turn: turn, reply), from: region, to: Self.operators)
     }
 
@@ -66,76 +69,39 @@ extension TwoRegions {
         OperatorAct(operation: operation, who: "simulator", from: "here", reason: "", at: world.timeOfDay)
     }
 
-    /// nil: the answer comes later.
-    private func carryOut(
-        _ request: SwitchRequest, _ world: World, _ region: Int, _ host: Int, _ command: Int, _ turn: Int
-    ) -> Reply? {
-        guard let replica = world.hosts[host].replica else { return nil }
-        if replica.raft.role != .leader { return .refused("not_leader") }
-        guard replica.hasCaughtUp else { return .refused("term_not_applied") }
-        let state = replica.state.region
-        let act = act(request.operation, world)
-        // The group must repeat the daemon's checks, because the leader may have changed in between.
-        let isHasty = random.chance(1, in: 4)
-        let isEarlier = !isHasty && replica.state.history.item(of: act.operation) != nil
-        let change: ProducerHA.Change
-        switch request.change {
-        case .begin(let record):
-            if state.openSwitch?.id == record.id { return .unchanged }
-            if replica.state.history.item(of: act.operation) != nil { return .done }
-            let own = request.region == record.from ? record.fromExpects : record.toExpects
-            guard own == state.epoch else { return .refused("epoch_changed") }
-            change = .record(.switchBegins(OpenSwitch(record, act: act)))
-        case .end(let id, let outcome, let words, let gapMS):
-            guard state.openSwitch?.id == id else { return .unchanged }
-            change = .record(
-                .switchEnds(
-                    SwitchEnd(id: id, isDone: outcome == .done, summary: words, gapMS: gapMS, at: world.timeOfDay)))
-        case .deactivate(let standing, let expects, let epoch, let record):
-            if isEarlier { return .done }
-            if !isHasty, let refusal = refusal(record, expects, epoch, state) { return refusal }
-            change = .region(
-                RegionChange(
-                    expects: expects, epoch: epoch, activity: standing == .standby ? .standby : .activating,
-                    isPaused: state.isPaused, act: act, switchID: record))
-        case .seal(let expects, let record):
-            if isEarlier { return .done }
-            if !isHasty, let refusal = refusal(record, expects, expects + 1, state) { return refusal }
-            change = .region(
-                RegionChange(
-                    expects: expects, epoch: expects + 1, activity: .standby, isPaused: state.isPaused,
-                    act: act, switchID: record, renews: true))
-        case .activate(let expects, let epoch, let base, let force, let record):
-            if isEarlier { return .done }
-            if !isHasty, let refusal = refusal(record, expects, epoch, state) { return refusal }
-            var activation = RegionChange(
-                expects: expects, epoch: epoch, activity: .active, isPaused: state.isPaused, act: act,
-                switchID: record, renews: true, isForced: force)
-            if let base {
-                guard let bytes = checkers.bytes[base.blockID] else { return .refused("malformed: no such base") }
-                if let head = replica.state.head?.block, !force,
-                    base.blockNum < head.number || base.blockNum == head.number && base.blockID != head.id.hex
-                {
-                    return .refused("base_refused")
-                }
-                activation.base = bytes
+    func receive(_ call: RegionCall, _ act: OperatorAct, at host: Int, of region: Int, from caller: Caller?) {
+        let process = worlds[region].hosts[host]
+        guard let replica = process.replica else { return }
+        let chain = ChainSource.logs(hasExternalControl: true) { [checkers] in checkers.bytes[$0.hex] }
+        let rules = RegionRules(
+            region: RegionsPlan.names[region], replica, chain: chain, at: process.clock.reading(at: time))
+        do {
+            switch try rules.decide(call, act) {
+            case .inEffect(let index): respond(index == nil ? .unchanged : .done, to: caller, from: region)
+            case .record(let record): propose(.record(record), at: host, of: region, for: caller)
+            // The daemon drains first. The group must then check epoch and switch again.
+            case .change(let change) where caller != nil && !isCalm && random.chance(1, in: 4):
+                let delay = random.milliseconds(0...random.pick([300, 3000, 10_000]))
+                agenda.add(.drained(change, host: host, region: region, caller), at: time + delay)
+            case .change(let change): propose(.region(change), at: host, of: region, for: caller)
+            case .search: checkers.check(false, "the simulator itself", "a peer without nodeos searches for a base")
             }
-            change = .region(activation)
+        } catch {
+            trace.add(time, nil) { "\(act.operation) is refused: \(error)" }
+            respond(Reply(error), to: caller, from: region)
         }
-        // The answer may come before `hand` returns.
-        waiting[region][world.tickets + 1] = (command, turn)
-        world.hand(change, to: host, at: world.hosts[host].clock.reading(at: time))
-        return nil
     }
 
-    private func refusal(_ record: String, _ expects: UInt64, _ epoch: UInt64, _ state: RegionState) -> Reply? {
-        if record != state.openSwitch?.id { return .refused("no_such_switch") }
-        if expects != state.epoch { return .refused("epoch_changed") }
-        return epoch > state.epoch ? nil : .refused("malformed: the epoch does not grow")
+    func propose(_ change: ProducerHA.Change, at host: Int, of region: Int, for caller: Caller?) {
+        let world = enter(region)
+        guard world.hosts[host].replica != nil, !world.hosts[host].isStopped else { return }
+        // The answer may come before `hand` returns.
+        waiting[region][world.tickets + 1] = caller
+        world.hand(change, to: host, at: world.hosts[host].clock.reading(at: time))
+        world.check()
     }
 
     func changed(_ region: Int, _ ticket: Ticket, _ answer: ChangeAnswer) {
-        guard let (command, turn) = waiting[region].removeValue(forKey: ticket) else { return }
-        reached(Reply(answer), region, command, turn)
+        respond(Reply(answer), to: waiting[region].removeValue(forKey: ticket), from: region)
     }
 }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import Failover
 import ProducerHA
@@ -97,7 +98,8 @@ public final class TwoRegions {
         case request(command: Int, turn: Int, SwitchRequest)
         case answer(command: Int, turn: Int, Reply)
         case timeout(command: Int, turn: Int)
-        case byHand(ProducerHA.Change, region: Int)
+        case drained(RegionChange, host: Int, region: Int, Caller?)
+        case byHand(RegionCall, OperatorAct, region: Int)
         case chore
     }
 
@@ -125,7 +127,7 @@ public final class TwoRegions {
     var tries = 0
     var mayGoThere = true
     /// For each region, the command that waits for each answer.
-    var waiting: [[Ticket: (command: Int, turn: Int)]] = [[:], [:]]
+    var waiting: [[Ticket: Caller]] = [[:], [:]]
     var files = FileOperators()
 
     public init(_ plan: RegionsPlan, isWritten: Bool = false, isPrinted: Bool = false) {
@@ -242,7 +244,9 @@ public final class TwoRegions {
         case .request(let command, let turn, let request): receive(request, command, turn)
         case .answer(let command, let turn, let reply): answer(command, turn, reply)
         case .timeout(let command, let turn): timeout(command, turn)
-        case .byHand(let change, let region): receive(byHand: change, region)
+        case .drained(let change, let host, let region, let caller):
+            propose(.region(change), at: host, of: region, for: caller)
+        case .byHand(let call, let act, let region): receive(byHand: call, act, region)
         case .chore: nextChore()
         }
     }

@@ -38,6 +38,7 @@ private struct Layer {
 private let pure: [String: Set<String>] = [
     "Vocabulary": [], "Raft": [], "Antelope": [], "ProducerHA": [], "Transactions": [], "Queue": [],
     "API": ["FoundationEssentials"], "Failover": [], "Leadership": [], "Checks": [], "Guard": [], "Slots": [],
+    "RegionRules": [],
 ]
 
 @Test func everyLayerDependsOnThoseBelowItAlone() throws {

@@ -58,22 +58,8 @@ import Vocabulary
         #expect(!first.supersedes(second) && !second.supersedes(third) && !third.supersedes(third))
     }
 
-    /// Peers 0 and 1 come back after a minute, without peer 2.
-    private func returned(listensToChain: Bool) throws -> Trio {
-        let trio = try Trio(checksReturn: true, listensToChain: listensToChain)
-        trio.elect(0)
-        trio.lead(for: .milliseconds(1500))
-        try #require(trio.obstacle(0) == nil)
-        trio.cut = [2]
-        trio.now = trio.now + .seconds(60)
-        trio.step(0, .tick)
-        trio.elect(0)
-        trio.lead(for: .milliseconds(100))
-        return trio
-    }
-
     @Test func aGroupThatReturnsAsksItsAbsentMembersFirst() throws {
-        let trio = try returned(listensToChain: false)
+        let trio = try Trio.returned(listensToChain: false)
         #expect(trio.obstacle(0) == .askingMembers)
         trio.replicas[0].returnCheck.failedToReach(PeerID(2), attemptBegan: trio.now + .seconds(-30))
         #expect(trio.obstacle(0) == .askingMembers)
@@ -82,7 +68,7 @@ import Vocabulary
     }
 
     @Test func aMessageFromALinkThatEndsRightAfterTheReturnProvesNothing() throws {
-        let trio = try returned(listensToChain: false)
+        let trio = try Trio.returned(listensToChain: false)
         trio.replicas[0].hear(nil, from: PeerID(2))
         #expect(trio.obstacle(0) == nil)
         trio.step(0, .linkDown(PeerID(2)))
@@ -90,7 +76,7 @@ import Vocabulary
     }
 
     @Test func aGroupBesideNodeosAlsoListensToTheChainUnlessAllMembersAreBack() throws {
-        let trio = try returned(listensToChain: true)
+        let trio = try Trio.returned(listensToChain: true)
         trio.lead(for: ReturnCheck.longestWait)
         #expect(trio.obstacle(0) == .askingMembers && trio.replicas[0].listensToChain(at: trio.now))
         var listener = trio.replicas[0]

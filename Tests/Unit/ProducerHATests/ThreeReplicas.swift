@@ -118,6 +118,20 @@ final class Trio {
         return trio
     }
 
+    /// Peers 0 and 1 come back after a minute, without peer 2.
+    static func returned(listensToChain: Bool) throws -> Trio {
+        let trio = try Trio(checksReturn: true, listensToChain: listensToChain)
+        trio.elect(0)
+        trio.lead(for: .milliseconds(1500))
+        guard case .committed = try trio.answer(to: Chain.block(on: nil, slot: 1), at: 0) else { throw NotCommitted() }
+        trio.cut = [2]
+        trio.now = trio.now + .seconds(60)
+        trio.step(0, .tick)
+        trio.elect(0)
+        trio.lead(for: .milliseconds(100))
+        return trio
+    }
+
     func elect(_ id: Int) {
         // Only this peer gets ticks, so only its election timer can expire.
         while replicas[id].raft.role != .leader {

@@ -1,0 +1,191 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import Guard
+import ProducerHA
+import Raft
+import Vocabulary
+
+// Whether a region may become active, and from which block.
+
+extension RegionRules {
+    func activate(_ body: RegionRequest, _ act: OperatorAct) throws(Refusal) -> Decision {
+        var change = try prepareChange(body, act)
+        change.activity = .active
+        if body.epoch == nil { change.epoch = replica.regions.epochOfActivation(region) }
+        if body.force == true { return try activateByForce(change, body) }
+        return try body.switch == nil ? activateByHand(change, body) : activateInSwitch(change, base: body.base)
+    }
+
+    private func activateByHand(_ change: RegionChange, _ body: RegionRequest) throws(Refusal) -> Decision {
+        if let (kind, why) = objectionToActivation ?? objectionToChoosingBase { throw .objection(kind, why) }
+        var change = change
+        if let hex = body.base {
+            let (bytes, header) = try parseBase(hex)
+            try requireContinuation(from: header)
+            try requireEndOfChain(at: header.id)
+            change.base = bytes
+        } else if chain.nodeos != nil {
+            return .search(change, hasProducerEnded: body.producerEnded == true)
+        } else {
+            do { change.base = try baseWithoutNodeos(isForced: false) } catch {
+                throw .objection(.baseRefused, "\(error)")
+            }
+        }
+        return .change(change)
+    }
+
+    private func activateByForce(_ change: RegionChange, _ body: RegionRequest) throws(Refusal) -> Decision {
+        var change = change
+        change.isForced = true
+        change.givenUp = try givenUp(body.givenUp)
+        // A forced switch names a base if it has seen no nodeos. One may have come since.
+        if body.base == nil || body.switch != nil {
+            if let (kind, why) = objectionToChoosingBase { throw .objection(kind, why) }
+            if chain.nodeos != nil { return .search(change, hasProducerEnded: body.producerEnded == true) }
+        }
+        if let hex = body.base {
+            change.base = try parseBase(hex).bytes
+        } else if body.switch == nil {
+            change.base = try? baseWithoutNodeos(isForced: true)
+        }
+        return .change(change)
+    }
+
+    /// The switch has stopped the other region, whose last report may be a second old.
+    /// - Parameter base: the old region's last block, or nil in a rollback.
+    private func activateInSwitch(_ change: RegionChange, base: String?) throws(Refusal) -> Decision {
+        if let record = region.openSwitch?.record, let other = replica.region(thatOvertook: record) {
+            throw .objection(.baseRefused, "region \(other) has taken over since this switch began")
+        }
+        var change = change
+        if let base {
+            let (bytes, header) = try parseBase(base)
+            try requireContinuation(from: header)
+            // A base ends the doubt about a late block, and a switch has not asked whether the chain has that.
+            let hasLateBlock = replica.state.lastShownIndex < replica.state.index
+            if hasLateBlock { throw .objection(.baseRefused, Self.lastBlockIsProvisional) }
+            change.base = bytes
+        } else if region.activity != .active || replica.mayHaveSurvivor, let last = replica.state.lastBlock?.block {
+            try requireNoBlocks(above: last.number)
+        }
+        return .change(change)
+    }
+
+    /// Why this region must not be activated, except by a switch or by force.
+    package var objectionToActivation: (kind: ErrorKind, why: String)? {
+        switch replica.regions.objection(toActivating: region, at: now) {
+        case nil: return nil
+        case .switchIsOpen: return (.switchRunning, openSwitchText ?? "a switch has begun and not ended")
+        case .hasHandedOver:
+            return (.switchRunning, "this region has handed over, and the other one may just become active")
+        case .isSilent(let name):
+            let heardAt = replica.regions.heard[name].map { $0.currentAt ?? $0.at }
+            let heard = heardAt.map { "was heard \((now - $0).components.seconds) s ago" } ?? "has not been heard"
+            return (.otherRegionSilent, "whether region \(name) is active is not known: it \(heard)")
+        case .isActive(let name, let epoch):
+            return (
+                .otherRegionActive,
+                "region \(name) says that it is active (epoch \(epoch)); prodha failover stops it first"
+            )
+        }
+    }
+
+    // MARK: - The base
+
+    /// Why this peer can neither find nor check the base of an activation.
+    package var objectionToChoosingBase: (kind: ErrorKind, why: String)? {
+        guard case .logs(let isControlled, _) = chain, replica.needsNodeosForBase(hasExternalControl: isControlled)
+        else { return nil }
+        return (
+            .busy,
+            "the leader, peer \(replica.raft.id), has no nodeos that shows where the chain ends: let a peer with a nodeos lead"
+        )
+    }
+
+    /// The base of an activation without nodeos: the last block of the region that was active since, or nil for this
+    /// region's own head. Fails if that block has not been fetched.
+    package func baseWithoutNodeos(isForced: Bool) throws(PlainError) -> [UInt8]? {
+        switch replica.regions.continuation(of: replica.state, isForced: isForced) {
+        case .ownHead: return nil
+        case .below(let higher):
+            throw PlainError(
+                "another region has committed block \(higher.blockNumber), \(higher.hex): name it as base, or force it")
+        case .block(let id):
+            if case .logs(_, let fetched) = chain, let block = fetched(id) { return block }
+            throw PlainError(
+                "another region has come to block \(id.blockNumber), \(id.hex), which this peer has not fetched yet: "
+                    + "try again in a second, or name it as base")
+        case .overtaken(let region, let head):
+            throw PlainError(
+                "region \(region) has taken over from this one, and ended at block \(head.blockNumber), \(head.hex): "
+                    + "this region's later blocks are not on the chain; force it, and give the starting block as base")
+        }
+    }
+
+    /// Throws if others are known to have later blocks.
+    private func requireEndOfChain(at base: BlockID) throws(Refusal) {
+        let end = ChainEnd(base, isFromOutside: false, isAtRest: true, wallClock: 0)
+        if let lost = replica.committedBlock(lostAt: end, isForced: false) {
+            throw .objection(
+                .baseRefused, "another region has committed block \(lost.blockNumber): only a forced switch goes back")
+        }
+        try requireNoBlocks(above: base.blockNumber)
+    }
+
+    private func requireNoBlocks(above height: UInt32) throws(Refusal) {
+        if let hindrance = chain.nodeos?.laterBlocks(height) { throw .objection(.baseRefused, hindrance.text) }
+    }
+
+    /// Throws if continuing from `base` would discard a committed block, or if the local nodeos lacks `base`.
+    private func requireContinuation(from base: BlockHeader) throws(Refusal) {
+        let block = "block \(base.number), \(base.id.hex)"
+        if let head = replica.state.head?.block,
+            base.number < head.number || base.number == head.number && base.id != head.id
+        {
+            throw .objection(
+                .baseRefused,
+                "\(block), is not on top of this region's last block, \(head.number), \(head.id.hex): "
+                    + "see which of the two is the chain's; only a forced switch or a rebase goes back")
+        }
+        if let last = replica.state.provisional?.block, base.number <= last.number, base.id != last.id {
+            throw .objection(
+                .baseRefused,
+                "\(block), is not on top of the log's block \(last.number), which may have been published: "
+                    + "only a forced switch or a rebase goes back")
+        }
+        if let nodeos = chain.nodeos, !nodeos.hasRecent(base.id) {
+            throw .objection(.baseRefused, "the nodeos of peer \(replica.raft.id) has not come to \(block)")
+        }
+    }
+
+    /// The region that a forced activation gives up, with what the caller and this peer know about it.
+    private func givenUp(_ reported: GivenUpRegion?) throws(Refusal) -> GivenUpRegion? {
+        let regions = replica.regions
+        guard let reported else {
+            guard !regions.others.isEmpty else { return nil }
+            return regions.givenUp(regions.others.first { $0 == region.openSwitch?.from }, at: now)
+        }
+        guard reported.isValid else {
+            throw .malformed(
+                "given_up is a region, in one line of at most \(OperatorAct.longestName) bytes, and of what is known the "
+                    + "block, told_by, source (beacon or command) and age_ms")
+        }
+        guard reported.region.isEmpty || regions.others.contains(reported.region) else {
+            return regions.givenUp(nil, at: now)
+        }
+        return reported.merged(with: regions.givenUp(reported.region, at: now))
+    }
+}
+
+extension GivenUpRegion {
+    /// Whether the log can store what a caller has sent.
+    fileprivate var isValid: Bool {
+        guard region.isLine(ofAtMost: OperatorAct.longestName) else { return false }
+        guard let known else { return true }
+        return KnowledgeSource.known.contains(known.source)
+            && BlockID(hex: known.block.blockID)?.blockNumber == known.block.blockNum
+            && known.toldBy ?? 0 >= 0 && UInt64(exactly: known.ageMS.value.rounded()) != nil
+    }
+}

@@ -1,0 +1,102 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import Guard
+import Raft
+import RegionRules
+import Testing
+import Vocabulary
+
+@testable import ProducerHA
+
+/// The rules that depend on nodeos or on a survivor. The simulation of two regions has neither.
+@Suite struct RegionRulesTests {
+    private enum Outcome: Equatable {
+        case done, searches
+        case refused(String)
+
+        static let (busy, baseRefused) = (refused(ErrorKind.busy.name), refused(ErrorKind.baseRefused.name))
+    }
+
+    private static let record = SwitchRecord(
+        id: "s", kind: .planned, from: "east", to: "west", fromExpects: 1, toExpects: 1)
+    private static let stop = RegionCall.state(.deactivate, RegionRequest(switch: "s"))
+    private static let restart = RegionCall.state(.activate, RegionRequest(switch: "s", renew: true))
+
+    /// Sends the call to peer 0, and carries it out.
+    /// - Parameter chainEnd: the height that a listed node announces.
+    private func send(_ call: RegionCall, to trio: Trio, chainEnd: UInt32 = 0, hasBase: Bool = true) -> Outcome {
+        let nodeos = ChainSource.Nodeos(
+            hasRecent: { _ in hasBase },
+            laterBlocks: { chainEnd > $0 ? .chainIsLonger(AnnouncedHead(height: chainEnd, by: "a relay")) : nil })
+        let rules = RegionRules(region: "east", trio.replicas[0], chain: .guarded(nodeos), at: trio.now)
+        let change: Change
+        do {
+            switch try rules.decide(call, act(in: trio)) {
+            case .inEffect: return .done
+            case .search: return .searches
+            case .change(let region): change = .region(region)
+            case .record(let record): change = .record(record)
+            }
+        } catch {
+            if case .objection(let kind, _) = error { return .refused(kind.name) }
+            return .refused("\(error)")
+        }
+        guard case .applied = trio.answer(to: change, at: 0) else { return .refused("by the group") }
+        return .done
+    }
+
+    private func act(in trio: Trio) -> OperatorAct {
+        OperatorAct(
+            operation: "after-\(trio.replicas[0].state.index)", who: "somebody", from: "here", reason: "", at: 1)
+    }
+
+    /// The group has block 100 and an open switch, and has returned without a peer.
+    private func returnedDuringSwitch() throws -> Trio {
+        let trio = try Trio.returned(listensToChain: true)
+        _ = trio.answer(to: .record(.switchBegins(OpenSwitch(Self.record, act: act(in: trio)))), at: 0)
+        trio.lead(for: ReturnCheck.longestWait)
+        return trio
+    }
+
+    @Test func aSwitchBeginsOnlyAfterTheCheckForASurvivor() throws {
+        let trio = try Trio.returned(listensToChain: true)
+        trio.lead(for: ReturnCheck.longestWait)
+        #expect(send(.beginSwitch(Self.record), to: trio) == .busy)
+        trio.replicas[0].returnCheck.listened()
+        #expect(send(.beginSwitch(Self.record), to: trio) == .done)
+    }
+
+    @Test(arguments: [stop, restart]) func anOpenSwitchWaitsForThatCheck(step: RegionCall) throws {
+        let trio = try returnedDuringSwitch()
+        #expect(send(step, to: trio) == .busy)
+        trio.replicas[0].returnCheck.listened()
+        #expect(send(step, to: trio) == .done)
+    }
+
+    @Test(arguments: [RegionCall.Verb.pause, .deactivate])
+    func noRollbackStartsBelowTheChainsEnd(after verb: RegionCall.Verb) throws {
+        let trio = try returnedDuringSwitch()
+        #expect(send(.state(verb, RegionRequest()), to: trio) == .done)
+        #expect(send(Self.restart, to: trio, chainEnd: 110) == .baseRefused)
+        #expect(send(Self.restart, to: trio, chainEnd: 100) == .done)
+    }
+
+    @Test func aNamedBaseMustBeTheEndOfNodeossChain() throws {
+        let trio = try Trio.serving(startsActive: false)
+        let call = RegionCall.state(.activate, RegionRequest(base: Hex.encode(try Chain.block(on: nil, slot: 1))))
+        #expect(send(.state(.activate, RegionRequest()), to: trio) == .searches)
+        #expect(send(call, to: trio, hasBase: false) == .baseRefused)
+        #expect(send(call, to: trio, chainEnd: 110) == .baseRefused)
+        #expect(send(call, to: trio) == .done)
+    }
+
+    @Test func onlyOutsideASwitchDoesForceTakeANamedBase() throws {
+        let trio = try returnedDuringSwitch()
+        var body = RegionRequest(base: Hex.encode(try Chain.block(on: nil, slot: 2)), switch: "s", force: true)
+        #expect(send(.state(.activate, body), to: trio) == .searches)
+        body.switch = nil
+        #expect(send(.state(.activate, body), to: trio, chainEnd: 110, hasBase: false) == .done)
+    }
+}
