@@ -22,6 +22,8 @@ public final class AMQPConsumer {
 
     /// Larger bodies are not kept in memory.
     public static let maxBodyBytes = 8 << 20
+    /// The limit of AMQP's short strings.
+    static let maxNameBytes = 255
     /// How long `close` waits for the broker before it closes the socket.
     static let closeTimeout = TimeAmount.seconds(1)
     /// How often the watchdog looks for hanging writes and unconfirmed replies.
@@ -164,8 +166,8 @@ public final class AMQPConsumer {
         afterAcknowledgementOf tag: UInt64? = nil
     ) throws(PlainError) {
         eventLoop.preconditionInEventLoop()
-        guard [queue, correlationID ?? "", contentType].allSatisfy({ $0.utf8.count <= 255 }) else {
-            throw PlainError("the queue's name, correlation ID or content type is over 255 bytes")
+        guard [queue, correlationID ?? "", contentType].allSatisfy({ $0.utf8.count <= Self.maxNameBytes }) else {
+            throw PlainError("the queue's name, correlation ID or content type is over \(Self.maxNameBytes) bytes")
         }
         guard body.count <= Self.maxBodyBytes else {
             throw PlainError("the body has \(body.count) bytes, more than \(Self.maxBodyBytes)")

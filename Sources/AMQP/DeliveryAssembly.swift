@@ -42,11 +42,13 @@ struct DeliveryAssembly {
         return missingBytes == 0 ? delivery.take() : nil
     }
 
-    /// Ignores values that are not UTF-8, and empty queue names.
+    /// Ignores values that are not UTF-8, and names that no queue can have.
     private mutating func add(_ properties: amqp_basic_properties_t) {
         func has(_ flag: Int32) -> Bool { properties._flags & amqp_flags_t(flag) != 0 }
         func text(_ bytes: amqp_bytes_t) -> String? { String(validating: bytes.buffer, as: UTF8.self) }
-        func queueName(_ bytes: amqp_bytes_t) -> String? { bytes.len == 0 ? nil : text(bytes) }
+        func queueName(_ bytes: amqp_bytes_t) -> String? {
+            (1...AMQPConsumer.maxNameBytes).contains(bytes.len) ? text(bytes) : nil
+        }
         if has(AMQP_BASIC_REPLY_TO_FLAG) { delivery?.replyTo = queueName(properties.reply_to) }
         if has(AMQP_BASIC_CORRELATION_ID_FLAG) { delivery?.correlationID = text(properties.correlation_id) }
         guard has(AMQP_BASIC_HEADERS_FLAG) else { return }

@@ -10,7 +10,8 @@ import Transactions
 /// 1. The earlier messages are in the blocks into which nodeos executed them. Otherwise nodeos undid one, and may have
 ///    refused this one only for that reason.
 /// 2. No nodeos holds the transaction from an earlier delivery, or it has expired and is in no block of its life.
-/// 3. The broker has deleted the message, so that no later leader executes it.
+/// 3. The broker has deleted the message, so that no later leader executes it. That goes for nodeos's "expired", too,
+///    which rests on its own clock.
 extension OrderedQueue {
     /// How long a doubtful message waits for its expiration. RabbitMQ closes a channel that keeps a message for 30
     /// minutes (`consumer_timeout`).
@@ -62,7 +63,7 @@ extension OrderedQueue {
 
     private mutating func settle(_ index: Int, _ reply: NodeosReply, _ now: Instant) {
         guard items[index].mayBeElsewhere else {
-            return fail(index, reply, needsDeletion: NodeosVerdict(reply) != .expired, now)
+            return fail(index, reply, needsDeletion: true, now)
         }
         doubt(index, reply, now)
     }

@@ -31,6 +31,7 @@ struct LineLogHandler: LogHandler {
             + event.message.description
         let values = metadata.merging(event.metadata ?? [:]) { $1 }
         for (key, value) in values.sorted(by: { $0.key < $1.key }) { line += " \(key)=\(value)" }
+        line = Self.shortened(line)
         let written = Self.onOneLine(Scrubber.withoutKeys(line))
         Self.lostLines.withLockedValue { Self.write(written, lost: &$0) }
         // Secrets are removed before the line is cut, because half a secret would not be found.
@@ -43,6 +44,14 @@ struct LineLogHandler: LogHandler {
 
     /// In bytes. A pipe accepts this much at once.
     private static let longestLine = Int(PIPE_BUF) - 1
+
+    /// Bounds the search for secrets, which runs on the caller's thread. It cuts between words, so as not to halve a secret.
+    private static func shortened(_ line: String) -> String {
+        let head = line.utf8.prefix(2 * longestLine)
+        guard head.count < line.utf8.count else { return line }
+        let end = head.lastIndex(of: UInt8(ascii: " ")) ?? head.startIndex
+        return String(decoding: head[..<end], as: UTF8.self) + " ..."
+    }
 
     /// Text from outside, such as an operator's reason or nodeos's message, must not look like a line of its own.
     static func onOneLine(_ text: String) -> String { printable(text, limit: .max) }

@@ -102,6 +102,20 @@ extension BrokerTests {
             #expect(left.map(\.text) == ["2"])
         }
 
+        @Test func aHeaderThatIsTooLongForAQueuesNameIsIgnored() async throws {
+            let (broker, queue) = (try await Broker.shared(), newQueue())
+            try await broker.declare(queue)
+            for length in [255, 256] {
+                var message = BrokerMessage("request")
+                message.headers = ["block-uuid-msg": String(repeating: "q", count: length)]
+                try await broker.publish([message], to: queue)
+            }
+            let session = try TestSession(port: broker.port, queue: queue) { $1.acknowledge($0.tag) }
+            try await session.delivered(2)
+            #expect(session.deliveries.map(\.blockQueue?.count) == [255, nil])
+            try await session.close()
+        }
+
         @Test func aReplyReachesTheRequestersQueue() async throws {
             let broker = try await Broker.shared()
             let (queue, replies) = (newQueue(), newQueue())

@@ -166,8 +166,10 @@ import Testing
         logger.debug("\(mark) too quiet")
         logger.info("\(mark) amqp://bp:hunter2@h\n\(secret)", metadata: ["reason": "token=hunter2"])
         logger.info("\(mark) \(String(repeating: "ü", count: 2030)) \(secret)")
+        logger.info("\(mark) long \(String(repeating: secret, count: 10_000))")
         let lines = LineLogHandler.recent.withLockedValue { $0.lines }.filter { $0.contains(mark) }
-        try #require(lines.count == 2, "\(lines)")
+        try #require(lines.count == 3, "\(lines)")
+        #expect(lines[2].hasSuffix("\(mark) long ..."))
         #expect(lines[0].hasSuffix("\(mark) amqp://bp:***@h?*** peer=east/1 reason=token=***"), "\(lines[0])")
         #expect(lines[1].utf8.count <= Int(PIPE_BUF) + 2 && !lines[1].contains("geh"), "\(lines[1])")
     }

@@ -75,7 +75,7 @@ import Vocabulary
         stage.step(.outcome(Sample.refused))
         #expect(stage.order == [] && stage.executed.last == samples[2].body)
         stage.step(.outcome(Sample.expired))
-        #expect(stage.order == ["reply r", "ack 3"])
+        #expect(stage.order == ["ack 3", "reply r after 3"])
         stage.step(.committed(try block(10, [samples[0]])))
         #expect(stage.order.dropFirst(2) == ["reply r", "ack 1", "ack 2", "reply r after 2"])
         #expect(

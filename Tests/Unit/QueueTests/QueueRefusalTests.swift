@@ -180,7 +180,8 @@ private final class ReturningConsumers {
     private func execute() {
         guard let sample = atNodeos else { return }
         atNodeos = nil
-        if slot + 1 >= Sample.lateSlot { return handle(.outcome(Sample.expired)) }
+        // Its clock may be ahead.
+        if slot + 1 >= Sample.lateSlot || chance(5) { return handle(.outcome(Sample.expired)) }
         if committed[sample.id] != nil { return handle(.outcome(Sample.duplicate)) }
         if chance(40) {
             refusedByNodeos.insert(sample.id)
