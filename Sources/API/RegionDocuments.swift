@@ -26,6 +26,8 @@ public struct RegionReportDocument: Document {
     @Nullable public var `switch`: OpenSwitch?
     /// Only present, and true, at an active region's leader that has not made sure that no other region took over.
     public var unconfirmed: Bool?
+    /// Only present if a survivor has continued the group: when it last did.
+    public var survivedAt: UTCInstant?
 
     public init(
         region: String, peer: Int, epoch: UInt64, state: RegionActivity, paused: Bool, activatedEpoch: UInt64,

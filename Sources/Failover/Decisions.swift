@@ -77,6 +77,7 @@ extension RegionSwitch {
             if !to.isHeadFinal, !isBegun {
                 return .turnBack("the last block of \(to.name) is provisional; let it reach the other regions first")
             }
+            if from.looksForSurvivor { return .wait(.catchUp) }
             if !isOpen(from) { return send(.begin, .from, .begin(record)) }
             if !isOpen(to) { return send(.begin, .to, .begin(record)) }
             guard silence[.to] == nil, to.chain.isNear else { return .wait(.catchUp) }

@@ -52,6 +52,8 @@ public struct RegionFacts: Hashable, Sendable {
     public var isHeadFinal = true
     /// It is active, but another region may have taken over while it was away.
     public var isUnconfirmed = false
+    /// It has returned without some peers, and is making sure that none has gone on alone.
+    public var looksForSurvivor = false
     /// Its log records that another region has gone on without it, or it has heard that a third one has taken over.
     public var isSuperseded = false
     /// The block from which the last activation continued, if known.

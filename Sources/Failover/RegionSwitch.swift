@@ -208,6 +208,8 @@ public struct RegionSwitch: Sendable {
     /// Lists unreachable regions and refused requests, as the suffix of a message.
     private var trouble: String {
         let silent = silence.map { side, why in "\(name(of: side)) cannot be asked (\(why))" }.sorted()
-        return (silent + [refusal, delay].compactMap { $0 }).map { "; " + $0 }.joined()
+        let search =
+            from?.looksForSurvivor == true ? "\(record.from) has not ruled out a survivor, see prodha status" : nil
+        return (silent + [refusal, delay, search].compactMap { $0 }).map { "; " + $0 }.joined()
     }
 }

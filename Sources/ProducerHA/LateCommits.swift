@@ -111,7 +111,7 @@ extension Replica {
         guard !regions.isInConflict(region) else { return }
         let isVouchedFor = max(region.confirmedAt, region.activatedAt) > last.index
         // The return gate may have been turned off since. A leader would then produce without asking.
-        let isAnswered = regions.returnGate == nil || regions.haveAllAnswered(since: since)
+        let isAnswered = regions.returnGate == nil || regions.haveAllAnswered(since: since, state)
         if isVouchedFor || isAnswered || regions.isConfirmed(region, raft.term) { release() }
     }
 

@@ -12,13 +12,15 @@ public struct RegionReport: Hashable, Sendable {
     public var isCurrent: Bool
     /// A follower may not know yet what its leader has just committed. This is not stored or passed on.
     public var isOfFollower: Bool
+    /// When a survivor last went on alone there, in milliseconds since 1970. This is not stored or passed on.
+    public var survivedAt: Int64?
     public var head: BlockID?
     /// The last block that the region inherited from another one; nil if unknown.
     public var inherited: BlockID?
 
     public init(
         name: String, epoch: UInt64, activity: RegionActivity, activatedEpoch: UInt64, isCurrent: Bool,
-        head: BlockID? = nil, inherited: BlockID? = nil, isOfFollower: Bool = false
+        head: BlockID? = nil, inherited: BlockID? = nil, isOfFollower: Bool = false, survivedAt: Int64? = nil
     ) {
         self.name = name
         self.epoch = epoch
@@ -26,6 +28,7 @@ public struct RegionReport: Hashable, Sendable {
         self.activatedEpoch = activatedEpoch
         self.isCurrent = isCurrent
         self.isOfFollower = isOfFollower
+        self.survivedAt = survivedAt
         self.head = head
         self.inherited = inherited
     }

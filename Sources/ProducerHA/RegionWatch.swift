@@ -15,6 +15,7 @@ public struct RegionWatch: Sendable {
         public var currentAt: Instant?
         /// When its leader was last asked, and said that the region is not active.
         var stoppedAt: Instant?
+        var survivedAt: Int64?
     }
 
     public let others: [String]
@@ -37,6 +38,8 @@ public struct RegionWatch: Sendable {
     private var answersCountFrom: Instant?
     /// The last moment at which this new process did not know its group's state yet.
     private var startingAt: Instant?
+    /// The last moment at which this peer was starting or absent. Nothing resets it.
+    private var unawareAt: Instant?
 
     public init(others: [String] = [], returnGate: Duration? = nil) {
         self.others = others
@@ -51,6 +54,7 @@ public struct RegionWatch: Sendable {
         var new = Heard(report: report, sourcePeer: sourcePeer, at: now, currentAt: report.isCurrent ? now : nil)
         if report.isCurrent, !report.isOfFollower, report.activity != .active { new.stoppedAt = now }
         new.report.isOfFollower = false
+        new.survivedAt = [new.report.survivedAt.take(), heard[report.name]?.survivedAt].compactMap(\.self).max()
         if let known = heard[report.name] {
             new.at = max(known.at, now)
             if known.report.epoch > report.epoch {
@@ -245,12 +249,12 @@ public struct RegionWatch: Sendable {
     mutating func noticeAbsence(since presentAt: Instant, shortest: Duration, at now: Instant) -> Bool {
         guard let returnGate, now.passed(since: presentAt) > max(returnGate, shortest) else { return false }
         if absentAt.map({ $0 <= presentAt }) ?? true { (confirmed, answersCountFrom) = (nil, now) }
-        absentAt = now
+        (absentAt, unawareAt) = (now, now)
         return true
     }
 
     /// A new process cannot know whether its leader was frozen meanwhile. Call this until it knows its group's state.
-    mutating func noticeStart(at now: Instant) { startingAt = now }
+    mutating func noticeStart(at now: Instant) { (startingAt, unawareAt) = (now, now) }
 
     /// An operator's entry has come since, so the blocks behind it are newer than the start.
     mutating func forgetStart() { startingAt = nil }
@@ -290,14 +294,24 @@ public struct RegionWatch: Sendable {
         let isAlive =
             state.head.map { $0.index > region.activatedAt && $0.block.id != region.base } ?? false
             && isFresh(state.head, returnGate, at: now)
-        let isAnswered = haveAllAnswered(since: since) && (!state.isStartingByItself || haveAllStopped(since: since))
+        let isAnswered =
+            haveAllAnswered(since: since, state) && (!state.isStartingByItself || haveAllStopped(since: since))
         guard isAnswered || isConfirmedByOperator || isAlive else { return }
         confirmed = (term, region.activatedEpoch)
     }
 
-    func haveAllAnswered(since: Instant) -> Bool {
+    func haveAllAnswered(since: Instant, _ state: GroupState) -> Bool {
         let since = max(since, answersCountFrom ?? since)
         return others.allSatisfy { heard[$0]?.currentAt.map { $0 >= since } ?? false }
+            && !hasSurvivorSinceAbsence(state)
+    }
+
+    /// A survivor's log may lack a forced switch that was made while this region was away. So its answer proves nothing.
+    private func hasSurvivorSinceAbsence(_ state: GroupState) -> Bool {
+        guard !state.isStartingByItself, let last = state.lastBlock?.block.slot.unixMilliseconds,
+            let unawareAt, wall(at: unawareAt) > last
+        else { return false }
+        return heard.values.contains { $0.survivedAt ?? .min > last }
     }
 
     /// Each of two regions asks only after it has committed its activation, so at least one of them hears of the other.

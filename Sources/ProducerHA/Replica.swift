@@ -199,7 +199,7 @@ public struct Replica: Sendable {
         return RegionReport(
             name: name, epoch: region.epoch, activity: region.activity, activatedEpoch: region.activatedEpoch,
             isCurrent: isCurrent(at: now) && !isEndOpen, head: state.head?.block.id, inherited: region.inherited,
-            isOfFollower: raft.role != .leader)
+            isOfFollower: raft.role != .leader, survivedAt: state.groupID?.survivedAt)
     }
 
     /// The best successor. A recent answer counts most, since a peer that hangs may keep its link; then a healthy

@@ -13,14 +13,21 @@ public struct ReturnCheck: Sendable {
     /// A link that was dead at the return ends within this time: the limit for its silence, and a second.
     static let staleLinkTime = Duration.seconds(6)
 
-    /// The latest return to an active region.
+    /// The latest return to a region that is active, or that a rollback can make active again.
     public struct Return: Hashable, Sendable {
         /// When the attempts to reach absent members began.
         public var at: Instant
-        /// The region's `activatedEpoch`. Whoever activates it again vouches that nobody else produces.
+        /// The region's `activatedEpoch`.
         var activation: UInt64
+        /// The entry that has made the group's last block.
+        var lastBlockAt: LogIndex?
         /// The height of the group's last block at that time.
         public var height: UInt32
+
+        /// Whoever activates the region with a base vouches that nobody else produces. A rollback has none.
+        func concerns(_ state: GroupState) -> Bool {
+            activation == state.region.activatedEpoch || lastBlockAt == state.lastBlock?.index
+        }
     }
 
     public private(set) var latest: Return?
@@ -41,8 +48,10 @@ public struct ReturnCheck: Sendable {
     mutating func begin(_ state: GroupState, logEnd: LogIndex, others: [PeerID], isFirst: Bool, at now: Instant) {
         self = ReturnCheck()
         self.logEnd = logEnd
-        guard state.region.activity == .active else { return }
-        latest = Return(at: now, activation: state.region.activatedEpoch, height: state.lastBlock?.block.number ?? 0)
+        guard state.region.activity == .active || state.region.openSwitch != nil else { return }
+        latest = Return(
+            at: now, activation: state.region.activatedEpoch, lastBlockAt: state.lastBlock?.index,
+            height: state.lastBlock?.block.number ?? 0)
         (unheard, unasked, returnedAt) = (Set(others), Set(others), isFirst ? nil : now)
     }
 
@@ -75,7 +84,7 @@ public struct ReturnCheck: Sendable {
     public mutating func listened() { hasListened = true }
 
     fileprivate func absent(_ state: GroupState, voters: [PeerID]) -> [PeerID] {
-        guard !unheard.isEmpty, state.region.activity == .active, latest?.activation == state.region.activatedEpoch
+        guard !unheard.isEmpty, state.region.activity == .active, latest?.concerns(state) == true
         else { return [] }
         return voters.filter(unheard.contains)
     }
@@ -103,7 +112,7 @@ extension Replica {
 
     /// A planned switch would end the check, and continue from the log's head. A paused region makes no check.
     public func keepsSwitchWaiting(at now: Instant) -> Bool {
-        mayHaveSurvivor && checksReturn(at: now) && !state.region.isPaused
+        checksReturn(at: now) && !state.region.isPaused
     }
 
     /// A block since the return shows that a leader has made the check.

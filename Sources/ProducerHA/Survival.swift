@@ -22,7 +22,10 @@ extension GroupID {
         return rest.starts(with: Self.mark) ? rest.dropFirst(Self.mark.count) : []
     }
 
-    private var survivedAt: Int64 { survival.prefix(Self.timeBytes).reduce(0) { $0 << 8 | Int64($1) } }
+    /// In milliseconds since 1970.
+    var survivedAt: Int64? {
+        survival.isEmpty ? nil : survival.prefix(Self.timeBytes).reduce(0) { $0 << 8 | Int64($1) }
+    }
 
     /// A survivor has continued `other`, or a group that continued it, as this group.
     public func supersedes(_ other: GroupID) -> Bool {
@@ -31,7 +34,7 @@ extension GroupID {
 
     /// An id that supersedes this one, even if the clock is behind.
     func successor(by peer: PeerID, at wall: Int64) -> GroupID? {
-        let time = max(wall, survivedAt + 1)
+        let time = max(wall, (survivedAt ?? 0) + 1)
         let digits = (0..<Self.timeBytes).reversed().map { UInt8(truncatingIfNeeded: time >> (8 * $0)) }
         let lineage = Array(bytes.prefix(Self.lineageBytes))
         return GroupID(bytes: lineage + Self.mark + digits + [UInt8(truncatingIfNeeded: peer.value)])

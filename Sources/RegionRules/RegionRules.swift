@@ -74,6 +74,7 @@ package struct RegionRules {
         guard [.standby, .activating].contains(change.activity) else {
             throw .malformed("state is standby or activating")
         }
+        if body.switch != nil { try requireEndOfSurvivorCheck() }
         // The hand-over releases provisional blocks at every peer.
         if change.activity == .activating, body.switch != nil, replica.state.provisional != nil {
             throw .objection(.busy, Self.lastBlockIsProvisional)
@@ -163,7 +164,6 @@ package struct RegionRules {
         if let id = body.switch, id != region.openSwitch?.id { throw .group(.doesNotFit(.noSuchSwitch)) }
         try requireEpoch(body.expects)
         try requireBootstrap()
-        if body.switch != nil, body.force != true { try requireEndOfSurvivorCheck() }
         // Until this peer holds the lease, an earlier leader may still produce, whatever the log says.
         guard case .held = replica.raft.lease(at: now) else {
             throw .objection(.busy, "this peer does not hold the lease yet")

@@ -50,7 +50,7 @@ extension NodeosGuard {
     }
 
     private func nodeosHead(reportedBy peer: PeerID) -> AnnouncedHead? {
-        guard let nodeos = peers[peer]?.nodeos, nodeos.chainID == status.chainID else { return nil }
+        guard let nodeos = peers[peer]?.nodeos, nodeos.chainID == status.chainID ?? nodeos.chainID else { return nil }
         return nodeos.head.map { AnnouncedHead(height: $0.blockNumber, by: "the nodeos of peer \(peer)") }
     }
 

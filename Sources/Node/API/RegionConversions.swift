@@ -32,6 +32,7 @@ extension RegionReportDocument {
             region: report.name, peer: peer?.value ?? -1, epoch: report.epoch, state: report.activity,
             paused: false, activatedEpoch: report.activatedEpoch, current: report.isCurrent, leaderID: -1, term: 0,
             head: report.head.map { BlockReference($0) }, inherited: report.inherited.map { BlockReference($0) })
+        survivedAt = report.survivedAt.map(UTCInstant.init(unixMilliseconds:))
     }
 }
 
@@ -54,6 +55,6 @@ extension RegionReport {
             activatedEpoch: document.activatedEpoch,
             isCurrent: document.current, head: id(document.head),
             inherited: isShared ? base : id(document.inherited) ?? base,
-            isOfFollower: document.leaderID != document.peer)
+            isOfFollower: document.leaderID != document.peer, survivedAt: document.survivedAt?.unixMilliseconds)
     }
 }

@@ -66,6 +66,7 @@ struct SwitchReader {
             name: status.peer.region, epoch: production.epoch, activity: activity, isPaused: production.paused,
             activatedEpoch: production.activatedEpoch ?? 0, head: production.head?.reference,
             openSwitch: production.switch)
+        facts.looksForSurvivor = production.reason == .askingMembers
         let third = (status.regions ?? []).filter { ![record.from, record.to].contains($0.name) }.compactMap(\.report)
         facts.isSuperseded = production.superseded != nil || third.contains { $0.activatedEpoch > record.fromExpects }
         return .facts(facts)

@@ -223,6 +223,23 @@ struct SwitchTests {
         }
     }
 
+    @Test(arguments: [false, true]) func aSwitchWaitsForTheEndOfASearchForASurvivor(ends: Bool) {
+        var stage = Stage()
+        stage.from = {
+            var facts = $0
+            facts.looksForSurvivor = true
+            return .facts(facts)
+        }
+        let longestSearch = stage.world.now + 16_000
+        #expect(stage.run { $0.world.now > longestSearch } == nil && stage.sent == nil)
+        if ends { stage.from = { .facts($0) } }
+        switch stage.run() {
+        case .done?: #expect(ends)
+        case .refused(let why)?: #expect(!ends && why.contains("survivor"))
+        case let ending: fail("\(String(describing: ending))")
+        }
+    }
+
     @Test func aSwitchToARegionWithAProvisionalBlockDoesNotBegin() {
         var stage = Stage()
         var to = stage.world.facts("west")

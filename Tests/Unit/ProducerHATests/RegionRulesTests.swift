@@ -68,11 +68,30 @@ import Vocabulary
         #expect(send(.beginSwitch(Self.record), to: trio) == .done)
     }
 
-    @Test(arguments: [stop, restart]) func anOpenSwitchWaitsForThatCheck(step: RegionCall) throws {
+    @Test func anOpenSwitchWaitsForThatCheck() throws {
         let trio = try returnedDuringSwitch()
-        #expect(send(step, to: trio) == .busy)
+        #expect(send(Self.stop, to: trio) == .busy)
         trio.replicas[0].returnCheck.listened()
-        #expect(send(step, to: trio) == .done)
+        #expect(send(Self.stop, to: trio) == .done)
+    }
+
+    @Test func aSwitchDoesNotBeginBeforeAReturnIsNoticed() throws {
+        let trio = try Trio.returned(listensToChain: true)
+        trio.replicas[0].returnCheck.listened()
+        trio.now = trio.now + .seconds(60)
+        #expect(send(.beginSwitch(Self.record), to: trio) == .busy)
+    }
+
+    @Test(arguments: [false, true]) func aRollbackDoesNotSpareTheRegionThatCheck(wasStopped: Bool) throws {
+        let trio = try returnedDuringSwitch()
+        trio.replicas[0].returnCheck.listened()
+        if wasStopped { #expect(send(Self.stop, to: trio) == .done) }
+        trio.returnAfterAMinute()
+        trio.lead(for: ReturnCheck.longestWait)
+        #expect(send(Self.restart, to: trio) == .done)
+        #expect(trio.obstacle(0) == .askingMembers && trio.replicas[0].listensToChain(at: trio.now))
+        trio.replicas[0].returnCheck.listened()
+        #expect(trio.obstacle(0) == nil)
     }
 
     @Test(arguments: [RegionCall.Verb.pause, .deactivate])
@@ -94,9 +113,11 @@ import Vocabulary
 
     @Test func onlyOutsideASwitchDoesForceTakeANamedBase() throws {
         let trio = try returnedDuringSwitch()
-        var body = RegionRequest(base: Hex.encode(try Chain.block(on: nil, slot: 2)), switch: "s", force: true)
+        var body = RegionRequest(
+            base: Hex.encode(try Chain.block(on: nil, slot: 2)), switch: "s", renew: true, force: true)
         #expect(send(.state(.activate, body), to: trio) == .searches)
         body.switch = nil
         #expect(send(.state(.activate, body), to: trio, chainEnd: 110, hasBase: false) == .done)
+        #expect(trio.obstacle(0) == nil, "a base ends the check for a survivor")
     }
 }

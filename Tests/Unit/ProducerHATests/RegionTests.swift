@@ -425,6 +425,25 @@ import Vocabulary
         #expect(trio.obstacle(1) == (age <= 20 ? nil : .regionUnconfirmed))
     }
 
+    @Test(arguments: [4990, 5010], [false, true])
+    func aSurvivorsAnswerDoesNotCoverAnAbsenceBeforeIt(slotOfSurvival: UInt32, wasAway: Bool) throws {
+        let trio = try trio(returnGate: .seconds(10))
+        var report = Self.report(.standby, epoch: 1, activated: 0)
+        trio.hear(report, at: 0)
+        trio.setWallClock(toSlot: 5000)
+        _ = try trio.answer(to: try Chain.block(on: nil, slot: 5000), at: 0)
+        trio.lead(for: .seconds(20))
+        if wasAway { trio.now = trio.now + .seconds(60) }
+        trio.cut = [0]
+        trio.elect(1)
+        trio.lead(for: .milliseconds(1500))
+        report.survivedAt = BlockTimestamp(slot: slotOfSurvival).unixMilliseconds
+        trio.hear(report, at: 1)
+        #expect(trio.obstacle(1) == (wasAway && slotOfSurvival > 5000 ? .regionUnconfirmed : nil))
+        _ = trio.answer(to: .record(.confirm(expects: 1, Self.act("c"))), at: 1)
+        #expect(trio.obstacle(1) == nil)
+    }
+
     @Test func aRecentBaseBlockDoesNotConfirmTheRegion() throws {
         let trio = try trio(returnGate: .seconds(10))
         let rebase = RegionChange(

@@ -34,6 +34,7 @@ import Vocabulary
         #expect(state.lastBlock?.block == last)
         #expect(state.members?.raft == Members(voters: [PeerID(0)], learners: [PeerID(1), PeerID(2)], quorum: 1))
         #expect(GroupState(state.snapshot()) == state)
+        #expect(trio.replicas.map { $0.regionReport(named: "east", at: trio.now)?.survivedAt } == [1000, nil, nil])
         #expect(trio.obstacle(0) == .regionStandby)
         #expect(trio.change(0))
         #expect(trio.obstacle(0) == nil)

@@ -125,11 +125,15 @@ final class Trio {
         trio.lead(for: .milliseconds(1500))
         guard case .committed = try trio.answer(to: Chain.block(on: nil, slot: 1), at: 0) else { throw NotCommitted() }
         trio.cut = [2]
-        trio.now = trio.now + .seconds(60)
-        trio.step(0, .tick)
-        trio.elect(0)
-        trio.lead(for: .milliseconds(100))
+        trio.returnAfterAMinute()
         return trio
+    }
+
+    func returnAfterAMinute() {
+        now = now + .seconds(60)
+        step(0, .tick)
+        elect(0)
+        lead(for: .milliseconds(100))
     }
 
     func elect(_ id: Int) {
