@@ -69,6 +69,13 @@ final class ChainCheckers {
         }
     }
 
+    func isShown(_ block: Block, by host: Int) {
+        count("heads shown")
+        check(
+            block.isCommitted || !block.isSignedByGate, "only committed blocks are shown",
+            "the API of peer \(host + 1) shows \(block)")
+    }
+
     /// A peer reports that another nodeos has the key.
     func alarm(of host: Int, about id: BlockID, in chain: Chain) {
         count("alarms")

@@ -24,7 +24,7 @@ public struct ChainReport: Sendable {
 
     /// The minimum average counts per run, without which the runs prove nothing. They are well below the usual counts.
     private static let minima: [(names: [String], perRun: Double)] = [
-        (["blocks of the group", "blocks of the plain producer", "verdicts on slots"], 20),
+        (["blocks of the group", "blocks of the plain producer", "verdicts on slots", "heads shown"], 20),
         (["turns compared", "transactions committed", "transactions refused", "production tests passed"], 1.5),
         (
             [

@@ -169,9 +169,19 @@ final class Peer {
         if let replica = process.replica, renewal.isDue(replica, nodeosGuard.handOverFacts(facts), at: now) {
             handle(.request(.drain(.renewTerm)))
         }
+        showHead(facts)
         judgeSlots(facts)
         followChainWithTransactions(facts)
         followWithQueue()
+    }
+
+    /// Somebody reads the status, or the chain through the API.
+    private func showHead(_ facts: NodeosGuard.Facts) {
+        let status = nodeosGuard.status
+        guard let head = status.head.flatMap(run.chain.block),
+            nodeosGuard.mayShow(head.id, madeBy: status.headProducer, at: status.headTime, facts)
+        else { return }
+        run.checkers.isShown(head, by: host)
     }
 
     // MARK: - Actions
@@ -233,6 +243,7 @@ final class Peer {
         case .notice(.statusChanged(let status)):
             note { "sees nodeos \(status.condition), \(status.production), at \(status.head?.blockNumber ?? 0)" }
             if let head = status.head { links.votes.nodeosReported(head: head.blockNumber, at: now) }
+            showHead(facts)
             followWithSlots(status, facts)
             followChainWithTransactions(facts)
             followWithQueue()

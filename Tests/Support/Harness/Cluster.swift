@@ -174,6 +174,13 @@ final class Cluster: Sendable {
         }
     }
 
+    func allVote() async throws {
+        try await eventually("every peer votes") {
+            for peer in self.peers where (try? await peer.get("/health/ready").status) != 200 { return false }
+            return true
+        }
+    }
+
     func printLogs() {
         for peer in peers {
             let lines = peer.log.split(separator: "\n", omittingEmptySubsequences: true).suffix(60)

@@ -16,13 +16,6 @@ extension Acceptance {
             return finished
         }
 
-        private func allVote(_ cluster: Cluster) async throws {
-            try await eventually("every peer votes") {
-                for peer in cluster.peers where (try? await peer.get("/health/ready").status) != 200 { return false }
-                return true
-            }
-        }
-
         @Test func aSurvivorGoesOnAndTheOthersStopUntilTheyRejoin() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
@@ -46,7 +39,7 @@ extension Acceptance {
                 try #require(try await lost[0].canProduce()["reason"]?.string == "group_superseded")
                 try await run(survivor, "rejoin", "2", ends: 3)
                 try await run(lost[0], "rejoin")
-                try await allVote(cluster)
+                try await cluster.allVote()
                 try await cluster.commit(try chain.next(1))
                 try await survivor.kill()
                 try await cluster.commit(try chain.next(3))
@@ -58,7 +51,7 @@ extension Acceptance {
             settings.active = false
             try await withCluster(settings) { cluster in
                 try await cluster.start()
-                try await allVote(cluster)
+                try await cluster.allVote()
                 try await run(cluster.peers[0], "activate", "--force")
                 var chain = try Chain()
                 for peer in cluster.peers {
@@ -66,7 +59,7 @@ extension Acceptance {
                     try await peer.kill()
                     try peer.wipe()
                     try await peer.startAndServe()
-                    try await allVote(cluster)
+                    try await cluster.allVote()
                 }
                 try await cluster.commit(try chain.next(1))
                 try await run(cluster.peers[2], "member", "set", "1", "--site", "oslo", "--force")

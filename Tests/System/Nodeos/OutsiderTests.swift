@@ -2,7 +2,6 @@
 
 import Antelope
 import Foundation
-import Keys
 import Testing
 
 @testable import Harness
@@ -10,9 +9,6 @@ import Testing
 extension Guarded {
     /// What other nodes get from the gates. The checks use only what those nodes see.
     @Suite struct OutsiderTests {
-        /// More than the gate and the kernel buffer for one link, even after a minute of slow reading.
-        private static let (largeTransactions, largeSize) = (24, 400_000)
-
         /// In each round the leader's gate has a backlog for a slow node, and the leader is cut off at a random slot of its
         /// turn. A stranger sends the abandoned block without its signature. The node catches up after that height has
         /// become irreversible.
@@ -33,10 +29,10 @@ extension Guarded {
                     try #require(attempts > 0, "no block was abandoned")
                     attempts -= 1
                     let leader = try await chain.group.producer()
-                    let (slow, fast) = (try await watch(leader), try await watch(chain.group.others(than: leader)[0]))
+                    let (slow, fast) = (try await leader.watch(), try await chain.group.others(than: leader)[0].watch())
                     defer { for link in [slow, fast] { link.stop() } }
                     slow.set(isSlow: true)
-                    try await fillLinks(of: leader)
+                    try await leader.fillLinks()
                     guard let height = try await abandonBlock(of: leader, in: chain, by: network) else { continue }
                     missing -= 1
                     try await eventually("that height is irreversible", within: RivalChain.patience) {
@@ -72,30 +68,6 @@ extension Guarded {
             }
         }
 
-        /// nodeos relays blocks only to a node whose handshake named its head.
-        private func watch(_ machine: Machine) async throws -> LinkWatch {
-            try await value("a link gets blocks") {
-                let opening = try RawLink.handshake(try await machine.nodeos.info(), version: 1216)
-                let link = LinkWatch(port: machine.gatePort, opening: opening)
-                let goal = try await machine.nodeos.head().number + 5
-                try await eventually("the chain goes on") { try await machine.nodeos.head().number >= goal }
-                if link.seen.blocks.count >= 3 { return link }
-                link.stop()
-                return nil
-            }
-        }
-
-        private func fillLinks(of machine: Machine) async throws {
-            let tail = [UInt8](repeating: 0, count: Self.largeSize)
-            for _ in 0..<Self.largeTransactions {
-                try await eventually("nodeos takes a large transaction") {
-                    let transaction = try NewAccount.transaction(try await machine.nodeos.info(), tail: tail)
-                    try await machine.nodeos.ask("/v1/chain/send_transaction", transaction)
-                    return true
-                }
-            }
-        }
-
         /// Returns the height of the block that the leader has signed after it was cut off, or nil if the chain has
         /// that block after all.
         private func abandonBlock(of leader: Machine, in chain: RivalChain, by network: Network) async throws -> Int? {
@@ -114,14 +86,9 @@ extension Guarded {
                 let head = try await leader.nodeos.head()
                 return head.number > committed ? head : nil
             }
-            let json = try await leader.nodeos.ask("/v1/chain/get_raw_block", ["block_num_or_id": .string(head.id)])
-            let block = try SignedBlock(json: Array(json.line.utf8))
-            var forged = block.bytes
-            forged.replaceSubrange(block.header.packedSize..<block.header.packedSize + 66, with: Signature.zero.packed)
+            let forged = try await leader.nodeos.block(head.id).unsignedCopy
             try await chain.group.producer(among: chain.group.others(than: leader))
-            let stranger = try RawLink(port: leader.gatePort)
-            try stranger.send(try RawLink.handshake(try await chain.rival.info()) + RawLink.frame(7, forged))
-            _ = try stranger.isClosed(within: .milliseconds(200))
+            try await leader.receiveFromStranger([forged], claiming: try await chain.rival.info())
             let kept = try await value("the chain has that height") { try await chain.rival.id(at: head.number) }
             try network.join()
             return kept == head.id ? nil : head.number

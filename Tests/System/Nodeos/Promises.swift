@@ -28,9 +28,11 @@ final class Promises: Sendable {
     }
 
     private let machines: [Machine]
+    /// Then peers lack old blocks, and end their processes in order to rejoin.
+    private let hasSurvivors: Bool
     private let state = Mutex(State())
 
-    init(_ machines: [Machine]) { self.machines = machines }
+    init(_ machines: [Machine], hasSurvivors: Bool) { (self.machines, self.hasSurvivors) = (machines, hasSurvivors) }
 
     var kept: Int { state.withLock { $0.committed.count } }
 
@@ -98,8 +100,8 @@ final class Promises: Sendable {
             // Only a general error that has come twice ends the wait early, and the response then has it.
             let error = response.json?["error.details.refusal"]
             let hasGeneralError = error?["code"]?.int == 500 && error?["error.name"]?.string != "tx_duplicate"
-            if took < .milliseconds(timeout) - .milliseconds(5), !hasGeneralError {
-                violate("408 after \(took), not \(timeout) ms")
+            if took < .milliseconds(timeout) - .milliseconds(5), !hasGeneralError, !hasJustEnded(peer) {
+                violate("408 after \(took), not \(timeout) ms: \(response)")
             }
             _ = state.withLock { $0.open.insert(id) }
         // A number in `error.code` would make it a refusal.
@@ -107,6 +109,12 @@ final class Promises: Sendable {
         case 500: state.withLock { $0.refused[id] = response.text }
         default: violate("\(response)")
         }
+    }
+
+    /// A peer that ends answers its clients first.
+    private func hasJustEnded(_ peer: Peer) -> Bool {
+        hasSurvivors
+            && peer.log.split(separator: "\n").suffix(100).contains { $0.contains("starts again without data") }
     }
 
     private func violate(_ text: String) { state.withLock { $0.violation = Violation(description: text) } }
@@ -157,11 +165,11 @@ final class Promises: Sendable {
         for machine in chain.machines where machine.peer.runs {
             let document = try await machine.peer.get("/v1/prodha/transaction?id=\(id)").document()
             let reportedState = document["state"]?.string
-            let allowed = isInChain ? ["committed"] : ["expired", "unknown"]
+            let allowed = isInChain ? ["committed"] + (hasSurvivors ? ["unknown"] : []) : ["expired", "unknown"]
             guard let reportedState, allowed.contains(reportedState) else {
                 throw Violation(description: "peer \(machine.peer.id), in the chain \(isInChain): \(document)")
             }
-            if !isInChain {
+            if !isInChain, !hasSurvivors {
                 // The peer must report that it searched from the start of the chain.
                 guard document["not_in_blocks.from"]?.int ?? 99 <= 2, document["not_in_blocks.to"]?.int ?? 0 > 2 else {
                     throw Violation(description: "peer \(machine.peer.id) does not say where it looked: \(document)")
@@ -173,11 +181,12 @@ final class Promises: Sendable {
 
 /// Runs `test` on a guarded chain while clients submit transactions, and then checks the answers that they got.
 func withPromises(
+    _ settings: GroupSettings = GroupSettings(), hasSurvivors: Bool = false,
     environment: (Peer) -> [String: String] = { _ in [:] }, prepare: (GuardedChain) async throws -> Void = { _ in },
     _ test: (GuardedChain) async throws -> Void
 ) async throws {
-    try await withGuardedChain(environment: environment, prepare: prepare) { chain in
-        let promises = Promises(chain.machines)
+    try await withGuardedChain(settings, environment: environment, prepare: prepare) { chain in
+        let promises = Promises(chain.machines, hasSurvivors: hasSurvivors)
         try await alongside(promises.run, stop: promises.stop) {
             try await eventually("transactions are committed") { promises.kept > 20 }
             try await test(chain)

@@ -14,12 +14,6 @@ extension Guarded {
             var client: Task<Response, any Error>
         }
 
-        /// The lease is long enough for the leader to sign a block after it is cut off.
-        private static let settings = GroupSettings(keys: [
-            "leadership_expiry_ms": 1400, "election_timeout_lower_bound_ms": 1000,
-            "election_timeout_upper_bound_ms": 2000,
-        ])
-
         /// Stops the followers, and repeats that until the leader's uncommitted block has the client's transaction.
         private func strand(_ chain: GuardedChain, _ network: Network) async throws -> Stranded {
             try await value("the leader abandons a block with the client's transaction", within: .seconds(180)) {
@@ -56,7 +50,7 @@ extension Guarded {
             defer { relay.stop() }
             var network: Network?
             func prepare(_ chain: GuardedChain) throws { network = try Network(chain.cluster, through: relay) }
-            try await withGuardedChain(Self.settings, mayFork: true, prepare: prepare) { chain in
+            try await withGuardedChain(.longLease, mayFork: true, prepare: prepare) { chain in
                 let stranded = try await strand(chain, try #require(network))
                 defer { stranded.client.cancel() }
                 let others = chain.others(than: stranded.survivor)
@@ -65,10 +59,7 @@ extension Guarded {
                     try await chain.advances()
                 }
                 for other in others { try await other.kill(.both) }
-                let peer = stranded.survivor.peer
-                try await eventually("the peer goes on alone") {
-                    try await peer.post("/v1/prodha/survive", ["id": .int(peer.id)]).status == 200
-                }
+                try await stranded.survivor.peer.survive()
                 try await showsNothing(of: stranded, chain)
                 try await test(chain, stranded)
                 try chain.watch.check()
@@ -90,17 +81,9 @@ extension Guarded {
             }
         }
 
-        private func activate(_ peer: Peer, _ chain: GuardedChain) async throws {
-            try await eventually("the region is activated", within: .seconds(60)) {
-                let arguments = ["activate", "--force", "--yes", "--config", peer.configurationFile.path]
-                return try await Program.run(arguments, in: peer.directory, within: .seconds(60)).ending == .exit(0)
-            }
-            try await chain.advances()
-        }
-
         @Test(arguments: [true, false]) func aWaitingClientLearnsOnlyOfABlockOfTheChain(othersGoOn: Bool) async throws {
             try await withStrandedClient(othersGoOn: othersGoOn) { chain, stranded in
-                try await activate(stranded.survivor.peer, chain)
+                try await chain.activate(at: stranded.survivor.peer)
                 let isKept = try await chain.outside.id(at: stranded.block.number) == stranded.block.id
                 #expect(isKept == !othersGoOn)
                 // The lost peers may have got the transaction over p2p. Then the client waits until its peer ends.
@@ -121,7 +104,7 @@ extension Guarded {
                 try await stranded.survivor.kill(.prodha)
                 try await stranded.survivor.restart(.prodha)
                 try await showsNothing(of: stranded, chain)
-                try await activate(stranded.survivor.peer, chain)
+                try await chain.activate(at: stranded.survivor.peer)
                 #expect(try await chain.outside.id(at: stranded.block.number) == stranded.block.id)
             }
         }

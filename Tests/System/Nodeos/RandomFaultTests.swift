@@ -1,0 +1,129 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Foundation
+import NodeosFaults
+import Testing
+
+import struct Raft.SplitMix64
+
+@testable import Harness
+
+extension Guarded {
+    /// Faults of all kinds at once. Clients wait at every peer, and nodeos answers with errors. In each round the leader's gate
+    /// has a backlog, the leader is cut off with a block, and a stranger sends false copies.
+    @Suite struct RandomFaultTests {
+        /// `PRODHA_SEED` chooses other rounds. It does not repeat the errors or the peers' reactions.
+        @Test func outsideNodesAndClientsSeeOneChain() async throws {
+            let seed = ProcessInfo.processInfo.environment["PRODHA_SEED"].flatMap(UInt64.init) ?? 1
+            let (relay, errors) = (try Relay(), ErrorProxies(oneIn: 10))
+            defer {
+                relay.stop()
+                errors.stop()
+            }
+            var network: Network?
+            func prepare(_ chain: GuardedChain) throws {
+                network = try Network(chain.cluster, through: relay)
+                try errors.insert(into: chain)
+            }
+            try await withPromises(.longLease, hasSurvivors: true, prepare: prepare) { chain in
+                var run = RandomFaults(chain: chain, network: try #require(network), random: SplitMix64(seed: seed))
+                for _ in 0..<longRounds {
+                    for ending in RandomFaults.Ending.allCases.shuffled(using: &run.random) {
+                        try await run.play(ending)
+                    }
+                }
+                try await errors.allHaveCome()
+            }
+        }
+    }
+}
+
+private struct RandomFaults {
+    /// What follows when the leader has been cut off.
+    enum Ending: CaseIterable {
+        case leaderReturns
+        case leaderSurvives
+        /// The others have made blocks in the place of its last one.
+        case replacedLeaderSurvives
+        case followerSurvives
+    }
+
+    let chain: GuardedChain
+    let network: Network
+    var random: SplitMix64
+
+    mutating func play(_ ending: Ending) async throws {
+        print("random faults: \(ending)")
+        let leader = try await chain.producer()
+        let others = chain.others(than: leader).shuffled(using: &random)
+        let links = [try await leader.watch(), try await others[0].watch()]
+        defer { for link in links { link.stop() } }
+        links[0].set(isSlow: true)
+        try await leader.fillLinks()
+        try await chain.advances(by: .random(in: 2...5, using: &random))
+        if ending == .leaderSurvives { for other in others { other.send(SIGSTOP, to: .prodha) } }
+        network.separate([leader.peer], by: .drop)
+        try await eventually("the leader steps down") { try await leader.peer.leaderID() < 0 }
+        // The survivor's nodeos needs two blocks to leave its own: see Documentation/survivor.md.
+        if ending != .leaderSurvives { try await chain.advances(by: .random(in: 3...6, using: &random)) }
+        try await sendFalseCopies()
+        switch ending {
+        case .leaderReturns: try network.join()
+        case .leaderSurvives, .replacedLeaderSurvives: try await letSurvive(leader)
+        case .followerSurvives: try await letSurvive(others[0])
+        }
+        try await chain.settles()
+        try await check(links)
+    }
+
+    /// Each gate gets its nodeos's head without the signature, and the chain's head with other contents.
+    private mutating func sendFalseCopies() async throws {
+        let info = try await chain.outside.info()
+        let real = try await chain.outside.block(try #require(info["head_block_id"]?.string)).bytes
+        for machine in chain.machines where machine.peer.runs {
+            let forged = try await machine.nodeos.block(try await machine.nodeos.head().id).unsignedCopy
+            let altered = Alteration.allCases.randomElement(using: &random)?.apply(to: real)
+            for copy in [forged, altered].compactMap(\.self) {
+                try await machine.receiveFromStranger([copy], claiming: info)
+            }
+        }
+    }
+
+    private mutating func letSurvive(_ survivor: Machine) async throws {
+        let lost = chain.others(than: survivor).shuffled(using: &random)
+        for machine in lost { try await machine.kill(.prodha) }
+        try network.join()
+        try await survivor.peer.survive()
+        if Int.random(in: 0..<3, using: &random) == 0 {
+            try await survivor.kill(.prodha)
+            try await survivor.restart(.prodha)
+        }
+        try await sendFalseCopies()
+        try await chain.activate(at: survivor.peer)
+        for machine in lost {
+            try await machine.restart(.prodha)
+            try await eventually("peer \(machine.peer.id) rejoins") {
+                try await machine.peer.post("/v1/prodha/rejoin", ["id": .int(machine.peer.id)]).status == 200
+            }
+        }
+        try await chain.cluster.allVote()
+    }
+
+    /// Whatever a link was sent or told of is in the outside node's chain.
+    private func check(_ links: [LinkWatch]) async throws {
+        let goal = try await chain.outside.head().number
+        for link in links {
+            link.set(isSlow: false)
+            try await eventually("the link has caught up, or has ended") {
+                link.seen.hasEnded || link.seen.blocks.contains { $0.number >= goal }
+            }
+        }
+        for id in Set(links.flatMap { $0.seen.blocks.map(\.id) + $0.seen.named }) {
+            let kept = try await value("the chain has that height") {
+                try await chain.outside.id(at: Int(id.blockNumber))
+            }
+            #expect(kept == id.hex, "a node has got a rival of block \(id.blockNumber)")
+        }
+    }
+}
