@@ -41,7 +41,9 @@ public struct Branch: Sendable {
         let (own, parent) = (try id(block.number), try id(below))
         if own != block.id { givenFrom = min(givenFrom ?? .max, block.number) }
         if own == block.id || parent == block.previous { return min(lost ?? .max, block.number) }
-        if let lost, lost <= block.number { return lost }
+        // The other region may have been rebased below the recorded fork since.
+        let firstKnownRival = parent == nil ? block.number : below
+        if let lost, lost <= firstKnownRival { return lost }
         // The base is on another branch, and nobody knows where that branch begins.
         return 0
     }

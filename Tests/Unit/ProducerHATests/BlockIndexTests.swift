@@ -147,6 +147,7 @@ import Vocabulary
             #expect(try isKept(base, lostFrom: numbers[2]) == numbers.dropLast(4))
         }
         #expect(try isKept(block(on: fourth, 93), lostFrom: numbers[5]) == [])
+        #expect(try isKept(block(on: fourth, 93), lostFrom: numbers[4]) == [], "its parent is a rival, too")
         // With a base further up, the blocks in between are unknown.
         let seventh = try Chain.ref(block(on: sixth, 95))
         #expect(try isKept(block(on: seventh, 96)) == [])
