@@ -347,6 +347,7 @@ public struct Replica: Sendable {
         let (applied, isProvisional) = applyToState(entry, isFromPresentLeader: isFromPresentLeader, at: now)
         if entry.kind == .operation || entry.kind == .members { setPriority() }
         if entry.kind == .region { flags.follow(state) }
+        returnCheck.follow(state)
         if entry.kind == .operation || entry.kind == .region, currentAt != nil { regions.forgetStart() }
         if entry.kind == .block, applied == .accepted, isFromPresentLeader {
             producesSince = state.region.activatedEpoch
@@ -428,6 +429,7 @@ public struct Replica: Sendable {
             impossible("the leader's snapshot at \(snapshot.index) is of a kind this version does not know")
         }
         state = restored
+        returnCheck.follow(state)
         flags.follow(state)
         setPriority()
         snapshotIndex = snapshot.index

@@ -17,20 +17,13 @@ public struct ReturnCheck: Sendable {
     public struct Return: Hashable, Sendable {
         /// When the attempts to reach absent members began.
         public var at: Instant
-        /// The region's `activatedEpoch`.
-        var activation: UInt64
-        /// The entry that has made the group's last block.
-        var lastBlockAt: LogIndex?
         /// The height of the group's last block at that time.
         public var height: UInt32
-
-        /// Whoever activates the region with a base vouches that nobody else produces. A rollback has none.
-        func concerns(_ state: GroupState) -> Bool {
-            activation == state.region.activatedEpoch || lastBlockAt == state.lastBlock?.index
-        }
     }
 
     public private(set) var latest: Return?
+    /// The region's `activatedEpoch`, or nil once somebody has vouched that nobody else produces.
+    private var activation: UInt64?
     /// The voters that have not been heard since the return.
     private var unheard: Set<PeerID> = []
     /// Those of them that no attempt has failed to reach yet.
@@ -49,10 +42,16 @@ public struct ReturnCheck: Sendable {
         self = ReturnCheck()
         self.logEnd = logEnd
         guard state.region.activity == .active || state.region.openSwitch != nil else { return }
-        latest = Return(
-            at: now, activation: state.region.activatedEpoch, lastBlockAt: state.lastBlock?.index,
-            height: state.lastBlock?.block.number ?? 0)
+        latest = Return(at: now, height: state.lastBlock?.block.number ?? 0)
+        activation = state.region.activatedEpoch
         (unheard, unasked, returnedAt) = (Set(others), Set(others), isFirst ? nil : now)
+    }
+
+    /// Whoever activates the region with a base vouches for it. A rollback has none.
+    mutating func follow(_ state: GroupState) {
+        guard activation != nil, activation != state.region.activatedEpoch else { return }
+        let hasBase = state.lastBlock?.index ?? 0 >= state.region.activatedAt
+        activation = hasBase ? nil : state.region.activatedEpoch
     }
 
     mutating func heard(_ peer: PeerID) {
@@ -84,7 +83,7 @@ public struct ReturnCheck: Sendable {
     public mutating func listened() { hasListened = true }
 
     fileprivate func absent(_ state: GroupState, voters: [PeerID]) -> [PeerID] {
-        guard !unheard.isEmpty, state.region.activity == .active, latest?.concerns(state) == true
+        guard !unheard.isEmpty, state.region.activity == .active, activation != nil
         else { return [] }
         return voters.filter(unheard.contains)
     }
@@ -117,7 +116,7 @@ extension Replica {
 
     /// A block since the return shows that a leader has made the check.
     public var mayHaveSurvivor: Bool {
-        let isProducing = producesSince == state.region.activatedEpoch && returnCheck.hasNewBlock
+        let isProducing = producesSince != nil && returnCheck.hasNewBlock
         return !isProducing && !possibleSurvivors.isEmpty
     }
 }

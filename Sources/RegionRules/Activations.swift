@@ -61,6 +61,7 @@ extension RegionRules {
         }
         var change = change
         if let base {
+            try requireEndOfSurvivorCheck()
             let (bytes, header) = try parseBase(base)
             try requireContinuation(from: header)
             // A base ends the doubt about a late block, and a switch has not asked whether the chain has that.

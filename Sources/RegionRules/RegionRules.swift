@@ -149,7 +149,7 @@ package struct RegionRules {
         guard region.epoch > 0 else { throw .objection(.busy, "the group has not begun yet") }
     }
 
-    private func requireEndOfSurvivorCheck() throws(Refusal) {
+    func requireEndOfSurvivorCheck() throws(Refusal) {
         guard replica.keepsSwitchWaiting(at: now) else { return }
         throw .objection(
             .busy,

@@ -71,6 +71,8 @@ import Vocabulary
     @Test func anOpenSwitchWaitsForThatCheck() throws {
         let trio = try returnedDuringSwitch()
         #expect(send(Self.stop, to: trio) == .busy)
+        let base = Hex.encode(try Chain.block(on: nil, slot: 1))
+        #expect(send(.state(.activate, RegionRequest(base: base, switch: "s", renew: true)), to: trio) == .busy)
         trio.replicas[0].returnCheck.listened()
         #expect(send(Self.stop, to: trio) == .done)
     }
@@ -92,6 +94,17 @@ import Vocabulary
         #expect(trio.obstacle(0) == .askingMembers && trio.replicas[0].listensToChain(at: trio.now))
         trio.replicas[0].returnCheck.listened()
         #expect(trio.obstacle(0) == nil)
+    }
+
+    /// Among other producers, a survivor shows only in its turn.
+    @Test func absentPeersStayPossibleSurvivorsThroughBlocksAndARollback() throws {
+        let trio = try returnedDuringSwitch()
+        trio.replicas[0].returnCheck.listened()
+        for slot: UInt32 in [2, 3] {
+            _ = try trio.answer(to: Chain.block(on: trio.replicas[0].state.head?.block, slot: slot), at: 0)
+            #expect(send(Self.restart, to: trio) == .done)
+            #expect(trio.replicas[0].possibleSurvivors == [PeerID(2)] && !trio.replicas[0].mayHaveSurvivor)
+        }
     }
 
     @Test(arguments: [RegionCall.Verb.pause, .deactivate])
