@@ -58,7 +58,9 @@ final class Promises: Sendable {
                 try await handIn(transaction, at: machine.peer)
             } catch {
                 // The peer is dead.
-                try? await Task.sleep(for: .milliseconds(50))
+                repeat {
+                    try? await Task.sleep(for: .milliseconds(50))
+                } while !machine.peer.runs && !state.withLock({ $0.stops }) && !Task.isCancelled
             }
             info = nil
         }
