@@ -22,7 +22,7 @@ public struct ReturnCheck: Sendable {
     }
 
     public private(set) var latest: Return?
-    /// The region's `activatedEpoch`, or nil once somebody has vouched that nobody else produces.
+    /// The region's `activatedEpoch`. Nil without a return, and once somebody has vouched that nobody else produces.
     private var activation: UInt64?
     /// The voters that have not been heard since the return.
     private var unheard: Set<PeerID> = []
@@ -47,7 +47,8 @@ public struct ReturnCheck: Sendable {
         (unheard, unasked, returnedAt) = (Set(others), Set(others), isFirst ? nil : now)
     }
 
-    /// Whoever activates the region with a base vouches for it. A rollback has none.
+    /// Whoever activates the region with a base vouches for it. A rollback has none. In a snapshot, a later block looks
+    /// like a base; but it also shows that a leader has made the check.
     mutating func follow(_ state: GroupState) {
         guard activation != nil, activation != state.region.activatedEpoch else { return }
         let hasBase = state.lastBlock?.index ?? 0 >= state.region.activatedAt
