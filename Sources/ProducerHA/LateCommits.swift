@@ -45,9 +45,7 @@ struct ReleaseQueue: Sendable {
 extension Replica {
     /// Whether another region has gone on without the log's block of this height, or may have.
     public func mayHaveLost(height: UInt32) -> Bool {
-        guard let superseded = state.region.superseded else { return false }
-        guard let fork = superseded.by.inherited, blocks.contains(fork) else { return height >= superseded.lostFrom }
-        return height > fork.blockNumber
+        state.region.superseded?.mayCover(height: height, logHas: blocks.contains) ?? false
     }
 
     /// Whether the log's block of this height, if it has one, may be called committed.

@@ -41,6 +41,13 @@ public struct RegionState: Hashable, Sendable {
         public var head: BlockID?
         /// Unix milliseconds, by the clock of the peer that wrote the entry.
         public var at: Int64
+
+        /// Whether the loss may include the log's block of this height. If the log has the block from which the other
+        /// region continued, that block and all below it belong to the chain.
+        public func mayCover(height: UInt32, logHas: (BlockID) -> Bool) -> Bool {
+            guard let fork = by.inherited, logHas(fork) else { return height >= lostFrom }
+            return height > fork.blockNumber
+        }
     }
 
     /// The height from which this region's blocks may be orphaned after `superseder` took over. The fork point that it

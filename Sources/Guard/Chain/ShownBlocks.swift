@@ -26,10 +26,8 @@ extension NodeosGuard {
     /// - Parameter producer: nil if it is not known.
     package func mayShow(_ id: BlockID, madeBy producer: Name?, at slot: BlockTimestamp?, _ facts: Facts) -> Bool {
         let state = facts.state
-        let height = height(of: id, facts)
         return ShownBlock(
-            isCommitted: committedIDs[id.blockNumber] == id && ![.orphaned, .maybeOrphaned].contains(height)
-                && !facts.replica.mayHaveLost(height: id.blockNumber),
+            isCommitted: height(of: id, facts) == .committed(id),
             // The first block of a chain has no producer.
             isPublic: id.blockNumber == 1 || producer.map { !producers.contains($0) } == true
                 || publicBlocks.isInChain(id),

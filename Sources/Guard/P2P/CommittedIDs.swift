@@ -51,10 +51,12 @@ package struct CommittedIDs {
         let number = id.blockNumber
         guard let head = state.head?.block, number <= head.number else { return .aboveTheHead }
         if let superseded = state.region.superseded {
-            // With several producers, the chain may contain blocks that only this region had.
-            guard ofAllProducers, number >= firstLost(superseded), id != superseded.by.inherited else {
-                return .belowTheLog
+            // The log must prove the blocks that both regions have, because a nodeos with lost blocks cannot.
+            guard superseded.mayCover(height: number, logHas: { self[$0.blockNumber] == $0 }) else {
+                return self[number] == id ? .committed(id) : .belowTheLog
             }
+            // With several producers, the chain may contain blocks that only this region had.
+            guard ofAllProducers, id != superseded.by.inherited else { return .belowTheLog }
             guard let own = self[number] else { return .maybeOrphaned }
             guard own == id else { return .belowTheLog }
             // A region that continued from above this one's blocks may have all of them.
@@ -66,12 +68,5 @@ package struct CommittedIDs {
         // Another region may have replaced a block below the base, so that one must not bar its rival.
         let isBelowBase = number < state.region.base?.blockNumber ?? 0 && state.region.activatedEpoch > 1
         return own != id && isBelowBase ? .belowTheLog : .committed(own)
-    }
-
-    /// If this region has the block from which the other region continued, that block and all below it belong to the
-    /// chain.
-    private func firstLost(_ superseded: RegionState.Superseded) -> UInt32 {
-        guard let fork = superseded.by.inherited, self[fork.blockNumber] == fork else { return superseded.lostFrom }
-        return fork.blockNumber
     }
 }

@@ -112,11 +112,11 @@ import Vocabulary
             let own = try log.own(number)
             // A fork point above the head does not show that any block is lost.
             let lost: P2PHeight = base == 195 ? .maybeOrphaned : .orphaned
-            #expect(log.height(own) == (number < first ? .belowTheLog : lost), "height \(number)")
+            #expect(log.height(own) == (number < first ? .committed(own) : lost), "height \(number)")
             // Other blocks at the same heights are not orphaned.
             if number > 100 { #expect(log.height(try other(number)) == .belowTheLog) }
             // With several producers, the chain may have adopted this region's blocks.
-            #expect(log.height(own, ofAllProducers: false) == .belowTheLog)
+            #expect(log.height(own, ofAllProducers: false) == (number < first ? .committed(own) : .belowTheLog))
         }
         // Once a block has left the log, it is unknown whether it was orphaned.
         log.ids.removeAll()
@@ -134,7 +134,8 @@ import Vocabulary
         for number in UInt32(90)...120 {
             let isLost = number > (isForkKnown ? 100 : 90)
             let lost: P2PHeight = isForkKnown ? .orphaned : .maybeOrphaned
-            #expect(log.height(try log.own(number)) == (isLost ? lost : .belowTheLog), "height \(number)")
+            let own = try log.own(number)
+            #expect(log.height(own) == (isLost ? lost : .committed(own)), "height \(number)")
         }
         try log.change(.active, base: .other(310))
         for number in [101, 120] as [UInt32] { #expect(log.height(try log.own(number)) == .belowTheLog) }
@@ -190,7 +191,7 @@ import Vocabulary
         try hadStopped ? log.orphan(fork: fork) : log.supersede(fork: fork)
         for number in UInt32(105)...110 {
             let own = try log.own(number)
-            #expect(log.height(own) == (number > 105 ? .orphaned : .belowTheLog), "height \(number)")
+            #expect(log.height(own) == (number > 105 ? .orphaned : .committed(own)), "height \(number)")
         }
         try log.change(activity, base: .other(base))
         #expect(log.height(try other(base)) == .committed(try other(base)))

@@ -41,7 +41,8 @@ import Testing
         let block = BlockRef(try BlockHeader(parsingPrefixOf: bytes))
         let isShown = { peer.value.mayShow(block.id, madeBy: block.producer, at: block.slot, peer.facts) }
         #expect(!isShown())
-        let entry = Entry(index: 2, term: 1, kind: .block, payload: bytes)
+        let entry = Entry(index: peer.groupState.index + 1, term: 1, kind: .block, payload: bytes)
+        try #require(peer.groupState.apply(entry) == .accepted)
         _ = peer.value.step(.group(.replica(.applied(entry, .accepted, block))), peer.facts)
         #expect(isShown())
     }

@@ -161,6 +161,18 @@ import Testing
         #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
     }
 
+    @Test func aNodeosWithLostBlocksStillServesTheLogUpToTheFork() throws {
+        let blocks = try chain(94...99)
+        for block in blocks { peer.value.committedIDs.insert(block.id) }
+        let west = RegionReport(
+            name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true, inherited: blocks[2].id)
+        (peer.groupState.region.epoch, peer.groupState.region.activity) = (2, .standby)
+        peer.groupState.region.superseded = .init(by: west, lostFrom: 2, head: head, at: 0)
+        peer.nodeosStatus.irreversible = blocks[5].id
+        let ticket = peer.submit(outgoing: blocks)
+        #expect(peer.advanceProofs() == [.judged(ticket, [.pass, .pass, .pass, .hold, .hold, .hold])])
+    }
+
     @Test(arguments: [false, true], [false, true])
     func aNodeosThatMayRestOnLostBlocksProvesNothing(isRebased: Bool, isAmongOthers: Bool) throws {
         if isAmongOthers { beAmongOthers() }
