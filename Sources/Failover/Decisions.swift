@@ -179,7 +179,7 @@ extension RegionSwitch {
             return send(
                 .activate, .to,
                 .activate(
-                    expects: record.toExpects, epoch: SwitchLimits.forcedEpoch(above: highest),
+                    expects: record.toExpects, epoch: SwitchLimits.forcedEpoch(above: highest, at: timeOfDay),
                     base: forcedBase ?? lastBlock, force: true, switchID: record.id))
         case .back:
             if !isBegun || hasOtherSwitch(to) { return .end(.refused(why: reason ?? "")) }

@@ -32,6 +32,8 @@ public struct RegionSwitch: Sendable {
     let forcedBase: BlockReference?
     /// The highest epoch known of any region.
     var highest: UInt64
+    /// When this engine was started, in milliseconds since 1970.
+    let timeOfDay: Int64
     /// Why a region's current state is unknown: it did not answer, or its answer was stale.
     var silence: [Side: String] = [:]
     /// The regions in which the switch was seen open.
@@ -65,12 +67,13 @@ public struct RegionSwitch: Sendable {
     /// - Parameter known: the highest known epoch of any region.
     public init(
         _ record: SwitchRecord, goal: Goal = .forward, fromIsLost: Bool = false, known: UInt64 = 0,
-        forcedBase: BlockReference? = nil
+        forcedBase: BlockReference? = nil, timeOfDay: Int64
     ) {
         self.record = record
         self.goal = goal
         self.fromIsLost = fromIsLost || record.kind == .forced
         self.forcedBase = forcedBase
+        self.timeOfDay = timeOfDay
         highest = max(known, record.fromExpects, record.toExpects)
         if goal == .back { reason = "the operator asked for it" }
     }

@@ -24,7 +24,7 @@ public enum RegionActivity: Word {
     }
 }
 
-/// A forced switch jumps to the next multiple of this, which no planned step of the lost region can exceed.
+/// A forced switch jumps to a higher multiple of this, which no planned step of the lost region can exceed.
 public let forcedEpochs: UInt64 = 1_000_000
 
 /// Identifies a block by its height and id.

@@ -30,7 +30,7 @@ extension FailoverRunner {
     /// Resolves a tie between two active regions by reactivating this one at a higher epoch. The other region stops
     /// when it hears of that. No switch is opened, because the one entry records everything.
     private func breakTie(_ job: SwitchJob, _ region: RegionView) -> FailoverOutcome {
-        let epoch = SwitchLimits.forcedEpoch(above: job.highestEpoch)
+        let epoch = SwitchLimits.forcedEpoch(above: job.highestEpoch, at: timing.timeOfDay())
         let ended = retry(
             on: Endpoints.activate, as: "\(job.record.id)/activate", in: region, within: Step.activate.limitMS,
             isDone: { $0.state == .active && $0.activatedEpoch ?? 0 > job.highestEpoch },

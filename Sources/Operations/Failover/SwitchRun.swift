@@ -1,17 +1,21 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Failover
+import Vocabulary
 
-/// A monotonic clock in milliseconds, which tests replace.
+/// The clocks, in milliseconds, which tests replace.
 struct Timing {
+    /// Monotonic.
     var now: () -> Int64
+    /// Since 1970.
+    var timeOfDay: () -> Int64
     var pause: (_ milliseconds: Int64) -> Void
 
     static var real: Timing {
         let clock = ContinuousClock()
         let start = clock.now
         return Timing(
-            now: { Int64(Milliseconds(clock.now - start).value) },
+            now: { Int64(Milliseconds(clock.now - start).value) }, timeOfDay: { UTCInstant.now.unixMilliseconds },
             pause: { Pause.until(clock.now + .milliseconds($0)) })
     }
 }
@@ -63,7 +67,7 @@ final class SwitchRun {
         self.runner = runner
         engine = RegionSwitch(
             job.record, goal: job.goal, fromIsLost: job.fromIsLost, known: job.highestEpoch,
-            forcedBase: job.base?.reference)
+            forcedBase: job.base?.reference, timeOfDay: runner.timing.timeOfDay())
         var groups: [Side: RegionGroup] = [:]
         groups[.to] = job.regions.first { $0.name == job.record.to }.map(runner.group)
         if !engine.fromIsLost { groups[.from] = job.regions.first { $0.name == job.record.from }.map(runner.group) }

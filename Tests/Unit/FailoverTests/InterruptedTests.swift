@@ -19,7 +19,7 @@ private struct Interruption: CustomStringConvertible {
 /// Switches whose only fault is that the command is killed.
 struct InterruptedTests {
     private static func engine(_ record: SwitchRecord, _ goal: Goal) -> RegionSwitch {
-        RegionSwitch(record, goal: goal)
+        RegionSwitch(record, goal: goal, timeOfDay: 0)
     }
 
     /// Runs an engine to its end, or to its interruption. nil: it was interrupted.

@@ -83,7 +83,7 @@ struct RandomRun {
         started += 1
         commands.append(
             Command(
-                name: "engine \(started)", engine: RegionSwitch(record, goal: goal, fromIsLost: lost),
+                name: "engine \(started)", engine: RegionSwitch(record, goal: goal, fromIsLost: lost, timeOfDay: 0),
                 lives: isQuiet || !dice.percent(50) ? .max : Int.random(in: 1...9, using: &dice)))
     }
 

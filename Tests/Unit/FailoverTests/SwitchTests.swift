@@ -17,7 +17,8 @@ private struct Stage {
     var arrives: (SwitchRequest) -> Bool = { _ in true }
 
     init(_ kind: SwitchKind = .planned, goal: Goal = .forward, known: UInt64 = 0) {
-        engine = RegionSwitch(world.newRecord("s", from: "east", to: "west", kind: kind), goal: goal, known: known)
+        engine = RegionSwitch(
+            world.newRecord("s", from: "east", to: "west", kind: kind), goal: goal, known: known, timeOfDay: 0)
     }
 
     /// Runs the engine until it ends or `stop` returns true.
@@ -45,6 +46,14 @@ private struct Stage {
 private func fail(_ what: String) { Issue.record("\(what)") }
 
 struct SwitchTests {
+    @Test func theLaterOfTwoForcedSwitchesWinsAlthoughItKnowsNothingOfTheOther() {
+        let earlier = SwitchLimits.forcedEpoch(above: 2_000_007, at: 1_800_000_000_999)
+        #expect(earlier == 1_800_000_001_000_000)
+        #expect(SwitchLimits.forcedEpoch(above: 1, at: 1_800_000_001_000) == earlier + 1_000_000)
+        // A clock that is behind does not undercut a known epoch.
+        #expect(SwitchLimits.forcedEpoch(above: earlier + 3, at: -1) == earlier + 1_000_000)
+    }
+
     @Test(arguments: [SwitchKind.planned, .forced])
     func theStepsFollowThePlan(_ kind: SwitchKind) {
         var stage = Stage(kind)
@@ -194,7 +203,7 @@ struct SwitchTests {
         #expect(stage.world.active.isEmpty && stage.world.east.activity == .activating)
         var later = Stage(goal: .back)
         later.world = stage.world
-        later.engine = RegionSwitch(stage.engine.record, goal: .back)
+        later.engine = RegionSwitch(stage.engine.record, goal: .back, timeOfDay: 0)
         guard case .rolledBack? = later.run() else { return fail("not rolled back") }
         #expect(later.world.active == ["east"])
     }
@@ -359,7 +368,7 @@ struct SwitchTests {
         _ = stage.run { $0.world.east.activity == .standby }
         let old = stage.world.facts("east")
         _ = stage.run { $0.world.west.activity == .active }
-        stage.engine = RegionSwitch(stage.engine.record)
+        stage.engine = RegionSwitch(stage.engine.record, timeOfDay: 0)
         var isOld = true
         stage.from = { .facts(isOld ? old : $0) }
         stage.arrives = { _ in

@@ -34,7 +34,7 @@ struct Operator: Sendable {
                     progress: { line in told.withLockedValue { $0.append(line) } },
                     ask: typed == nil ? nil : { _ in answers.isEmpty ? nil : answers.removeFirst() })
                 runner.limits = .init(lookMS: 2_000, answerMS: 60)
-                runner.timing = Timing(now: { time }, pause: { time += 5 * $0 })
+                runner.timing = Timing(now: { time }, timeOfDay: { 1_800_000_000_500 }, pause: { time += 5 * $0 })
                 continuation.resume(returning: runner.run(request))
             }
         }
@@ -508,7 +508,7 @@ extension LoggedBlock {
         fakes.change { $0.regions["east"]?.isSilent = true }
         let outcome = try await Operator(fakes)(forced)
         #expect(outcome.kind == .done, "\(outcome.message)")
-        #expect(fakes.world.changes == ["west active 1000000"])
+        #expect(fakes.world.changes == ["west active 1800000001000000"])
         #expect(fakes["west"].base?.number == 1001, "the block that west had heard of")
         let known = try #require(fakes["west"].givenUp?.known)
         #expect(fakes["west"].givenUp?.region == "east" && known.block.blockNum == 1001 && known.toldBy == 2)
@@ -531,7 +531,7 @@ extension LoggedBlock {
             let outcome = try await Operator(fakes)(forced)
             #expect(outcome.kind == .done, "\(number): \(outcome.message)")
             #expect(fakes["west"].standing == .active && fakes["west"].openSwitch == nil)
-            #expect(fakes["west"].activatedEpoch == 1_000_000)
+            #expect(fakes["west"].activatedEpoch == 1_800_000_001_000_000)
             // East returns, still with the switch in its log.
             fakes.change { $0.regions["east"]?.isSilent = false }
             let closed = try await Operator(fakes)(resume)
@@ -575,7 +575,7 @@ extension LoggedBlock {
         }
         let outcome = try await Operator(fakes)(forced)
         #expect(outcome.kind == .done, "\(outcome.message) \(fakes.world.changes)")
-        #expect(fakes["west"].activatedEpoch == 1_000_000 && fakes["west"].openSwitch == nil)
+        #expect(fakes["west"].activatedEpoch == 1_800_000_001_000_000 && fakes["west"].openSwitch == nil)
         #expect(fakes["west"].ended.map(\.result) == [.rolledBack, .done])
     }
 
@@ -592,8 +592,8 @@ extension LoggedBlock {
         }
         let outcome = try await Operator(fakes)(forced)
         #expect(
-            outcome.kind == .done && outcome.message.contains("active since epoch 1000000"),
+            outcome.kind == .done && outcome.message.contains("active since epoch 1800000001000000"),
             "\(outcome.message)")
-        #expect(fakes.world.changes == ["west active 1000000"])
+        #expect(fakes.world.changes == ["west active 1800000001000000"])
     }
 }
