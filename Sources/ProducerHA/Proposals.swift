@@ -219,7 +219,7 @@ extension Replica {
         let wouldBeSuperseded = options.startsActive && reports.contains { $0.activatedEpoch > 0 }
         // A higher epoch wins, so it must not be taken while another region produces, or has blocks that this one lacks.
         let othersStandBy =
-            regions.objection(toActivating: RegionState(), at: now) == nil
+            regions.objection(toActivating: GroupState(), at: now) == nil
             && reports.allSatisfy { $0.activity == .standby }
         let hasAllBlocks = reports.allSatisfy { $0.head?.blockNumber ?? 0 <= base }
         guard wouldBeSuperseded, othersStandBy, hasAllBlocks else { return 1 }

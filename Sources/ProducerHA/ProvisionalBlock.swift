@@ -42,6 +42,9 @@ extension GroupState {
         if case .lateCommit(let first) = doubt?.origin { first - 1 } else { index }
     }
 
+    /// The provisional block was committed late. Any base ends the doubt about it.
+    public var hasLateBlock: Bool { lastShownIndex < index }
+
     /// The state with the provisional block as its head. Entries are applied to this form, which is also the one that
     /// older versions have, so all peers and versions accept the same entries.
     var settled: GroupState {

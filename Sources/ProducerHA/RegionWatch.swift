@@ -175,9 +175,12 @@ public struct RegionWatch: Sendable {
         /// Whether that region is active is not known.
         case isSilent(region: String)
         case isActive(region: String, epoch: UInt64)
+        /// A base would make the late block a committed one, and nothing has shown that the chain has it.
+        case hasLateBlock
     }
 
-    public func objection(toActivating region: RegionState, at now: Instant) -> Objection? {
+    public func objection(toActivating state: GroupState, at now: Instant) -> Objection? {
+        let region = state.region
         if region.openSwitch != nil { return .switchIsOpen }
         if region.activity == .activating { return .hasHandedOver }
         for name in others {
@@ -188,7 +191,7 @@ public struct RegionWatch: Sendable {
             }
             if heard.report.activity == .active { return .isActive(region: name, epoch: heard.report.epoch) }
         }
-        return nil
+        return state.hasLateBlock ? .hasLateBlock : nil
     }
 
     /// The block from which a region continues if its activation names none.

@@ -64,9 +64,8 @@ extension RegionRules {
             try requireEndOfSurvivorCheck()
             let (bytes, header) = try parseBase(base)
             try requireContinuation(from: header)
-            // A base ends the doubt about a late block, and a switch has not asked whether the chain has that.
-            let hasLateBlock = replica.state.lastShownIndex < replica.state.index
-            if hasLateBlock { throw .objection(.baseRefused, Self.lastBlockIsProvisional) }
+            // A switch has not asked whether the chain has that block.
+            if replica.state.hasLateBlock { throw .objection(.baseRefused, Self.lastBlockIsProvisional) }
             change.base = bytes
         } else if region.activity != .active || replica.mayHaveSurvivor, let last = replica.state.lastBlock?.block {
             try requireNoBlocks(above: last.number)
@@ -76,7 +75,7 @@ extension RegionRules {
 
     /// Why this region must not be activated, except by a switch or by force.
     package var objectionToActivation: (kind: ErrorKind, why: String)? {
-        switch replica.regions.objection(toActivating: region, at: now) {
+        switch replica.regions.objection(toActivating: replica.state, at: now) {
         case nil: return nil
         case .switchIsOpen: return (.switchRunning, openSwitchText ?? "a switch has begun and not ended")
         case .hasHandedOver:
@@ -89,6 +88,11 @@ extension RegionRules {
             return (
                 .otherRegionActive,
                 "region \(name) says that it is active (epoch \(epoch)); prodha failover stops it first"
+            )
+        case .hasLateBlock:
+            return (
+                .busy,
+                "\(Self.lastBlockIsProvisional); if one of them has had a survivor, use prodha failover --force"
             )
         }
     }

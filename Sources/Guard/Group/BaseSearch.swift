@@ -243,7 +243,7 @@ extension NodeosGuard {
         }
         guard var change = baseSearch.activation?.change else { return }
         // The situation may have changed since the request.
-        let objection = facts.replica.regions.objection(toActivating: facts.state.region, at: facts.now)
+        let objection = facts.replica.regions.objection(toActivating: facts.state, at: facts.now)
         guard baseSearch.isForced || objection == nil else { return endActivation(.refused(.busy)) }
         change.base = bytes
         endActivation(.found(change))

@@ -56,7 +56,7 @@ extension World {
         }
         guard var change = replica.changeByFiles(at: now) else { return }
         if change.activity == .active {
-            guard replica.regions.objection(toActivating: replica.state.region, at: now) == nil else { return }
+            guard replica.regions.objection(toActivating: replica.state, at: now) == nil else { return }
             // Beside nodeos a region begins where the chain is.
             change.base = chainHead()
         }

@@ -327,6 +327,18 @@ private struct CutOffLeader {
         #expect(group.isProvisional(at: 0) && trio.replicas[0].isRegionUnconfirmed)
     }
 
+    @Test(arguments: [false, true]) func onlyForceActivatesARegionWhoseLateBlockHasNoProof(hasSurvivor: Bool) throws {
+        let group = try CutOffLeader(otherRegions: ["west"])
+        group.regainQuorum()
+        try group.change(.standby)
+        var report = CutOffLeader.standby
+        if hasSurvivor { report.survivedAt = BlockTimestamp(slot: 5010).unixMilliseconds }
+        group.trio.hear(report, at: 0)
+        let objection = group.trio.replicas[0].regions.objection(toActivating: group.state, at: group.trio.now)
+        #expect(objection == (hasSurvivor ? .hasLateBlock : nil))
+        #expect(group.trio.published[0].contains(group.last.id) == !hasSurvivor)
+    }
+
     @Test func aFollowerReleasesTheBlocksBeforeAPlannedHandOver() throws {
         let group = try CutOffLeader(otherRegions: ["west"])
         let trio = group.trio
