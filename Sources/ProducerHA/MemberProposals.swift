@@ -30,6 +30,8 @@ public enum MemberRefusal: Hashable, Sendable {
     case unfinished(PeerID)
     /// Too few of the remaining members answer.
     case noQuorum(answering: Int, needed: Int)
+    /// The group has returned without the peer, and would not look for its blocks after the removal.
+    case mayBeSurvivor
     case tooMany
     case tooFew
 }
@@ -60,6 +62,8 @@ extension Replica {
             guard isForced || answering >= next.quorum else {
                 return .member(.noQuorum(answering: answering, needed: next.quorum))
             }
+            let mayBeSurvivor = checksReturn(at: now) && possibleSurvivors.contains(peer)
+            guard isForced || !mayBeSurvivor else { return .member(.mayBeSurvivor) }
             return propose(.leave, of: old, act, at: now, reply)
         case .place(let peer, let site, let isWitness):
             guard members[peer] != nil else { return .member(.unknownPeer) }

@@ -128,6 +128,17 @@ import Testing
         #expect(ask(trio, .add(.init(id: PeerID(4)))) == .refused(.member(.idTooLow(highest: PeerID(4)))))
     }
 
+    @Test(arguments: [false, true]) func anAbsentPeerIsRemovedOnlyAfterTheCheckForASurvivor(isForced: Bool) throws {
+        let trio = try Trio.returned(listensToChain: true)
+        trio.lead(for: ReturnCheck.longestWait)
+        _ = ask(trio, .add(.init(id: PeerID(3))))
+        try trio.join(3)
+        trio.lead(for: .milliseconds(500))
+        #expect(ask(trio, .remove(PeerID(2), isForced: false)) == .refused(.member(.mayBeSurvivor)))
+        if !isForced { trio.replicas[0].returnCheck.listened() }
+        guard case .applied? = ask(trio, .remove(PeerID(2), isForced: isForced)) else { throw Trio.NotCommitted() }
+    }
+
     /// If the silent member had a vote, every commit could depend on it.
     @Test func aNewMemberThatDoesNotAnswerGetsNoVote() throws {
         let trio = try Trio.serving()
