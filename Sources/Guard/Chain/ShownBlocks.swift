@@ -43,7 +43,7 @@ extension NodeosGuard {
         guard id != firstHead || isAtOtherPeer(id) else { return false }
         guard let last = facts.state.lastBlock?.block else { return true }
         // Another peer may have signed it, on a branch that the region has given up.
-        guard producers != .all || id.blockNumber > last.number else { return false }
+        guard isAmongOthers || id.blockNumber > last.number else { return false }
         // The signature gate allows only one uncommitted block.
         let isTooHigh = producers == .all && id.blockNumber > last.number &+ 1
         // After a rebase or a `rejoin`, lost blocks can lie above the head. But only a p2p gate can show that nodeos has

@@ -25,7 +25,7 @@ extension NodeosGuard {
     }
 
     func height(of id: BlockID, _ facts: Facts) -> P2PHeight {
-        committedIDs.height(of: id, in: facts.state, ofAllProducers: producers == .all)
+        committedIDs.height(of: id, in: facts.state, ofAllProducers: !isAmongOthers)
     }
 
     /// Another region continued without a block that is irreversible for nodeos, so nodeos cannot return to the chain
@@ -70,7 +70,7 @@ extension NodeosGuard {
         guard !productionTest.mayHaveRival else { return true }
         let region = facts.state.region
         let hasChanged = region.activatedEpoch > 1 || region.activatedEpoch == 1 && region.epoch > 1
-        let needsComparison = hasChanged && (producers == .all || !facts.replica.regions.others.isEmpty)
+        let needsComparison = hasChanged && (!isAmongOthers || !facts.replica.regions.others.isEmpty)
         let isCompared = status.condition == .well && region.superseded == nil
         return status.isDiverged || !hasSignatureGate || needsComparison && !isCompared || mayRestOnLostBlocks(facts)
     }
@@ -137,7 +137,7 @@ extension NodeosGuard {
 
     /// A nodeos with this head can get blocks through the gate that must not be shown.
     package func mayGetLostBlocks(above head: BlockID, _ facts: Facts) -> Bool {
-        producers == .all && facts.state.region.epoch > 1 && head.blockNumber < facts.state.head?.block.number ?? 0
+        !isAmongOthers && facts.state.region.epoch > 1 && head.blockNumber < facts.state.head?.block.number ?? 0
     }
 
     private var production: P2PProduction {

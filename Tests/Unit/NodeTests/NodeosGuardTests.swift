@@ -75,6 +75,9 @@ import Testing
     @Test func aLostBlockIsHiddenAmongOtherProducersToo() throws {
         let (producer, id) = (Name(rawValue: 1), BlockID(number: 100, digest: .zero))
         let peer = try GuardRig(producers: .only([producer]))
+        let keys: [Name: Set<String>] = [producer: ["a"], Name(rawValue: 2): ["b"]]
+        _ = peer.value.scheduleWasRead(
+            ActiveSchedule(turns: ProducerSchedule([producer, Name(rawValue: 2)]), keys: keys), at: peer.facts.now)
         _ = peer.value.step(.group(.replica(.passedOver(id))), peer.facts)
         let west = RegionReport(name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true)
         peer.groupState.region.superseded = .init(by: west, lostFrom: 100, head: id, at: 0)

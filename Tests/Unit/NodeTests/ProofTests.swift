@@ -141,9 +141,9 @@ import Testing
         "the local nodeos may have its block \(height) from a branch that the group has left"
     }
 
-    @Test(arguments: [false, true]) func afterASwitchANodeosThatSeemsBehindCannotProveItsOwnBlocks(isActive: Bool)
-        throws
-    {
+    @Test(arguments: [false, true], [GuardedProducers.all, .only([own])])
+    func afterASwitchANodeosThatSeemsBehindCannotProveItsOwnBlocks(isActive: Bool, producers: GuardedProducers) throws {
+        peer.value.producers = producers
         let blocks = try chain(10...12)
         peer.groupState.region.activatedEpoch = 7
         peer.groupState.region.activity = isActive ? .active : .standby
@@ -218,7 +218,9 @@ import Testing
         #expect([block.id, head].map { peer.value.mayGetLostBlocks(above: $0, peer.facts) } == [true, false])
     }
 
-    @Test(arguments: [false, true]) func aLostBlockThatComesBackAfterTheNextBaseProvesNothing(isActive: Bool) throws {
+    @Test(arguments: [false, true], [GuardedProducers.all, .only([own])])
+    func aLostBlockThatComesBackAfterTheNextBaseProvesNothing(isActive: Bool, producers: GuardedProducers) throws {
+        peer.value.producers = producers
         let lost = try header(on: BlockID(number: 49, digest: .zero))
         (peer.groupState.region.epoch, peer.groupState.region.activatedEpoch) = (8, 7)
         peer.groupState.region.activity = isActive ? .active : .standby
