@@ -8,6 +8,8 @@ import Antelope
 struct PublicBlocks {
     /// nodeos stops 3600 blocks above its last irreversible one.
     static let capacity = 8192
+    /// More ancestors would push out the head, and each later head would add them all again.
+    private static let maxAncestors = UInt32(capacity / 2)
     /// Blocks whose parent is searched for at the same time. Only nodes that send one branch after the other cause
     /// more.
     private static let maxOrphans = 16
@@ -21,6 +23,7 @@ struct PublicBlocks {
     /// Adds `id` and its ancestors, as far as `previous` knows them.
     /// - Parameter floor: nodeos never undoes its block of this height.
     mutating func insert(_ id: BlockID, above floor: UInt32, previous: (BlockID) -> BlockID?) {
+        let floor = max(floor, id.blockNumber - min(id.blockNumber, Self.maxAncestors))
         var id = id
         while id.blockNumber > floor, ids.insert(id) {
             guard let next = previous(id) else {

@@ -17,6 +17,18 @@ import Testing
         return try self.id(id.blockNumber - 1, branch)
     }
 
+    @Test func aNodeosThatIsFarBehindMakesOnlyTheFirstWalkLong() throws {
+        var blocks = PublicBlocks()
+        blocks.insert(try id(20_000), above: 2) { try? before($0) }
+        var steps = 0
+        blocks.insert(try id(20_001), above: 2) {
+            steps += 1
+            return try? before($0)
+        }
+        #expect(steps == 1)
+        #expect(blocks.contains(try id(20_000 - 3600)))
+    }
+
     @Test func onlyAncestorsOfAPublicBlockArePublic() throws {
         var blocks = PublicBlocks()
         // The log has 9 and 10 alone.
