@@ -64,12 +64,17 @@ public struct ChainReader<Copy> {
 
     private enum Activity {
         case idle
-        case reading
+        case reading(since: Instant)
         /// nodeos was lost while a block was being read, so the answer may come from a process that has not applied it.
-        case readingInVain
+        case readingInVain(since: Instant)
         case pausing(until: Instant)
     }
 
+    /// nodeos goes on writing a block after its caller has given up, and a second call would take its other HTTP thread.
+    /// Long WebAuthn signatures, which any account can send, take it tenths of a second each.
+    public static var fetchTimeout: Duration { .seconds(120) }
+    /// A call that takes so long may have cost nodeos as much.
+    private static var slowCall: Duration { .seconds(1) }
     /// The pause after a call that brought no block.
     private static var retryPause: Duration { .milliseconds(250) }
 
@@ -94,18 +99,25 @@ public struct ChainReader<Copy> {
         }
         if case .pausing(let end) = activity, now >= end { activity = .idle }
         guard case .idle = activity, let id = blocks.wanted else { return actions }
-        activity = .reading
+        activity = .reading(since: now)
         return actions + [shelf.take(id).map { .check($0, id) } ?? .fetch(id)]
     }
 
     private mutating func follow(_ chain: NodeosChain) -> [IrreversibleBlocks.Step] {
         if let tips = chain.tips { return blocks.nodeosReported(head: tips.head, irreversible: tips.irreversible) }
-        if case .reading = activity { activity = .readingInVain }
+        if case .reading(let since) = activity { activity = .readingInVain(since: since) }
         blocks.nodeosLost()
         return []
     }
 
     private mutating func finish(_ id: BlockID, with reading: BlockReading, at now: Instant) -> [Action] {
+        let wasSlow =
+            switch activity {
+            case .reading(let since), .readingInVain(let since): now - since >= Self.slowCall
+            case .idle, .pausing: false
+            }
+        let isGivenUp = wasSlow && !blocks.allowsCall(afterSlowOneFor: id)
+        let reading = isGivenUp && reading == .later ? .unavailable("nodeos takes too long to write it") : reading
         switch reading {
         case .block, .unavailable: activity = .idle
         case .later, .failed: activity = .pausing(until: now + Self.retryPause)
@@ -113,8 +125,10 @@ public struct ChainReader<Copy> {
         switch reading {
         case .block(let block): return blocks.add(block).map(Action.pass)
         case .later: return []
-        case .failed(let why): return [.cannotRead(id, why: why)] + blocks.failed(id).map(Action.pass)
-        case .unavailable(let why): return [.cannotRead(id, why: why)] + blocks.skip(id).map(Action.pass)
+        case .failed(let why) where !isGivenUp:
+            return [.cannotRead(id, why: why)] + blocks.failed(id).map(Action.pass)
+        case .failed(let why), .unavailable(let why):
+            return [.cannotRead(id, why: why)] + blocks.skip(id).map(Action.pass)
         }
     }
 }

@@ -19,6 +19,8 @@ public struct IrreversibleBlocks: Sendable {
         public var backlog: UInt32 = 1200
         /// Errors of nodeos in a row after which a block counts as unavailable.
         public var errors = 8
+        /// Slow calls for one block, after which it is never asked for again. The first may have met a stall of nodeos.
+        public var slowCalls = 2
         /// Blocks that are kept until they are irreversible. nodeos stops at 3600 of one branch.
         public var blocks = 8192
         /// Their transactions: about 12 MB.
@@ -35,6 +37,8 @@ public struct IrreversibleBlocks: Sendable {
     private var last: BlockID?
     /// Blocks that nodeos could not supply since its last report.
     private var unavailable: Set<BlockID> = []
+    /// Only of blocks above `last`.
+    private var slowCalls: [BlockID: Int] = [:]
     private var errors = 0
     /// The block to read from nodeos next.
     public private(set) var wanted: BlockID?
@@ -76,13 +80,23 @@ public struct IrreversibleBlocks: Sendable {
         return errors < bounds.errors ? [] : skip(id)
     }
 
+    /// Counts a call that took nodeos long.
+    mutating func allowsCall(afterSlowOneFor id: BlockID) -> Bool {
+        slowCalls[id, default: 0] += 1
+        return mayAsk(for: id)
+    }
+
+    private func mayAsk(for id: BlockID) -> Bool {
+        !unavailable.contains(id) && slowCalls[id, default: 0] < bounds.slowCalls
+    }
+
     private mutating func advance() -> [Step] {
         wanted = nil
         guard let nodeos else { return [] }
         let steps = advance(to: nodeos.irreversible)
         guard wanted == nil, !isFull, let floor = last?.blockNumber else { return steps }
         let missing = walk(from: nodeos.head, downTo: floor).end
-        if missing.blockNumber > floor, !unavailable.contains(missing) { wanted = missing }
+        if missing.blockNumber > floor, mayAsk(for: missing) { wanted = missing }
         return steps
     }
 
@@ -93,7 +107,7 @@ public struct IrreversibleBlocks: Sendable {
         let (blocks, end) = walk(from: irreversible, downTo: floor)
         let canBeFetched =
             last != nil && end.blockNumber > floor && end.blockNumber - floor <= bounds.backlog && !isFull
-            && !unavailable.contains(end)
+            && mayAsk(for: end)
         if canBeFetched {
             wanted = end
             return []
@@ -101,6 +115,7 @@ public struct IrreversibleBlocks: Sendable {
         let gap: [Step] = end == last ? [] : [.gap]
         last = irreversible
         known = known.filter { $0.key.blockNumber > irreversible.blockNumber }
+        slowCalls = slowCalls.filter { $0.key.blockNumber > irreversible.blockNumber }
         receiptCount = known.values.reduce(0) { $0 + $1.receipts.count }
         return gap + blocks.reversed().map { .block($0) }
     }

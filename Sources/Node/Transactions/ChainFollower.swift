@@ -14,8 +14,6 @@ import Vocabulary
 final class ChainFollower {
     private typealias Reader = ChainReader<SignedBlockView>
 
-    private static let timeout = TimeAmount.seconds(5)
-
     private unowned let attachment: NodeosAttachment
     private let client: NodeosClient
     private let take: (IrreversibleBlocks.Step) -> Void
@@ -66,7 +64,7 @@ final class ChainFollower {
     }
 
     private func fetch(_ id: BlockID) {
-        let call = NodeosCall.rawBlock(id).within(Self.timeout).ifBlockIsKnown
+        let call = NodeosCall.rawBlock(id).within(TimeAmount(Reader.fetchTimeout)).ifBlockIsKnown
         let reading = client.response(to: call).hop(to: attachment.group.eventLoop).flatMap { [parser] response in
             parser.inOrder { Self.read(response) }
         }.recover { error in

@@ -83,8 +83,13 @@ final class Machine {
     }
 
     /// - Parameter done: gets nil if the call has failed.
-    func read<Answer>(_ value: @escaping (Nodeos) -> Answer, then done: @escaping (Peer, Answer?) -> Void) {
-        call({ [nodeos] respond in respond(.success(value(nodeos))) }, then: { done($0, try? $1.get()) })
+    func read<Answer>(
+        timeout: Duration = NodeosRequest.usualTimeout, _ value: @escaping (Nodeos) -> Answer,
+        then done: @escaping (Peer, Answer?) -> Void
+    ) {
+        call(
+            timeout: timeout, { [nodeos] respond in respond(.success(value(nodeos))) },
+            then: { done($0, try? $1.get()) })
     }
 
     private final class Call {

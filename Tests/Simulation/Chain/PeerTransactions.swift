@@ -80,7 +80,7 @@ extension Peer {
             case .pass(.gap): track(.gap)
             case .check(let offered, let id): readChain(.checked(id, offered.proved))
             case .fetch(let id):
-                machine.read { nodeos -> BlockReading in
+                machine.read(timeout: ChainReader<Never>.fetchTimeout) { nodeos -> BlockReading in
                     let receipts = nodeos.chain.block(id).flatMap { nodeos.canShow($0) ? $0.receipts : nil }
                     return receipts.map(BlockReading.block) ?? .unavailable("unknown block")
                 } then: {

@@ -48,6 +48,30 @@ import Testing
         #expect(step(.fetched(second, .block(block)), atMS: 251) == [.pass(.block(block))])
     }
 
+    /// Block 2 is still reversible at first, and nodeos does not answer while it writes that block.
+    @Test(arguments: [BlockReading.later, .failed("too late"), .unavailable("too long")], [false, true])
+    func nodeosIsAskedOnlyTwiceForABlockThatTakesItLong(result: BlockReading, isLost: Bool) {
+        var (time, calls): (Int64, Int) = (0, 0)
+        for number in UInt32(3)...9 {
+            let slot = BlockTimestamp(slot: number)
+            let child = CommittedBlock(
+                reference: .init(number: 3, id: BlockID(number: 3, digest: .zero), slot: slot), previous: second,
+                receipts: [])
+            let chain = NodeosChain(
+                isTrusted: true, head: number.isMultiple(of: 2) ? second : child.reference.id, headTime: slot,
+                irreversible: first, wallClock: slot.unixMilliseconds)
+            time += 1000
+            let actions = step(.committed(child), atMS: time - 999) + step(.nodeos(chain), atMS: time)
+            guard actions.contains(.fetch(second)) else { continue }
+            calls += 1
+            if isLost { _ = step(report(second, isTrusted: false), atMS: time) }
+            time += 6000
+            _ = step(.fetched(second, result), atMS: time)
+        }
+        #expect(calls == 2)
+        #expect(step(report(second), atMS: time) == [.pass(.gap)])
+    }
+
     @Test func aNodeosThatCatchesUpIsLeftAlone() { #expect(step(report(second, ageMS: 600_000)).isEmpty) }
 
     @Test func aBlockThatNodeosLacksIsAGap() {
