@@ -62,8 +62,7 @@ extension Replica {
             guard isForced || answering >= next.quorum else {
                 return .member(.noQuorum(answering: answering, needed: next.quorum))
             }
-            let mayBeSurvivor = checksReturn(at: now) && possibleSurvivors.contains(peer)
-            guard isForced || !mayBeSurvivor else { return .member(.mayBeSurvivor) }
+            guard isForced || !hasYetToLookFor(peer, at: now) else { return .member(.mayBeSurvivor) }
             return propose(.leave, of: old, act, at: now, reply)
         case .place(let peer, let site, let isWitness):
             guard members[peer] != nil else { return .member(.unknownPeer) }

@@ -83,10 +83,8 @@ public struct ReturnCheck: Sendable {
     /// The local nodeos has had the time to get a survivor's blocks, and has none.
     public mutating func listened() { hasListened = true }
 
-    fileprivate func absent(_ state: GroupState, voters: [PeerID]) -> [PeerID] {
-        guard !unheard.isEmpty, state.region.activity == .active, activation != nil
-        else { return [] }
-        return voters.filter(unheard.contains)
+    fileprivate func absent(voters: [PeerID]) -> [PeerID] {
+        unheard.isEmpty || activation == nil ? [] : voters.filter(unheard.contains)
     }
 
     fileprivate func isAsking(at now: Instant) -> Bool {
@@ -98,7 +96,16 @@ public struct ReturnCheck: Sendable {
 
 extension Replica {
     /// The voters that have not been heard since this group's last return. Any of them may have gone on alone.
-    public var possibleSurvivors: [PeerID] { returnCheck.absent(state, voters: raft.members.voters) }
+    public var possibleSurvivors: [PeerID] {
+        state.region.activity == .active ? returnCheck.absent(voters: raft.members.voters) : []
+    }
+
+    /// The check for a survivor still concerns this peer, or will after the rollback of the open switch.
+    func hasYetToLookFor(_ peer: PeerID, at now: Instant) -> Bool {
+        let isStoppedBySwitch = state.region.activity != .active && state.region.openSwitch != nil
+        return (checksReturn(at: now) || isStoppedBySwitch)
+            && returnCheck.absent(voters: raft.members.voters).contains(peer)
+    }
 
     /// The absent members cannot be reached, and only the chain can still show that one of them has gone on.
     public func listensToChain(at now: Instant) -> Bool {
