@@ -75,7 +75,8 @@ extension NodeosControl {
         case (.isPaused, .isPaused(let isPaused)): productionChecked(isPaused, id, pendingCall.since, now)
         case (.rawBlock, .rawBlock(let block)):
             if proposed?.id != block.id, orders.committed != block.id { sendsBlocksOverP2P = false }
-            let fits = producers == .all ? block.previous == orders.committed : ownHead == block.id
+            let needsParent = producers == .all || orders.isRebasedAlone
+            let fits = needsParent ? block.previous == orders.committed : ownHead == block.id
             guard fits, orders.mayProduce else {
                 proposed = (block.id, nil)
                 break

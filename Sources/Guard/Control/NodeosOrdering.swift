@@ -41,6 +41,7 @@ extension NodeosGuard {
         if region.superseded == nil, let head = facts.state.head?.block {
             (new.committed, new.committedSlot) = (head.id, head.slot)
         }
+        new.isRebasedAlone = facts.state.wasRebased && !isAmongOthers
         new.chainID = facts.state.chainID
         // A nodeos that has a provisional block is ahead of the group's head, and has not diverged.
         new.isStandby = region.epoch > 0 && region.activity == .standby || facts.state.provisional != nil

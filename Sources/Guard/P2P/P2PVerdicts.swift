@@ -40,6 +40,12 @@ extension NodeosGuard {
         return status.isReachable && isRightChain && !isOrphaned(facts)
     }
 
+    /// Whether nodeos's irreversible blocks may decide about transactions. Without other producers, given-up blocks stay
+    /// irreversible there, so they need the proof that the gate demands.
+    package func hasFinalBlocks(_ facts: Facts) -> Bool {
+        hasTheGroupsChain(facts) && (isAmongOthers || !isNodeosInDoubt(facts) || irreversibleChain(facts).isProved)
+    }
+
     /// The standing of a block that the local nodeos has sent.
     func standing(of block: NodeosHeader, _ facts: Facts) -> P2PStanding {
         // Most blocks of a public chain are other producers', and each passes here once for every link.

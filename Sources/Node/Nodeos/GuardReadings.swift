@@ -28,7 +28,7 @@ extension NodeosAttachment {
     var peerChains: [PeerID: GuardReport.Chain] { nodeosGuard.peers.compactMapValues(\.chain) }
     var isHealthy: Bool { nodeosGuard.isHealthy(facts) }
     var isOrphaned: Bool { nodeosGuard.isOrphaned(facts) }
-    var hasTheGroupsChain: Bool { nodeosGuard.hasTheGroupsChain(facts) }
+    var hasFinalBlocks: Bool { nodeosGuard.hasFinalBlocks(facts) }
     var turnEndsIn: Duration? { nodeosGuard.turnEndsIn(facts) }
     var report: GuardReport { nodeosGuard.report(votingKeys: p2p?.ownFinalizerKeys ?? [], facts) }
 

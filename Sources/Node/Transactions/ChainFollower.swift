@@ -42,7 +42,7 @@ final class ChainFollower {
     func follow() {
         let status = attachment.status
         let chain = NodeosChain(
-            isTrusted: attachment.hasTheGroupsChain, head: status.head,
+            isTrusted: attachment.hasFinalBlocks, head: status.head,
             headTime: status.headTime, irreversible: status.irreversible, wallClock: Clock.unixMilliseconds())
         handle(.nodeos(chain))
     }

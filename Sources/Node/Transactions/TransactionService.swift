@@ -186,10 +186,8 @@ final class TransactionService {
 
     /// The region was superseded, or continues from another block.
     func applied(_ turn: ChainTurn) {
-        if turn.lostFrom != nil {
-            breakOff(.orphaned)
-            follower?.reset()
-        }
+        // A follower's blocks come from nodeos, so the base cannot show whether they are its ancestors.
+        if turn.lostFrom != nil || follower != nil && turn.base != nil && turn.isBlind { forgetBlocks() }
         let last = lastUnparsed ?? tracker.index.last?.id
         guard follower == nil, let base = turn.base, let header = try? BlockHeader(parsingPrefixOf: base),
             header.id != last
@@ -200,11 +198,16 @@ final class TransactionService {
 
     /// The state came from a snapshot.
     func restored() {
-        guard follower == nil else { return }
         let state = group.replica.state
-        // Another region may have superseded this one in between.
-        breakOff(group.replica.regions.others.isEmpty ? .gap : .orphaned)
-        if state.region.superseded == nil, let head = state.head { applied(head.bytes) }
+        // A forced switch or a rebase may lie in between. Both raise the epoch.
+        if state.region.epoch > 1 { forgetBlocks() } else if follower == nil { breakOff(.gap) }
+        if follower == nil, state.region.superseded == nil, let head = state.head { applied(head.bytes) }
+    }
+
+    /// The known blocks may not be part of the chain.
+    private func forgetBlocks() {
+        breakOff(.orphaned)
+        follower?.reset()
     }
 
     private func gap(_ event: TransactionTracker.Event = .gap) {

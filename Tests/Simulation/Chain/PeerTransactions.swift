@@ -57,9 +57,11 @@ extension Peer {
     }
 
     func trackRestored() {
-        guard transactions.reader == nil else { return }
-        track(.gap)
+        let mayHideRebase = process.replica?.state.region.epoch ?? 0 > 1
+        guard transactions.reader == nil || mayHideRebase else { return }
+        track(mayHideRebase ? .orphaned : .gap)
         feedQueue(.gap)
+        guard transactions.reader == nil else { return readChain(.reset) }
         if let head = (process.replica?.state.head?.block.id).flatMap(run.chain.block) { trackCommitted(head) }
     }
 
@@ -67,7 +69,7 @@ extension Peer {
         guard transactions.reader != nil else { return }
         let status = nodeosGuard.status
         let chain = NodeosChain(
-            isTrusted: nodeosGuard.hasTheGroupsChain(facts), head: status.head, headTime: status.headTime,
+            isTrusted: nodeosGuard.hasFinalBlocks(facts), head: status.head, headTime: status.headTime,
             irreversible: status.irreversible, wallClock: machine.wallClock)
         readChain(.nodeos(chain))
     }

@@ -148,6 +148,7 @@ import Testing
         peer.groupState.region.activatedEpoch = 7
         peer.groupState.region.activity = isActive ? .active : .standby
         peer.nodeosStatus.condition = .behind(by: 80)
+        #expect(!peer.value.hasFinalBlocks(peer.facts))
         let ticket = peer.submit(outgoing: blocks)
         #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
     }
