@@ -40,12 +40,6 @@ extension NodeosGuard {
         return status.isReachable && isRightChain && !isOrphaned(facts)
     }
 
-    /// Whether nodeos's irreversible blocks may decide about transactions. Without other producers, given-up blocks stay
-    /// irreversible there, so they need the proof that the gate demands.
-    package func hasFinalBlocks(_ facts: Facts) -> Bool {
-        hasTheGroupsChain(facts) && (isAmongOthers || !isNodeosInDoubt(facts) || irreversibleChain(facts).isProved)
-    }
-
     /// The standing of a block that the local nodeos has sent.
     func standing(of block: NodeosHeader, _ facts: Facts) -> P2PStanding {
         // Most blocks of a public chain are other producers', and each passes here once for every link.
@@ -72,7 +66,7 @@ extension NodeosGuard {
 
     /// nodeos may have made blocks irreversible that the chain lacks. After a change of the region, the log may lack the
     /// heights at which that would show, and nodeos would only seem to be behind. A superseded region compares nothing.
-    private func isNodeosInDoubt(_ facts: Facts) -> Bool {
+    func isNodeosInDoubt(_ facts: Facts) -> Bool {
         guard !productionTest.mayHaveRival else { return true }
         let region = facts.state.region
         let hasChanged = region.activatedEpoch > 1 || region.activatedEpoch == 1 && region.epoch > 1
@@ -85,8 +79,9 @@ extension NodeosGuard {
     /// well by its height alone.
     func mayRestOnLostBlocks(_ facts: Facts) -> Bool {
         let region = facts.state.region
-        guard region.activity != .active, !publicBlocks.hasFollowedOthers else { return false }
-        return region.superseded != nil || facts.state.wasRebased && status.head != region.base
+        guard !publicBlocks.hasFollowedOthers else { return false }
+        let isOffItsBase = facts.state.wasRebased && status.head != region.base
+        return isOffItsBase || region.activity != .active && region.superseded != nil
     }
 
     func irreversibleChain(_ facts: Facts) -> OutgoingRun.Irreversible {

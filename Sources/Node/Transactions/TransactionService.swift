@@ -186,12 +186,16 @@ final class TransactionService {
 
     /// The region was superseded, or continues from another block.
     func applied(_ turn: ChainTurn) {
-        // A follower's blocks come from nodeos, so the base cannot show whether they are its ancestors.
-        if turn.lostFrom != nil || follower != nil && turn.base != nil && turn.isBlind { forgetBlocks() }
+        if turn.lostFrom != nil { forgetBlocks() }
+        guard let base = turn.base, let header = try? BlockHeader(parsingPrefixOf: base) else { return }
+        if follower != nil {
+            guard turn.isBlind else { return }
+            let height = tracker.index.last?.number ?? .max
+            if attachment?.nodeosGuard.keepsFinalBlocks(upTo: height, atBase: header.id) != true { forgetBlocks() }
+            return
+        }
         let last = lastUnparsed ?? tracker.index.last?.id
-        guard follower == nil, let base = turn.base, let header = try? BlockHeader(parsingPrefixOf: base),
-            header.id != last
-        else { return }
+        guard header.id != last else { return }
         if header.previous != last { breakOff(.orphaned) }
         applied(base)
     }
@@ -199,9 +203,13 @@ final class TransactionService {
     /// The state came from a snapshot.
     func restored() {
         let state = group.replica.state
+        if follower != nil {
+            if attachment?.nodeosGuard.keepsFinalBlocks(afterSnapshotOf: state) != true { forgetBlocks() }
+            return
+        }
         // A forced switch or a rebase may lie in between. Both raise the epoch.
-        if state.region.epoch > 1 { forgetBlocks() } else if follower == nil { breakOff(.gap) }
-        if follower == nil, state.region.superseded == nil, let head = state.head { applied(head.bytes) }
+        breakOff(state.region.epoch > 1 ? .orphaned : .gap)
+        if state.region.superseded == nil, let head = state.head { applied(head.bytes) }
     }
 
     /// The known blocks may not be part of the chain.

@@ -57,12 +57,12 @@ extension Peer {
     }
 
     func trackRestored() {
-        let mayHideRebase = process.replica?.state.region.epoch ?? 0 > 1
-        guard transactions.reader == nil || mayHideRebase else { return }
-        track(mayHideRebase ? .orphaned : .gap)
+        guard let state = process.replica?.state else { return }
+        guard transactions.reader == nil || !nodeosGuard.keepsFinalBlocks(afterSnapshotOf: state) else { return }
+        track(state.region.epoch > 1 ? .orphaned : .gap)
         feedQueue(.gap)
         guard transactions.reader == nil else { return readChain(.reset) }
-        if let head = (process.replica?.state.head?.block.id).flatMap(run.chain.block) { trackCommitted(head) }
+        if let head = (state.head?.block.id).flatMap(run.chain.block) { trackCommitted(head) }
     }
 
     func followChainWithTransactions(_ facts: NodeosGuard.Facts) {

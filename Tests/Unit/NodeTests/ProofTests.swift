@@ -199,6 +199,26 @@ import Testing
         #expect(!isShown(lost))
     }
 
+    @Test func aProducingNodeosIsInDoubtFromTheMomentOfARebase() {
+        (peer.groupState.region.activatedAt, peer.groupState.region.base) = (0, head)
+        #expect(peer.value.hasFinalBlocks(peer.facts))
+        peer.nodeosStatus.head = BlockID(number: 131, digest: .zero)
+        peer.nodeosStatus.irreversible = BlockID(number: 130, digest: .zero)
+        #expect(!peer.value.hasFinalBlocks(peer.facts))
+    }
+
+    @Test(arguments: [false, true]) func aForcedBaseKeepsTheFinalBlocksThatItContinues(isAmongOthers: Bool) {
+        if isAmongOthers { beAmongOthers() }
+        peer.value.recentBlocks.insert(head)
+        let rival = BlockID(number: 100, digest: .zero)
+        #expect(peer.value.keepsFinalBlocks(upTo: 99, atBase: head))
+        #expect(peer.value.keepsFinalBlocks(upTo: 101, atBase: head) == isAmongOthers)
+        #expect(peer.value.keepsFinalBlocks(upTo: 99, atBase: rival) == isAmongOthers)
+        #expect(peer.value.keepsFinalBlocks(afterSnapshotOf: peer.groupState))
+        peer.groupState.region.epoch = 2
+        #expect(peer.value.keepsFinalBlocks(afterSnapshotOf: peer.groupState) == isAmongOthers)
+    }
+
     @Test func aTakeOverFromAboveTheHeadBarsNoBlockThatTheChainMayHave() throws {
         let block = try header(on: BlockID(number: 49, digest: .zero))
         peer.value.committedIDs.insert(block.id)
