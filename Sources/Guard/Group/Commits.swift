@@ -70,6 +70,7 @@ extension NodeosGuard {
         committedIDs.follow(turn)
         // The region continues at this block, which somebody else may have made.
         guard let base = turn.base, let header = try? BlockHeader(parsingPrefixOf: base) else { return }
+        publicBlocks.forgetProofs()
         signedElsewhere.logJumped(to: header.number)
         publish(BlockRef(header), base, facts)
     }
@@ -101,6 +102,8 @@ extension NodeosGuard {
 
     private mutating func restored(_ facts: Facts) {
         committedIDs.removeAll()
+        // A base may lie in between. Each but the first raises the epoch.
+        if facts.state.region.epoch > 1 { publicBlocks.forgetProofs() }
         signedElsewhere.logJumped(to: facts.state.head?.block.number ?? 0)
         noteHeadOfState(facts)
         guard let head = facts.state.head, let signature = (try? FeedBlock(head.bytes))?.signature else { return }

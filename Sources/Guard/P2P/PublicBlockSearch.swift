@@ -15,7 +15,6 @@ package struct PublicBlockSearch {
         var activatedEpoch: UInt64
         var isStandby: Bool
         var isSuperseded: Bool
-        var base: BlockID?
     }
 
     private var basis: Basis?
@@ -80,13 +79,19 @@ package struct PublicBlockSearch {
 
     mutating func nodeosEnded() { hasFollowedOthers = false }
 
+    /// Earlier blocks may not be part of the chain any more.
+    mutating func forgetProofs() { (blocks, arrived, hasFollowedOthers) = (PublicBlocks(), ArrivedBlocks(), false) }
+
     /// Must be called after anything that may have changed the region, the group's head or nodeos's head.
     mutating func follow(_ state: GroupState, nodeos: NodeosStatus, ids: CommittedIDs) {
         let region = state.region
         let new = Basis(
             activatedEpoch: region.activatedEpoch, isStandby: region.activity == .standby,
-            isSuperseded: region.superseded != nil, base: region.base)
-        if new != basis { (basis, blocks, arrived, hasFollowedOthers) = (new, PublicBlocks(), ArrivedBlocks(), false) }
+            isSuperseded: region.superseded != nil)
+        if new != basis {
+            basis = new
+            forgetProofs()
+        }
         guard let floor = nodeos.irreversible?.blockNumber else { return }
         blocks.drop(orphansUpTo: floor)
         guard let head = state.head?.block, !new.isSuperseded else { return }

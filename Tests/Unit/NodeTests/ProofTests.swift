@@ -199,6 +199,26 @@ import Testing
         #expect(!isShown(lost))
     }
 
+    @Test func aRebaseToThePresentBaseEndsTheProofOfLaterHeads() throws {
+        let base = try #require(peer.groupState.head).bytes
+        let bytes = try [UInt8].block(on: head, slot: 101)
+        let block = try BlockHeader(parsingPrefixOf: bytes)
+        func apply(_ kind: EntryKind, _ payload: [UInt8]) throws {
+            let entry = Entry(index: peer.groupState.index + 1, term: 1, kind: kind, payload: payload)
+            try #require(peer.groupState.apply(entry) == .accepted)
+            let applied = ProducerHA.Action.applied(entry, .accepted, kind == .block ? BlockRef(block) : nil)
+            peer.value.follow(applied, peer.facts)
+            peer.noteStatus()
+        }
+        try apply(.block, bytes)
+        #expect(peer.value.publicBlocks.isInChain(block.id))
+        let epoch = peer.groupState.region.epoch
+        let rebase = RegionChange(expects: epoch, epoch: epoch + 1, activity: .active, isPaused: false, base: base)
+        try apply(.region, rebase.encoded())
+        #expect(peer.groupState.region.base == head)
+        #expect(peer.value.standing(of: signed(block), peer.facts) == .barred)
+    }
+
     @Test func aProducingNodeosIsInDoubtFromTheMomentOfARebase() {
         (peer.groupState.region.activatedAt, peer.groupState.region.base) = (0, head)
         #expect(peer.value.hasFinalBlocks(peer.facts))
