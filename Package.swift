@@ -83,7 +83,7 @@ let layers: [Target] = [
     .target(
         name: "Transactions",
         dependencies: [
-            "API", "Antelope", "CZlib", "Raft", product("DequeModule", "swift-collections"),
+            "API", "Antelope", "CZlib", "ProducerHA", "Raft", product("DequeModule", "swift-collections"),
             product("HeapModule", "swift-collections"),
         ]),
     .target(
@@ -246,7 +246,7 @@ let tests: [Target] = [
         ]),
     .testTarget(
         name: "TransactionsTests",
-        dependencies: ["API", "Antelope", "CZlib", "NodeosFaults", "Raft", "Repository", "Transactions"]),
+        dependencies: ["API", "Antelope", "CZlib", "NodeosFaults", "ProducerHA", "Raft", "Repository", "Transactions"]),
     .testTarget(
         name: "QueueTests",
         dependencies: ["Antelope", "Keys", "NodeosFaults", "Queue", "Raft", "Transactions", "Vocabulary"]),

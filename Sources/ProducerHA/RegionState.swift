@@ -32,6 +32,9 @@ public struct RegionState: Hashable, Sendable {
     /// The upper bound of epochs, which keeps increments from overflowing.
     public static let largestEpoch: UInt64 = 1 << 62
 
+    /// Whether a forced switch, a rebase or `survive` may lie in the region's past. Each raises the epoch, but so does a pause.
+    public var mayHaveGivenUpBlocks: Bool { epoch > 1 }
+
     /// Records that another region took over.
     public struct Superseded: Hashable, Sendable {
         public var by: RegionReport

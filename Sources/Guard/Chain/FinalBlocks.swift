@@ -17,8 +17,8 @@ extension NodeosGuard {
         isAmongOthers || base.blockNumber >= height && recentBlocks.contains(base)
     }
 
-    /// The same after a snapshot, which may hide a forced switch or a rebase. Both raise the epoch.
+    /// The same after a snapshot, which may hide a forced switch or a rebase.
     package func keepsFinalBlocks(afterSnapshotOf state: GroupState) -> Bool {
-        state.region.superseded == nil && (isAmongOthers || state.region.epoch <= 1)
+        state.region.superseded == nil && (isAmongOthers || !state.region.mayHaveGivenUpBlocks)
     }
 }

@@ -102,8 +102,8 @@ extension NodeosGuard {
 
     private mutating func restored(_ facts: Facts) {
         committedIDs.removeAll()
-        // A base may lie in between. Each but the first raises the epoch.
-        if facts.state.region.epoch > 1 { publicBlocks.forgetProofs() }
+        // A base may lie in between.
+        if facts.state.region.mayHaveGivenUpBlocks { publicBlocks.forgetProofs() }
         signedElsewhere.logJumped(to: facts.state.head?.block.number ?? 0)
         noteHeadOfState(facts)
         guard let head = facts.state.head, let signature = (try? FeedBlock(head.bytes))?.signature else { return }

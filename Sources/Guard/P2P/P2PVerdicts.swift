@@ -69,7 +69,7 @@ extension NodeosGuard {
     func isNodeosInDoubt(_ facts: Facts) -> Bool {
         guard !productionTest.mayHaveRival else { return true }
         let region = facts.state.region
-        let hasChanged = region.activatedEpoch > 1 || region.activatedEpoch == 1 && region.epoch > 1
+        let hasChanged = region.activatedEpoch > 0 && region.mayHaveGivenUpBlocks
         let needsComparison = hasChanged && (!isAmongOthers || !facts.replica.regions.others.isEmpty)
         let isCompared = status.condition == .well && region.superseded == nil
         return status.isDiverged || !hasSignatureGate || needsComparison && !isCompared || mayRestOnLostBlocks(facts)
@@ -138,7 +138,8 @@ extension NodeosGuard {
 
     /// A nodeos with this head can get blocks through the gate that must not be shown.
     package func mayGetLostBlocks(above head: BlockID, _ facts: Facts) -> Bool {
-        !isAmongOthers && facts.state.region.epoch > 1 && head.blockNumber < facts.state.head?.block.number ?? 0
+        !isAmongOthers && facts.state.region.mayHaveGivenUpBlocks
+            && head.blockNumber < facts.state.head?.block.number ?? 0
     }
 
     private var production: P2PProduction {

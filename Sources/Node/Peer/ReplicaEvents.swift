@@ -15,7 +15,10 @@ extension RunningPeer: NodeObserver {
         transactions.follow()
     }
 
-    func willHear(of action: Action) { attachment?.handle(.group(.replica(action))) }
+    func willHear(of action: Action) {
+        attachment?.handle(.group(.replica(action)))
+        transactions.follow(action)
+    }
 
     func noticed(_ notice: Notice) {
         // The reason of a change of leader is known before anybody hears of the change.
@@ -38,16 +41,14 @@ extension RunningPeer: NodeObserver {
         slots.restored()
         headChanged(appliedAt: nil)
         membership.followMembers()
-        transactions.restored()
         node.logger.notice("took over the leader's snapshot", metadata: ["index": "\(node.replica.state.index)"])
     }
 
     func applied(_ entry: Entry, outcome: Applied, block: BlockRef?) {
         if case .refused(let refusal) = outcome { return node.announce(.of(refused: entry, because: "\(refusal)")) }
         // Use the entry's own content, because the state may already include later entries.
-        if let turn = entry.turn { transactions.applied(turn) }
         switch entry.kind {
-        case .block: if let block { committed(block, entry.payload, index: entry.index, term: entry.term) }
+        case .block: if let block { committed(block, index: entry.index, term: entry.term) }
         case .region:
             if node.replica.state.head?.index == entry.index { headChanged(appliedAt: Clock.unixMilliseconds()) }
             guard let change = RegionChange(encoded: entry.payload) else { break }
@@ -79,16 +80,15 @@ extension RunningPeer: NodeObserver {
         slots.countSlots(entry, block)
     }
 
-    func released(_ head: Head) { committed(head.block, head.bytes, index: head.index, term: head.term) }
+    func released(_ head: Head) { committed(head.block, index: head.index, term: head.term) }
 
-    private func committed(_ block: BlockRef, _ bytes: [UInt8], index: LogIndex, term: Term) {
+    private func committed(_ block: BlockRef, index: LogIndex, term: Term) {
         headChanged(appliedAt: Clock.unixMilliseconds())
         let details: [String: JSONValue] = [
             "index": JSONValue(index), "term": JSONValue(term),
             "block_num": .integer(Int64(block.number)), "block_id": .string(block.id.hex),
         ]
         node.events.emit(.commit, "block \(block.number) is committed", details)
-        transactions.applied(bytes)
     }
 
     private func headChanged(appliedAt: Int64?) {

@@ -10,8 +10,7 @@ extension TransactionService {
     /// event loop and the store can do other work in between.
     func loadIndex() {
         // The last blocks of a superseded region are not part of the chain.
-        guard group.replica.state.region.superseded == nil, let head = group.replica.state.head else { return loaded() }
-        applied(head.bytes)
+        guard group.replica.state.region.superseded == nil, group.replica.state.head != nil else { return loaded() }
         load(through: group.replica.state.lastShownIndex, entries: 16, gaps: gapCount)
     }
 

@@ -36,10 +36,7 @@ final class TransactionService {
     private var leader: TransactionTracker.Leader?
 
     private let events = EventQueue<TransactionTracker.Event>()
-    /// The last applied block that the parser has not returned yet.
-    private var lastUnparsed: BlockID?
-    /// Counts the breaks in the sequence of applied blocks. Blocks from before a break are out of date.
-    private var breaks: UInt64 = 0
+    private var applied = AppliedBlocks(awaitsFinality: false)
     /// Transactions for which the parser had no room.
     private(set) var unparsedCount: UInt64 = 0
     private lazy var timer = WakeTimer(on: group.eventLoop) { [weak self] in self?.handle(.tick) }
@@ -69,10 +66,12 @@ final class TransactionService {
     func start() {
         if let attachment, group.replica.options.producers != .sole {
             tracker = TransactionTracker(source: .irreversibleBlocks)
+            applied = AppliedBlocks(awaitsFinality: true)
             follower = ChainFollower(attachment, http: http) { [weak self] in self?.take($0) }
         } else {
             tracker = TransactionTracker(source: group.replica.hasOtherProducers ? .ownBlocks : .wholeLog)
             isLoading = true
+            applied.begin(with: group.replica.state).forEach(carryOut)
             loadIndex()
         }
         follow()
@@ -144,78 +143,46 @@ final class TransactionService {
         handle(.leader(new))
     }
 
-    /// A block was committed and applied. Must be called in the order of the log.
-    func applied(_ bytes: [UInt8]) {
-        commitWaiters.resume(with: true)
-        let (id, breaksBefore) = ((try? BlockHeader(parsingPrefixOf: bytes))?.id, breaks)
-        guard let parsed = group.workers.parser.block(bytes) else {
-            // The follower reads a missing block from nodeos.
-            if follower == nil { breakOff(.gap) }
-            return
+    /// Must be called for the replica's actions in their order.
+    func follow(_ action: Action) {
+        let actions = applied.follow(action) { [attachment] in
+            AppliedBlocks.Facts(
+                state: group.replica.state, lastIndexed: tracker.index.last,
+                keepsFinalBlocksAtBase: { attachment?.nodeosGuard.keepsFinalBlocks(upTo: $0, atBase: $1) == true },
+                keepsFinalBlocksAfterSnapshot: { attachment?.nodeosGuard.keepsFinalBlocks(afterSnapshotOf: $0) == true }
+            )
         }
-        lastUnparsed = id
-        parsed.assumeIsolated().whenSuccess { [weak self] found in
-            guard let self, follower != nil || breaks == breaksBefore else { return }
-            if lastUnparsed == id { lastUnparsed = nil }
-            takeApplied(found)
-        }
+        actions.forEach(carryOut)
     }
 
     /// A block came through the p2p gate for the first time. Nobody has verified it yet.
     func arrived(_ block: SignedBlockView) { follower?.offer(block) }
 
-    private func takeApplied(_ found: CommittedBlock?) {
-        guard let follower else { return take(found.map { .block($0) } ?? .gap) }
-        guard let found else { return }
-        queue?.ownBlockCommitted(found)
-        follower.add(found)
-    }
-
-    /// A gap in the applied blocks. It takes effect at once, so the blocks that are still with the parser are dropped.
-    private func breakOff(_ event: TransactionTracker.Event) {
-        breaks += 1
-        lastUnparsed = nil
-        gap(event)
+    private func carryOut(_ action: AppliedBlocks.Action) {
+        switch action {
+        case .parse(let bytes, let job):
+            commitWaiters.resume(with: true)
+            guard let parsed = group.workers.parser.block(bytes) else {
+                return applied.parserIsFull().forEach(carryOut)
+            }
+            parsed.assumeIsolated().whenSuccess { [weak self] block in
+                guard let self else { return }
+                applied.parsed(job, as: block).forEach(carryOut)
+            }
+        case .pass(let step): take(step)
+        case .awaitFinality(let block):
+            queue?.ownBlockCommitted(block)
+            follower?.add(block)
+        case .forget:
+            gap(.orphaned)
+            follower?.reset()
+        }
     }
 
     private func take(_ step: IrreversibleBlocks.Step) {
         guard case .block(let block) = step else { return gap() }
         handle(.committed(block))
         queue?.handle(.committed(block))
-    }
-
-    /// The region was superseded, or continues from another block.
-    func applied(_ turn: ChainTurn) {
-        if turn.lostFrom != nil { forgetBlocks() }
-        guard let base = turn.base, let header = try? BlockHeader(parsingPrefixOf: base) else { return }
-        if follower != nil {
-            guard turn.isBlind else { return }
-            let height = tracker.index.last?.number ?? .max
-            if attachment?.nodeosGuard.keepsFinalBlocks(upTo: height, atBase: header.id) != true { forgetBlocks() }
-            return
-        }
-        let last = lastUnparsed ?? tracker.index.last?.id
-        guard header.id != last else { return }
-        if header.previous != last { breakOff(.orphaned) }
-        applied(base)
-    }
-
-    /// The state came from a snapshot.
-    func restored() {
-        let state = group.replica.state
-        if follower != nil {
-            if attachment?.nodeosGuard.keepsFinalBlocks(afterSnapshotOf: state) != true { forgetBlocks() }
-            return
-        }
-        // A forced switch or a rebase may lie in between. Both raise the epoch.
-        breakOff(state.region.epoch > 1 ? .orphaned : .gap)
-        if state.region.superseded == nil, let head = state.head { applied(head.bytes) }
-    }
-
-    /// The known blocks may not be part of the chain.
-    private func forgetBlocks() {
-        breakOff(.orphaned)
-        follower?.reset()
     }
 
     private func gap(_ event: TransactionTracker.Event = .gap) {

@@ -171,7 +171,6 @@ final class GuardedRun: PeerProgram {
         switch action {
         case .applied(let entry, .accepted, _):
             if let block = entry.blockID.flatMap(chain.block), !block.isCommitted { block.committedAt = timeline.time }
-        case .restored: peer?.after(0) { $0.trackRestored() }
         case .notice(.becameLeader):
             checkers.noteElection(of: host) { machines[$0]?.nodeos.skipsOwnTurnAsStale == true }
         case .notice(.lostLeadership): peer?.after(0) { $0.sendReport(to: nil) }
@@ -179,6 +178,7 @@ final class GuardedRun: PeerProgram {
         }
         guard action.concernsGuard else { return }
         peer?.handle(.group(.replica(action)))
+        peer?.after(0) { $0.followWithTransactions(action) }
         peer?.followWithSlots(action)
     }
 

@@ -216,9 +216,7 @@ final class Peer {
             signingCalls.removeValue(forKey: request.number)?.respond(response.signature, response.closesConnection)
         case .verdict(let verdict): carryOut(verdict)
         case .release(let reference, _, _):
-            guard let block = run.chain.block(reference.id) else { break }
-            release(block)
-            after(0) { $0.trackCommitted(block) }
+            if let block = run.chain.block(reference.id) { release(block) }
         case .relink: for port in nodeos.ports { port.close() }
         case .setPeerFinalizerKeys(let keys): links.votes.peerKeys = keys
         case .propose(let block, let bytes): propose(block, bytes)

@@ -1,14 +1,17 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Guard
+import ProducerHA
 import Raft
 import Transactions
 
-// Carries out the decisions of `TransactionTracker`, `ChainReader` and `PendingReply`.
+// Carries out the decisions of `TransactionTracker`, `AppliedBlocks`, `ChainReader` and `PendingReply`.
 
 extension Peer {
     struct Tracking {
         var tracker: TransactionTracker
+        var applied: AppliedBlocks
         /// Only among other producers.
         var reader: ChainReader<BlockCopy>?
         var leader: TransactionTracker.Leader?
@@ -18,6 +21,7 @@ extension Peer {
 
         init(isSole: Bool) {
             tracker = TransactionTracker(source: isSole ? .wholeLog : .irreversibleBlocks)
+            applied = AppliedBlocks(awaitsFinality: !isSole)
             reader = isSole ? nil : ChainReader()
         }
     }
@@ -42,11 +46,40 @@ extension Peer {
 
     // MARK: - Blocks
 
-    func trackCommitted(_ block: Block) {
-        endWaitForCommit(sawCommit: true)
-        guard let receipts = block.receipts else { return }
-        if transactions.reader == nil { track(.committed(receipts)) } else { readChain(.committed(receipts)) }
-        feedQueue(.committed(receipts))
+    func followWithTransactions(_ action: ProducerHA.Action) {
+        let actions = transactions.applied.follow(action) { [lastIndexed = transactions.tracker.index.last] in
+            AppliedBlocks.Facts(
+                state: machine.replica.state, lastIndexed: lastIndexed,
+                keepsFinalBlocksAtBase: nodeosGuard.keepsFinalBlocks(upTo:atBase:),
+                keepsFinalBlocksAfterSnapshot: nodeosGuard.keepsFinalBlocks(afterSnapshotOf:))
+        }
+        actions.forEach(carryOut)
+    }
+
+    private func carryOut(_ action: AppliedBlocks.Action) {
+        switch action {
+        case .parse(let bytes, let job):
+            endWaitForCommit(sawCommit: true)
+            let block = (try? BlockHeader(parsingPrefixOf: bytes)).flatMap { run.chain.block($0.id) }
+            transactions.applied.parsed(job, as: block?.receipts).forEach(carryOut)
+        case .pass(let step): take(step)
+        case .awaitFinality(let block): readChain(.committed(block))
+        case .forget:
+            track(.orphaned)
+            feedQueue(.gap)
+            readChain(.reset)
+        }
+    }
+
+    private func take(_ step: IrreversibleBlocks.Step) {
+        switch step {
+        case .block(let block):
+            track(.committed(block))
+            feedQueue(.committed(block))
+        case .gap:
+            track(.gap)
+            feedQueue(.gap)
+        }
     }
 
     /// A block has passed the gate on its way in.
@@ -54,15 +87,6 @@ extension Peer {
         guard transactions.reader != nil, block.header.producer != ChainPlan.ownProducer else { return }
         let copy = run.firstCopy(of: block)
         readChain(.offered(copy, id: block.id, size: copy.size))
-    }
-
-    func trackRestored() {
-        guard let state = process.replica?.state else { return }
-        guard transactions.reader == nil || !nodeosGuard.keepsFinalBlocks(afterSnapshotOf: state) else { return }
-        track(state.region.epoch > 1 ? .orphaned : .gap)
-        feedQueue(.gap)
-        guard transactions.reader == nil else { return readChain(.reset) }
-        if let head = (state.head?.block.id).flatMap(run.chain.block) { trackCommitted(head) }
     }
 
     func followChainWithTransactions(_ facts: NodeosGuard.Facts) {
@@ -78,8 +102,7 @@ extension Peer {
         let now = now
         for action in transactions.reader?.step(event, at: now) ?? [] {
             switch action {
-            case .pass(.block(let block)): track(.committed(block))
-            case .pass(.gap): track(.gap)
+            case .pass(let step): take(step)
             case .check(let offered, let id): readChain(.checked(id, offered.proved))
             case .fetch(let id):
                 machine.read(timeout: ChainReader<Never>.fetchTimeout) { nodeos -> BlockReading in
