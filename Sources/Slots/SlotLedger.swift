@@ -73,7 +73,12 @@ package struct SlotLedger: Sendable {
     private var chainEnd: UInt32?
     private var unconfirmedEnd: UInt32?
     /// The rest of the last turn before a change of schedule. The block of this height shows how much of it is empty.
-    private(set) var openEnd: (height: UInt32, slots: Range<UInt32>)?
+    private var openEnd: (height: UInt32, slots: Range<UInt32>)?
+    /// The same slots, while the log may lack blocks of them.
+    private var endAwaitingLog: Range<UInt32>?
+
+    /// The first slot of the last turn before a change of schedule, until its end is judged.
+    var unfinishedTurn: UInt32? { (openEnd?.slots ?? endAwaitingLog).map { TurnRecord.start(of: $0.lowerBound) } }
 
     /// - Parameters:
     ///   - start: the slot in which the peer started.
@@ -157,7 +162,7 @@ package struct SlotLedger: Sendable {
     private mutating func restart(_ new: Service) {
         accounts.closeGaps(at: place(next ?? present, height: nil))
         leadership = LeadershipChanges(after: lastEntry.term)
-        next = nil
+        (next, endAwaitingLog) = (nil, nil)
         (service, lastNewsAt, chainEnd, unconfirmedEnd) = (new, present, nil, nil)
     }
 
@@ -176,9 +181,14 @@ package struct SlotLedger: Sendable {
         let (byClock, byChain) = (Self.settled(at: present), Self.settled(at: min(head, present)))
         accounts.countSkipped(before: now.trustsClock ? byClock : byChain)
         if let round = now.round, duty.follow(round, head: head, at: present) {
-            if now.log == .complete { missEndOfLastTurn() }
+            if now.log == .complete {
+                missEndOfLastTurn()
+            } else if let next, next != TurnRecord.start(of: next) {
+                endAwaitingLog = endAwaitingLog ?? next..<TurnRecord.end(of: next)
+            }
             next = next.map { max($0, present) }
         }
+        resumeEndOfLastTurn(now.log)
         if service == .surviving, now.isOtherRegionActive { restart(.off) }
         let log = service == .surviving ? .withoutQuorum : now.log
         withoutQuorumSince = log == .withoutQuorum ? min(withoutQuorumSince ?? present, present) : nil
@@ -207,6 +217,17 @@ package struct SlotLedger: Sendable {
         case .ask: openEnd = lastBlock.map { ($0.blockNumber &+ 1, next..<end) }
         case .filled, .unknown: break
         }
+    }
+
+    /// Once the log has all blocks of that turn, the chain shows how many of the slots after them are empty. A partial log
+    /// may stay so, and those slots are then not judged.
+    private mutating func resumeEndOfLastTurn(_ log: LogState) {
+        guard log == .complete || log == .partial, let slots = endAwaitingLog.take() else { return }
+        let first = max(slots.lowerBound, lastBlockSlot &+ 1)
+        guard log == .complete, TurnRecord.end(of: lastBlockSlot) == slots.upperBound, slots.contains(first) else {
+            return
+        }
+        openEnd = lastBlock.map { ($0.blockNumber &+ 1, first..<slots.upperBound) }
     }
 
     private static func settled(at slot: UInt32) -> UInt32 { slot - min(slot, patience) }

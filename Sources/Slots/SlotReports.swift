@@ -90,7 +90,7 @@ struct TurnAnnouncements {
             oldest = max(oldest, BlockTimestamp(slot: first.start).unixMilliseconds)
         }
         announced = announced.filter { $0 >= oldest }
-        let open = ledger.openEnd.map { BlockTimestamp(slot: $0.slots.upperBound - TurnRecord.length).unixMilliseconds }
+        let open = ledger.unfinishedTurn.map { BlockTimestamp(slot: $0).unixMilliseconds }
         return ended.filter { $0.isSettled && $0.turn.at.unixMilliseconds != open }.map(\.turn).filter {
             $0.at.unixMilliseconds >= oldest && announced.insert($0.at.unixMilliseconds).inserted
         }

@@ -205,6 +205,7 @@ final class ChainCheckers {
             let (kept, expected) = (guarded.count(where: isInTurn), plain.blocks.count(where: isInTurn))
             let changes = elections.count {
                 (turn.start - milliseconds(1000)..<turn.end + milliseconds(1000)).contains($0)
+                    && followsFault($0, disturbed: disturbed, faults: faults)
             }
             count("turns compared")
             count("blocks of the group", kept)
@@ -281,11 +282,22 @@ final class ChainCheckers {
 
     /// Otherwise a group could buy itself lost blocks with changes of leader.
     func checkElections(disturbed: Range<Time>?, faults: [PlannedFault]) {
-        let causes = [0] + faults.filter(\.mayMoveLeadership).map(\.at) + operatorActs + repeatedLosses
-        for time in elections where disturbed?.contains(time) != true && !electionsAfterStaleLeaders.contains(time) {
+        for time in elections where !followsFault(time, disturbed: disturbed, faults: faults) {
+            // A leader must hand over for these results, but the change may cost no block.
+            let isAfterStaleLeader = electionsAfterStaleLeaders.contains(time)
+            count(isAfterStaleLeader ? "hand-overs of a nodeos without a new block" : "hand-overs for short turns")
             check(
-                causes.contains { ($0..<$0 + Self.aftermath).contains(time) }, "no needless change of leader",
+                isAfterStaleLeader || Self.isAftermath(time, of: repeatedLosses), "no needless change of leader",
                 "a peer was elected at \(time.inSeconds) s, after \(faults.filter { $0.at < time }.suffix(2))")
         }
+    }
+
+    private func followsFault(_ time: Time, disturbed: Range<Time>?, faults: [PlannedFault]) -> Bool {
+        let causes = [0] + faults.filter(\.mayMoveLeadership).map(\.at) + operatorActs
+        return disturbed?.contains(time) == true || Self.isAftermath(time, of: causes)
+    }
+
+    private static func isAftermath(_ time: Time, of causes: [Time]) -> Bool {
+        causes.contains { ($0..<$0 + aftermath).contains(time) }
     }
 }

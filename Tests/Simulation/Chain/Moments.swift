@@ -66,6 +66,13 @@ public struct Moment: Sendable, CustomStringConvertible {
             plan.schedules = [(Turn(number: 0), plan.otherProducers), (turn, plan.schedules[0].producers)]
             plan.hitLeader(.nodeosHangs(length: Turn.length, isFrozen: true), at: turn.start - offset)
         },
+        // The old leader hears of the turn's last blocks only after its nodeos has shown the new schedule.
+        Moment("cut-off-in-last-turn", at: [milliseconds(200)]) { plan, offset in
+            plan.schedules.append((turn + 1, plan.otherProducers))
+            (plan.hasBlockLog, plan.duration) = (true, (turn + 4).end)
+            let signing = turn.start + plan.signingTime(ofBlock: 8)
+            plan.hitLeader(.peerCutOff(length: milliseconds(5000)), at: signing - offset)
+        },
         Moment("hang-after-signature", at: stride(from: 100_000, through: 500_000, by: 200_000)) { plan, offset in
             let signing = turn.start + plan.signingTime(ofBlock: 4)
             plan.hitLeader(.nodeosHangs(length: Turn.length, isFrozen: true), at: signing + offset)
