@@ -30,8 +30,6 @@ public enum MemberRefusal: Hashable, Sendable {
     case unfinished(PeerID)
     /// Too few of the remaining members answer.
     case noQuorum(answering: Int, needed: Int)
-    /// The group has returned without the peer, and would not look for its blocks after the removal.
-    case mayBeSurvivor
     case tooMany
     case tooFew
 }
@@ -62,7 +60,6 @@ extension Replica {
             guard isForced || answering >= next.quorum else {
                 return .member(.noQuorum(answering: answering, needed: next.quorum))
             }
-            guard isForced || !hasYetToLookFor(peer, at: now) else { return .member(.mayBeSurvivor) }
             return propose(.leave, of: old, act, at: now, reply)
         case .place(let peer, let site, let isWitness):
             guard members[peer] != nil else { return .member(.unknownPeer) }

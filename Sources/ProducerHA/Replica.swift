@@ -297,6 +297,7 @@ public struct Replica: Sendable {
 
     mutating func drive(_ event: Event, at now: Instant) {
         noticeAbsence(at: now)
+        var lastChange: LogIndex?
         for effect in raft.step(event, at: now) {
             switch effect {
             case .persist(let persist): actions.append(.write(.persist(persist)))
@@ -307,6 +308,7 @@ public struct Replica: Sendable {
                 actions.append(.send(.installSnapshot(install), to: peer))
             case .commit(let entries):
                 for entry in entries { apply(entry, at: now) }
+                lastChange = entries.last { $0.kind != .block && $0.kind != .noop }?.index ?? lastChange
                 // A leader that has applied an entry of its own term knows everything that was committed before.
                 if raft.role == .leader, proposed == nil, state.term == raft.term { proposed = state.settled }
             case .restore(let snapshot): restore(snapshot)
@@ -316,6 +318,9 @@ public struct Replica: Sendable {
                 actions.append(.notice(notice))
             }
         }
+        // A restart must not take back a change of the region or its members, or a recorded loss. The core stores its commit
+        // index only with its next write, and an idle group or a removed peer has none.
+        if let lastChange { actions.append(.write(.commit(lastChange))) }
         if state.membersAt != membersInCore, let members = state.members {
             membersInCore = state.membersAt
             drive(.members(members.raft), at: now)
@@ -378,7 +383,7 @@ public struct Replica: Sendable {
         guard isCurrent(at: now) else { return }
         // A group that this process has just begun has no survivor.
         if isAway || currentAt == nil && state.groupID != options.newGroupID, options.checksReturn {
-            let others = raft.members.voters.filter { $0 != raft.id }
+            let others = peersThatMaySurvive
             returnCheck.begin(state, logEnd: raft.lastIndex, others: others, isFirst: currentAt == nil, at: now)
         }
         currentAt = now

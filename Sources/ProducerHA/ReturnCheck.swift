@@ -83,8 +83,8 @@ public struct ReturnCheck: Sendable {
     /// The local nodeos has had the time to get a survivor's blocks, and has none.
     public mutating func listened() { hasListened = true }
 
-    fileprivate func absent(voters: [PeerID]) -> [PeerID] {
-        unheard.isEmpty || activation == nil ? [] : voters.filter(unheard.contains)
+    fileprivate func absent(among peers: @autoclosure () -> [PeerID]) -> [PeerID] {
+        unheard.isEmpty || activation == nil ? [] : peers().filter(unheard.contains)
     }
 
     fileprivate func isAsking(at now: Instant) -> Bool {
@@ -95,16 +95,18 @@ public struct ReturnCheck: Sendable {
 }
 
 extension Replica {
-    /// The voters that have not been heard since this group's last return. Any of them may have gone on alone.
+    /// The peers that have not been heard since this group's last return. Any of them may have gone on alone.
     public var possibleSurvivors: [PeerID] {
-        state.region.activity == .active ? returnCheck.absent(voters: raft.members.voters) : []
+        state.region.activity == .active ? returnCheck.absent(among: peersThatMaySurvive) : []
     }
 
-    /// The check for a survivor still concerns this peer, or will after the rollback of the open switch.
-    func hasYetToLookFor(_ peer: PeerID, at now: Instant) -> Bool {
-        let isStoppedBySwitch = state.region.activity != .active && state.region.openSwitch != nil
-        return (checksReturn(at: now) || isStoppedBySwitch)
-            && returnCheck.absent(voters: raft.members.voters).contains(peer)
+    /// The other voters, and those that were removed since the last block: a peer need not know of its removal.
+    var peersThatMaySurvive: [PeerID] {
+        let since = state.lastBlock?.index ?? 0
+        let removed = state.history.items.reversed().prefix { $0.index > since }.compactMap { item -> PeerID? in
+            if case .member(let peer, .leave) = item.event { peer } else { nil }
+        }
+        return Set(raft.members.voters + removed).subtracting([raft.id]).sorted()
     }
 
     /// The absent members cannot be reached, and only the chain can still show that one of them has gone on.

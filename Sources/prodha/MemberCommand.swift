@@ -156,11 +156,7 @@ struct MemberRemoveCommand: ActCommand {
     @Argument(help: ArgumentHelp("The peer's id or API.", valueName: "peer"), completion: .peers)
     var peer: String
 
-    @Flag(
-        help: """
-            Remove it even if the group gets weaker, or has not checked yet whether the peer has gone on alone. Without a \
-            reachable quorum, production stops.
-            """)
+    @Flag(help: "Remove it even if the group gets weaker. Without a reachable quorum, production stops.")
     var force = false
 
     @Flag(help: "Do not wait for the end of the producer's turn.")

@@ -106,9 +106,6 @@ extension MemberRefusal {
         case .unfinished(let other): "peer \(other) is new and has no vote yet: wait for it, or remove it"
         case .noQuorum(let answering, let needed):
             "\(answering) of the other peers answer, and \(needed) would have to: the group would stand still"
-        case .mayBeSurvivor:
-            "the group has not yet checked whether peer \(peer) has gone on alone, which needs a running nodeos, no "
-                + "pause and no open switch: try again after that, or use prodha member remove --force"
         case .tooMany: "a group has at most \(GroupMembers.most) peers"
         case .tooFew: "a group has at least \(GroupMembers.fewestVoters) peers with a vote: add another one first"
         }

@@ -54,8 +54,6 @@ final class Node: Group {
     /// Blocks submitted in this iteration of the event loop.
     private var submitted: [Replica.Submission] = []
     private var writes: [StoreWrite] = []
-    /// It is written last in its batch, which may include the entries up to it.
-    private var commitToRemember: LogIndex?
     private lazy var timer = WakeTimer(on: eventLoop) { [weak self] in self?.timerFired() }
 
     init(eventLoop: any EventLoop, settings: NodeSettings, replica: Replica, store: StoreThread, logger: Logger) {
@@ -85,8 +83,6 @@ final class Node: Group {
         eventLoop.preconditionInEventLoop()
         let isDone = queue.process(work) { carryOut($0(&replicaBox.replica, Clock.now())) }
         guard isDone else { return }
-        if let index = commitToRemember { writes.append(.commit(index)) }
-        commitToRemember = nil
         // Send before writing, so that the followers' disks work at the same time as this one.
         links?.flush()
         if !writes.isEmpty { store.write(writes) }
@@ -141,9 +137,6 @@ final class Node: Group {
     // MARK: - The store
 
     var storeTimings: StoreThread.Timings { store.timings }
-
-    /// Stores with the writes of the current step that this entry is committed.
-    func rememberCommit(of index: LogIndex) { commitToRemember = index }
 
     func stored(_ report: StoreThread.Report) {
         switch report {

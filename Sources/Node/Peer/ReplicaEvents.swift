@@ -54,8 +54,6 @@ extension RunningPeer: NodeObserver {
             guard let change = RegionChange(encoded: entry.payload) else { break }
             // The first block waits for the other regions' answers.
             if node.replica.isRegionUnconfirmed { regions.beacon?.ask() }
-            // A survivor must know the region's state after a restart, even if no block has followed.
-            node.rememberCommit(of: entry.index)
             node.announce(.of(change, at: entry.index, in: node.settings.region))
         case .noop: leaders.recordLeadership(of: entry.term)
         case .members:
@@ -63,8 +61,6 @@ extension RunningPeer: NodeObserver {
                 node.announce(.of(change))
                 membership.followMembers(change)
             }
-            // A removed peer gets no more messages, so its next start must learn of the removal from the store.
-            node.rememberCommit(of: entry.index)
         case .operation:
             guard let record = Record(encoded: entry.payload) else { break }
             if case .maintenance(node.id, _, _) = record { handOvers.sawOperatorChange() }
@@ -72,9 +68,6 @@ extension RunningPeer: NodeObserver {
         case .settings:
             guard let group = GroupSettings(encoded: entry.payload) else { break }
             node.logger.notice("the group is \(group.groupID)", metadata: ["blocks": "\(group.producers.text)"])
-            // A peer that does not know its group could be accepted by a different one. In an idle group, nothing else
-            // would be written for a long time.
-            node.rememberCommit(of: entry.index)
         default: break
         }
         slots.countSlots(entry, block)

@@ -349,6 +349,8 @@ import Vocabulary
             let region = replica.state.region
             #expect(region.superseded?.by == report && region.superseded?.head == head)
             #expect(region.epoch == 2 && region.openSwitch == note && region.activity == .standby)
+            // Nothing follows the record in an idle log, and a restart must not take it back.
+            #expect(trio.storedCommits[replica.raft.id.value] == replica.state.index)
             #expect(region.superseded.map { $0.at / 1000 } == BlockTimestamp(slot: 5000).unixMilliseconds / 1000)
         }
         let end = trio.replicas[0].state.index

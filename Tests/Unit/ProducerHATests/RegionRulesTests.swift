@@ -96,16 +96,6 @@ import Vocabulary
         #expect(trio.obstacle(0) == nil)
     }
 
-    @Test func aRegionThatASwitchHasStoppedStillHasToLookForItsAbsentPeer() throws {
-        let trio = try returnedDuringSwitch()
-        trio.replicas[0].returnCheck.listened()
-        #expect(!trio.replicas[0].hasYetToLookFor(PeerID(2), at: trio.now))
-        #expect(send(Self.stop, to: trio) == .done)
-        trio.returnAfterAMinute()
-        trio.lead(for: ReturnCheck.longestWait)
-        #expect([1, 2].map { trio.replicas[0].hasYetToLookFor(PeerID($0), at: trio.now) } == [false, true])
-    }
-
     /// Among other producers, a survivor shows only in its turn.
     @Test func absentPeersStayPossibleSurvivorsThroughBlocksAndARollback() throws {
         let trio = try returnedDuringSwitch()

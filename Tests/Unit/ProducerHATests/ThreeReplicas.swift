@@ -48,6 +48,8 @@ final class Trio {
     private(set) var published: [[BlockID]] = [[], [], []]
     /// The last snapshot that each peer has stored of its own state.
     private(set) var kept: [Int: Snapshot] = [:]
+    /// The commit index in each peer's store.
+    private(set) var storedCommits: [Int: LogIndex] = [:]
     /// The peers whose state was replaced.
     private(set) var restored: Set<Int> = []
     private var mail: [(from: Int, to: Int, Message)] = []
@@ -263,6 +265,7 @@ final class Trio {
             switch action {
             case .write(.persist(let persist)):
                 writes[id] += 1
+                storedCommits[id] = persist.hardState.commit
                 if !stalled.contains(id) { step(id, .persisted(through: persist.sequence)) }
             case .send(let message, let to):
                 messages[id] += 1
@@ -272,6 +275,7 @@ final class Trio {
             case .applied(_, _, let block?): published[id].append(block.id)
             case .released(let head): published[id].append(head.block.id)
             case .write(.keep(let snapshot, _, _)): kept[id] = snapshot
+            case .write(.commit(let index)): storedCommits[id] = max(storedCommits[id] ?? 0, index)
             case .restored: restored.insert(id)
             case .load, .write, .applied, .passedOver, .notice: break
             }
