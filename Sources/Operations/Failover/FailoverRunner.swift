@@ -185,9 +185,17 @@ public final class FailoverRunner {
                 "\(document.text) concerns \(printable(unknown)), which is not known here; give --config with a file "
                     + "that lists it")
         }
+        let job = SwitchJob(
+            record: record, regions: view.regions, goal: goal, isSeen: true, begunAt: document.act.at.unixMilliseconds)
+        if let why = job.objectionToResuming {
+            return FailoverOutcome(
+                .refused, reason: "refused",
+                "nothing was done: \(why); close the open switch with " + shell("prodha failover --rollback"),
+                region: record.to)
+        }
         willBegin()
         progress("\(document.text): \(goal == .forward ? "going on with it" : "undoing it")")
-        return carryOut(SwitchJob(record: record, regions: view.regions, goal: goal, isSeen: true))
+        return carryOut(job)
     }
 
     private func nothingOpen(_ request: FailoverRequest, _ view: ClusterView, _ goal: Goal)

@@ -29,6 +29,8 @@ struct SwitchJob {
     var fromIsLost = false
     /// The switch was seen in a region's log, so it can be resumed.
     var isSeen = false
+    /// When a switch that is resumed began, in milliseconds since 1970. A forced one wins only against earlier ones.
+    var begunAt: Int64?
     /// For a forced switch: the block to continue from, and what is known about the lost region.
     var base: LoggedBlock?
     var givenUp: GivenUpRegion?
@@ -38,6 +40,21 @@ struct SwitchJob {
         let own = regions.flatMap { $0.peers.compactMap(\.status?.production.epoch) }
         let heard = regions.flatMap { $0.heardEverywhere.compactMap(\.report?.epoch) }
         return (own + heard).max() ?? 0
+    }
+
+    /// Why a forced switch that has not activated its region yet must not be resumed. Its operator has accepted a loss only
+    /// for the situation in which it began.
+    var objectionToResuming: String? {
+        guard record.kind == .forced, goal == .forward, let begunAt,
+            let activated = regions.first(where: { $0.name == record.to })?.activatedEpoch,
+            activated <= record.toExpects
+        else { return nil }
+        if let other = regions.first(where: { $0.name != record.to && $0.isActive == true && $0.hasLiveLeader }) {
+            return "\(other.label) is active, and its leader answers and has a quorum"
+        }
+        let isNew = highestEpoch / forcedEpochs > max(record.fromExpects, record.toExpects) / forcedEpochs
+        let isLater = highestEpoch >= SwitchLimits.forcedEpoch(above: 0, at: begunAt)
+        return isNew && isLater ? "another switch was forced after this one began" : nil
     }
 }
 
@@ -67,7 +84,7 @@ final class SwitchRun {
         self.runner = runner
         engine = RegionSwitch(
             job.record, goal: job.goal, fromIsLost: job.fromIsLost, known: job.highestEpoch,
-            forcedBase: job.base?.reference, timeOfDay: runner.timing.timeOfDay())
+            forcedBase: job.base?.reference, timeOfDay: job.begunAt ?? runner.timing.timeOfDay())
         var groups: [Side: RegionGroup] = [:]
         groups[.to] = job.regions.first { $0.name == job.record.to }.map(runner.group)
         if !engine.fromIsLost { groups[.from] = job.regions.first { $0.name == job.record.from }.map(runner.group) }

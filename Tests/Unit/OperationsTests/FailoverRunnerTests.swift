@@ -517,6 +517,34 @@ extension LoggedBlock {
         #expect(outcome.proof?.last.blockNum == 1001)
     }
 
+    enum Meanwhile: CaseIterable { case nothing, oldRegionReturns, oldRegionIsForcedAndStopped }
+
+    @Test(arguments: Meanwhile.allCases) func aResumedForcedSwitchOverrulesNothingLater(_ meanwhile: Meanwhile)
+        async throws
+    {
+        let fakes = try await FakeRegions()
+        let (east, west) = (fakes["east"].epoch, fakes["west"].epoch)
+        let record = SwitchRecord(id: "s", kind: .forced, from: "east", to: "west", fromExpects: east, toExpects: west)
+        let act = OperatorAct(operation: "s/begin", who: "alice", from: "here", reason: "", at: 1_700_000_000_500)
+        fakes.change { world in
+            world.regions["west"]?.openSwitch = OpenSwitch(record, act: act)
+            world.regions["east"]?.isSilent = meanwhile == .nothing
+            guard meanwhile == .oldRegionIsForcedAndStopped else { return }
+            world.regions["east"]?.activatedEpoch = 1_700_000_060_000_000
+            world.regions["east"]?.epoch = 1_700_000_060_000_001
+            world.regions["east"]?.standing = .standby
+        }
+        let outcome = try await Operator(fakes)(resume)
+        guard meanwhile != .nothing else {
+            // A later switch of which nobody has heard still wins.
+            #expect(fakes.world.changes == ["west active 1700000001000000"], "\(outcome.message)")
+            return
+        }
+        #expect(outcome.kind == .refused && fakes.world.changes.isEmpty, "\(outcome.message)")
+        #expect(outcome.message.contains("prodha failover --rollback"))
+        #expect(try await Operator(fakes)(rollBack).kind == .rolledBack && fakes["west"].openSwitch == nil)
+    }
+
     @Test func aForcedSwitchTakesOverThePlannedOneThatIsOpen() async throws {
         for number in [2, 3] {
             let fakes = try await FakeRegions()
