@@ -13,6 +13,7 @@ extension NodeosControl {
             proposed = nil
             stuckSince = nil
         }
+        if old.isAloneAtBase, !new.isAloneAtBase, proposed?.again == nil { proposed = nil }
         if new.committed != old.committed {
             signedAt = nil
             progressAt = now
@@ -75,7 +76,8 @@ extension NodeosControl {
         case (.isPaused, .isPaused(let isPaused)): productionChecked(isPaused, id, pendingCall.since, now)
         case (.rawBlock, .rawBlock(let block)):
             if proposed?.id != block.id, orders.committed != block.id { sendsBlocksOverP2P = false }
-            let needsParent = producers == .all || orders.isRebasedAlone
+            // A block that has just been signed is no old one. It may follow a producer that has left the schedule.
+            let needsParent = producers == .all || orders.isAloneAtBase && signedAt == nil
             let fits = needsParent ? block.previous == orders.committed : ownHead == block.id
             guard fits, orders.mayProduce else {
                 proposed = (block.id, nil)

@@ -41,7 +41,7 @@ extension NodeosGuard {
         if region.superseded == nil, let head = facts.state.head?.block {
             (new.committed, new.committedSlot) = (head.id, head.slot)
         }
-        new.isRebasedAlone = facts.state.wasRebased && !isAmongOthers
+        new.isAloneAtBase = !isAmongOthers && new.committed != nil && new.committed == region.base
         new.chainID = facts.state.chainID
         // A nodeos that has a provisional block is ahead of the group's head, and has not diverged.
         new.isStandby = region.epoch > 0 && region.activity == .standby || facts.state.provisional != nil

@@ -13,9 +13,9 @@ public struct NodeosOrders: Hashable, Sendable {
     public var committedSlot = BlockTimestamp(slot: 0)
     /// Another region produces the chain, so nodeos may be ahead of the group.
     public var isStandby = false
-    /// An operator has set the head, and no other producer can have built on it. Any higher block that is not its child
-    /// is one that the operator has given up.
-    public var isRebasedAlone = false
+    /// The head is a base, and the schedule has no other producer. So a higher block that is not its child may be one that
+    /// an operator has given up.
+    public var isAloneAtBase = false
     /// The chain that nodeos must follow; nil if unknown.
     public var chainID: Checksum256?
     /// No finalizer of the chain has voted for so long that Spring may stop producing by itself: this machine may be

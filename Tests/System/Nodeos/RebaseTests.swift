@@ -19,7 +19,9 @@ extension Guarded {
             }
         }
 
-        @Test func givenUpBlocksStayOutOfTheLogAndConfirmNothing() async throws {
+        @Test(arguments: [false, true]) func givenUpBlocksStayOutOfTheLogAndConfirmNothing(isOnStandby: Bool)
+            async throws
+        {
             try await withGuardedChain(mayFork: true, prepare: nameTheProducer) { chain in
                 // It would keep the blocks.
                 try await chain.outside.terminate()
@@ -41,14 +43,21 @@ extension Guarded {
                 // The leader's nodeos is not restored.
                 let leader = try await chain.producer()
                 let restored = chain.others(than: leader)
-                _ = try await leader.peer.post("/v1/prodha/region/pause", [:]).document()
+                _ = try await leader.peer.post("/v1/prodha/region/\(isOnStandby ? "deactivate" : "pause")", [:])
+                    .document()
                 for machine in restored { try await machine.nodeos.terminate() }
                 _ = try await leader.peer.post("/v1/prodha/region/rebase", ["base": base]).document()
+                if isOnStandby {
+                    // No report of the nodeos that have ended may object.
+                    try await eventually("the region is activated at the base") {
+                        try await leader.peer.post("/v1/prodha/region/activate", ["base": base]).status == 200
+                    }
+                }
                 for machine in restored {
                     try machine.nodeos.wipe()
                     try await machine.nodeos.startAndServe(.from(snapshot: snapshot))
                 }
-                _ = try await leader.peer.post("/v1/prodha/region/resume", [:]).document()
+                if !isOnStandby { _ = try await leader.peer.post("/v1/prodha/region/resume", [:]).document() }
 
                 let successor = try await chain.producer(among: restored)
                 try await eventually("the group goes on") { try await successor.nodeos.head().number > fork + 1 }
