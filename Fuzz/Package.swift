@@ -62,7 +62,7 @@ let package = Package(
                 "Raft", "Transactions", "Transport", "Vocabulary",
             ]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
-        layer("Transactions", ["API", "Antelope", "CZlib", "Raft"]),
+        layer("Transactions", ["API", "Antelope", "CZlib", "ProducerHA", "Raft"]),
         layer("Queue", ["API", "Antelope", "Keys", "Raft", "Transactions", "Vocabulary"]),
         layer("API", ["Vocabulary"]),
         layer("Checks", ["API"]),

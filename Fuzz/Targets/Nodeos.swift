@@ -216,7 +216,7 @@ private func checkBool(_ body: [UInt8]) {
 
 private func checkError(_ body: [UInt8]) {
     guard let error = NodeosDocuments.error(body) else { return }
-    check(error.message.unicodeScalars.count <= NodeosDocuments.longestMessage + 3, "a long message: \(error.message)")
+    check(error.message.unicodeScalars.count <= NodeosErrorBody.longestMessage + 3, "a long message: \(error.message)")
     checkSentence(NodeosFailure.refused(status: 500, message: error.message).description)
 }
 

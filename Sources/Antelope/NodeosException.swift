@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// An exception in nodeos's JSON: the member `error` of a response, or the member `except` of a trace.
 package struct NodeosException: Hashable, Sendable {
     package private(set) var code: Int64?
@@ -43,12 +45,25 @@ package struct NodeosException: Hashable, Sendable {
 
 /// The body with which nodeos refuses a call.
 package struct NodeosErrorBody: Sendable {
+    /// Longest text of nodeos that is used in messages, in characters.
+    package static let longestMessage = 300
+
     /// The text of the HTTP status, such as `Internal Service Error`.
     package private(set) var summary = ""
     package private(set) var exception = NodeosException()
     /// If false, the other members have what preceded the fault. A contract chooses the text of a detail, and must not be
     /// able to hide the code before it.
     package private(set) var isWellFormed = true
+
+    /// The gist, on one line.
+    package var message: String {
+        var all: [String] = []
+        for text in [summary] + exception.details.prefix(2) + [exception.what] {
+            let text = printable(text, limit: Self.longestMessage, mask: " ")
+            if !text.isEmpty, !all.contains(text) { all.append(text) }
+        }
+        return printable(all.joined(separator: ": "), limit: Self.longestMessage, mask: " ")
+    }
 
     package init(_ json: [UInt8]) {
         var scanner = JSONScanner(json)
@@ -60,6 +75,7 @@ package struct NodeosErrorBody: Sendable {
                 default: try scanner.skip()
                 }
             }
+            try scanner.end()
         } catch {
             isWellFormed = false
         }

@@ -21,18 +21,8 @@ public struct DatabaseSize: Hashable, Sendable {
     public var totalBytes: UInt64
 }
 
-extension NodeosFailure {
-    /// The message in one of nodeos's error responses.
-    public static func text(of body: [UInt8]) -> String {
-        NodeosDocuments.error(body)?.message ?? onOneLine(String(decoding: body, as: UTF8.self))
-    }
-}
-
 /// Parses nodeos's JSON responses. This file has those about nodeos itself, and its errors.
 enum NodeosDocuments {
-    /// Longest text of nodeos that is used in messages, in characters.
-    static let longestMessage = 300
-
     static func info(_ json: [UInt8]) throws(InvalidJSON) -> NodeosInfo {
         var scanner = JSONScanner(json)
         var ids: [String: Checksum256] = [:]
@@ -123,13 +113,11 @@ enum NodeosDocuments {
     /// Code and message of an error in nodeos's format; nil for another format.
     static func error(_ json: [UInt8]) -> (code: Int64?, message: String)? {
         let body = NodeosErrorBody(json)
-        guard body.isWellFormed else { return nil }
-        let texts = [body.summary] + body.exception.details.prefix(2) + [body.exception.what]
-        var all: [String] = []
-        for text in texts where !text.isEmpty && !all.contains(text) { all.append(text) }
-        return (body.exception.code, onOneLine(all.joined(separator: ": "), limit: longestMessage))
+        return body.isWellFormed ? (body.exception.code, body.message) : nil
     }
 }
 
 /// Makes nodeos's messages, which often have several lines, fit into one of ours.
-func onOneLine(_ text: String, limit: Int = 300) -> String { printable(text, limit: limit, mask: " ") }
+func onOneLine(_ text: String, limit: Int = NodeosErrorBody.longestMessage) -> String {
+    printable(text, limit: limit, mask: " ")
+}

@@ -36,13 +36,11 @@ public struct QueueReply: Hashable, Sendable {
     /// The outcome cannot be determined. Unlike an error of nodeos, this one has no number in `error.code`.
     static func unknown(_ id: TransactionID, refusal: NodeosReply?) -> [UInt8] {
         let text = "a block may contain transaction \(id), now or until it expires; look it up"
-        // `adding` accepts only an object.
-        let detail = refusal?.adding("") == nil ? nil : refusal?.body
         let head = """
             {"code":408,"message":"\(text)","error":{"name":"transaction_unknown","what":"\(text)"},\
             "transaction_id":"\(id)","refusal":
             """
-        return Array(head.utf8) + (detail ?? Array("null".utf8)) + Array("}".utf8)
+        return Array(head.utf8) + (refusal?.json ?? Array("null".utf8)) + Array("}".utf8)
     }
 
     static func block(_ block: CommittedBlock.Reference) -> [UInt8] {

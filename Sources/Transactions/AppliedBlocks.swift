@@ -25,18 +25,19 @@ package struct AppliedBlocks {
     package struct Facts {
         /// May already include later entries.
         var state: GroupState
-        var lastIndexed: CommittedBlock.Reference?
+        /// The last block that the reader has read, or else the tracker's.
+        var lastKnown: BlockID?
         var keepsFinalBlocksAtBase: (_ upTo: UInt32, _ base: BlockID) -> Bool
         var keepsFinalBlocksAfterSnapshot: (GroupState) -> Bool
 
         /// The two questions are for the guard, and are asked only if blocks await finality.
         package init(
-            state: GroupState, lastIndexed: CommittedBlock.Reference?,
+            state: GroupState, lastKnown: BlockID?,
             keepsFinalBlocksAtBase: @escaping (_ upTo: UInt32, _ base: BlockID) -> Bool,
             keepsFinalBlocksAfterSnapshot: @escaping (GroupState) -> Bool
         ) {
             self.state = state
-            self.lastIndexed = lastIndexed
+            self.lastKnown = lastKnown
             self.keepsFinalBlocksAtBase = keepsFinalBlocksAtBase
             self.keepsFinalBlocksAfterSnapshot = keepsFinalBlocksAfterSnapshot
         }
@@ -100,10 +101,10 @@ package struct AppliedBlocks {
             return isLost ? [breakOff(.forget)] : []
         }
         if awaitsFinality {
-            let isKept = !turn.isBlind || facts.keepsFinalBlocksAtBase(facts.lastIndexed?.number ?? .max, header.id)
+            let isKept = !turn.isBlind || facts.keepsFinalBlocksAtBase(facts.lastKnown?.blockNumber ?? .max, header.id)
             return isKept && !isLost ? [] : [breakOff(.forget)]
         }
-        let last = isLost ? nil : lastUnparsed ?? facts.lastIndexed?.id
+        let last = isLost ? nil : lastUnparsed ?? facts.lastKnown
         if header.id == last { return [] }
         return header.previous == last ? [parse(base)] : [breakOff(.forget), parse(base)]
     }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import DequeModule
 import Raft
 
 /// What nodeos answered when it was asked for a block.
@@ -53,10 +54,15 @@ public struct ChainReader<Copy> {
         case fetched(BlockID, BlockReading)
         /// The known blocks may not be part of the chain.
         case reset
+        /// The answer to `pause`.
+        case resumed
     }
 
     public enum Action {
         case pass(IrreversibleBlocks.Step)
+        /// More steps are ready. Answer with `resumed` after other work: finality can jump by thousands of blocks, and each
+        /// costs the tracker a visit of every waiting transaction.
+        case pause
         case check(Copy, BlockID)
         case fetch(BlockID)
         case cannotRead(BlockID, why: String)
@@ -81,26 +87,45 @@ public struct ChainReader<Copy> {
     private var blocks = IrreversibleBlocks()
     private var shelf = BlockShelf<Copy>()
     private var activity = Activity.idle
+    /// Nothing is read while these wait, so `IrreversibleBlocks.Bounds` bounds them, too.
+    private var ready: Deque<IrreversibleBlocks.Step> = []
+    private var isPaused = false
+
+    /// The last irreversible block that has been read. It may not have been passed on yet.
+    public var lastRead: BlockID? { blocks.last }
 
     public init() {}
 
     public mutating func step(_ event: Event, at now: Instant) -> [Action] {
         var actions: [Action] = []
         switch event {
-        case .nodeos(let chain): actions = follow(chain).map(Action.pass)
-        case .committed(let block): actions = blocks.add(block).map(Action.pass)
+        case .nodeos(let chain): ready += follow(chain)
+        case .committed(let block): ready += blocks.add(block)
         case .offered(let copy, let id, let size): shelf.put(copy, id: id, size: size)
         case .checked(let id, let block?): actions = finish(id, with: .block(block), at: now)
         case .checked(let id, nil): actions = [.fetch(id)]
         case .fetched(let id, let reading):
             let isVouchedFor = if case .reading = activity { true } else { false }
             actions = finish(id, with: isVouchedFor ? reading : .later, at: now)
-        case .reset: blocks = IrreversibleBlocks()
+        case .reset: (blocks, ready) = (IrreversibleBlocks(), [])
+        case .resumed: isPaused = false
         }
+        actions += passOneBlock()
         if case .pausing(let end) = activity, now >= end { activity = .idle }
-        guard case .idle = activity, let id = blocks.wanted else { return actions }
+        guard ready.isEmpty, case .idle = activity, let id = blocks.wanted else { return actions }
         activity = .reading(since: now)
         return actions + [shelf.take(id).map { .check($0, id) } ?? .fetch(id)]
+    }
+
+    private mutating func passOneBlock() -> [Action] {
+        guard !isPaused else { return [] }
+        var actions: [Action] = []
+        while let step = ready.popFirst() {
+            actions.append(.pass(step))
+            if case .block = step { break }
+        }
+        isPaused = !ready.isEmpty
+        return isPaused ? actions + [.pause] : actions
     }
 
     private mutating func follow(_ chain: NodeosChain) -> [IrreversibleBlocks.Step] {
@@ -123,13 +148,16 @@ public struct ChainReader<Copy> {
         case .later, .failed: activity = .pausing(until: now + Self.retryPause)
         }
         switch reading {
-        case .block(let block): return blocks.add(block).map(Action.pass)
-        case .later: return []
+        case .block(let block): ready += blocks.add(block)
+        case .later: break
         case .failed(let why) where !isGivenUp:
-            return [.cannotRead(id, why: why)] + blocks.failed(id).map(Action.pass)
+            ready += blocks.failed(id)
+            return [.cannotRead(id, why: why)]
         case .failed(let why), .unavailable(let why):
-            return [.cannotRead(id, why: why)] + blocks.skip(id).map(Action.pass)
+            ready += blocks.skip(id)
+            return [.cannotRead(id, why: why)]
         }
+        return []
     }
 }
 

@@ -34,7 +34,7 @@ public struct IrreversibleBlocks: Sendable {
     private var receiptCount = 0
     private var nodeos: (head: BlockID, irreversible: BlockID)?
     /// The end of the sequence so far.
-    private var last: BlockID?
+    private(set) var last: BlockID?
     /// Blocks that nodeos could not supply since its last report.
     private var unavailable: Set<BlockID> = []
     /// Only of blocks above `last`.

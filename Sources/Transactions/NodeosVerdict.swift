@@ -11,17 +11,26 @@ public struct NodeosReply: Hashable, Sendable {
     fileprivate var verdict = NodeosVerdict.unclear
     /// The member `error.code`.
     public private(set) var errorCode: UInt64?
+    /// Why nodeos has not executed the transaction, on one short line.
+    public private(set) var errorText = "the response is not in nodeos's format"
+    private var isWellFormed = false
+
+    /// The body as a member of another document.
+    public var json: [UInt8]? { isWellFormed ? body : nil }
 
     /// Reads the whole body, whose length a transaction's sender chooses. Nothing reads it again.
     public init(status: Int, body: [UInt8]) {
         self.status = status
         self.body = body
         if (200..<300).contains(status) {
-            verdict = (try? NodeosVerdict.success(body)) ?? .unclear
+            guard let found = try? NodeosVerdict.success(body) else { return }
+            (verdict, isWellFormed, errorText) = (found, true, found == .refused ? "its trace has an exception" : "")
         } else {
-            let exception = NodeosErrorBody(body).exception
-            errorCode = exception.code.flatMap { UInt64(exactly: $0) }
-            verdict = NodeosVerdict.failure(self, raisedIn: exception.file)
+            let error = NodeosErrorBody(body)
+            errorCode = error.exception.code.flatMap { UInt64(exactly: $0) }
+            verdict = NodeosVerdict.failure(self, raisedIn: error.exception.file)
+            isWellFormed = error.isWellFormed
+            if !error.message.isEmpty { errorText = error.message }
         }
     }
 }

@@ -45,11 +45,7 @@ struct TransactionAPI: APISection {
         }
         return transactions.handIn(
             call, body, from: request.origin, wait: wait, timeout: .milliseconds(timeout), over: request.over
-        ).flatMap { [loop = group.eventLoop, replyLoop = group.workers.replyLoop] answer in
-            // This response contains nodeos's refusal as a parsed document.
-            guard case .unknown = answer else { return loop.makeSucceededFuture(Response(answer)) }
-            return replyLoop.submit { Response(answer) }
-        }.map { .other($0) }
+        ).map { .other(Response($0)) }
     }
 
     private func transaction(_ request: Request) throws -> Answer<TransactionDocument> {
@@ -103,7 +99,7 @@ extension TransactionService {
 }
 
 extension Response {
-    fileprivate init(_ answer: TransactionTracker.Answer) {
+    init(_ answer: TransactionTracker.Answer) {
         switch answer {
         case .nodeos(let reply): self = .json(HTTPResponseStatus(statusCode: reply.status), reply.body)
         case .committed(let place, let reply):
@@ -137,27 +133,23 @@ extension Response {
             "not_in_blocks": blocks.map {
                 ["from": .integer(Int64($0.from)), "to": .integer(Int64($0.to)), "to_time": .string("\($0.toTime)")]
             } ?? .null,
-            "refusal": unknown.refusal.flatMap { try? NodeosRefusal(json: $0.body) }?.value ?? .null,
+            "refusal": .null,
         ]
         var text = unknown.isShuttingDown ? "this peer ends: " : ""
         text += "no committed block holds transaction \(unknown.id.map { "\($0)" } ?? "(id not known)") yet"
         if let blocks { text += ", as far as block \(blocks.to)" }
         text += unknown.mayBeHandedIn ? "; nodeos may have it" : "; no nodeos has had it"
         if let trouble = unknown.trouble { text += " (\(trouble))" }
-        if let refusal = unknown.refusal {
-            text += "; this refusal is not final: \(NodeosFailure.text(of: refusal.body))"
+        if let refusal = unknown.refusal { text += "; this refusal is not final: \(refusal.errorText)" }
+        let kind = ErrorKind.transactionUnknown
+        var json = ErrorDocument(kind, message: text, details: details).json()
+        // The sender chooses the refusal's length and can ask for it again and again, so it is copied and not parsed.
+        // Within a string the name's closing quote would be escaped.
+        if let refusal = unknown.refusal?.json, let member = json.firstRange(of: #""refusal":null"#.utf8) {
+            json.replaceSubrange(member, with: #""refusal":"#.utf8 + refusal)
         }
-        return .error(.transactionUnknown, message: text, details: details)
+        return .json(HTTPResponseStatus(statusCode: kind.status), json)
     }
-}
-
-/// nodeos's error, whatever its members are.
-private struct NodeosRefusal: Document {
-    let value: JSONValue
-
-    init(from decoder: any Decoder) throws { value = try JSONValue(from: decoder) }
-
-    func encode(to encoder: any Encoder) throws { try value.encode(to: encoder) }
 }
 
 extension TransactionTracker.Expired {

@@ -56,7 +56,7 @@ extension FinalizerActivation.Outcome {
         switch result {
         case .success(.committed(let transaction, _)): self = .committed(transaction.receipt.id)
         case .success(.nodeos(let reply)):
-            let text = NodeosFailure.text(of: reply.body)
+            let text = reply.errorText
             self = text.contains(Self.refusalOfActiveKey) ? .alreadyActive : .failed(reason: text)
         case .success(.expired): self = .failed(reason: "the transaction expired before a block had it")
         case .success(.unknown), .success(.overloaded), .success(.tooCostly):

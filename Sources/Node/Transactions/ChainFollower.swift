@@ -5,6 +5,7 @@ import Gate
 import HTTP
 import NIOCore
 import NodeosAPI
+import Pacing
 import Raft
 import Transactions
 import Vocabulary
@@ -18,6 +19,8 @@ final class ChainFollower {
     private let client: NodeosClient
     private let take: (IrreversibleBlocks.Step) -> Void
     private let parser: Parser
+    /// Lets the loop read its sockets between two blocks.
+    private let pauses: Lane
     private var reader = Reader()
     private let events = EventQueue<Reader.Event>()
     private var isStopped = false
@@ -28,7 +31,10 @@ final class ChainFollower {
         client = attachment.client.api.using(http)
         self.take = take
         parser = attachment.group.workers.parser
+        pauses = attachment.group.workers.queue.lane(Lane.Limits())
     }
+
+    var lastRead: BlockID? { reader.lastRead }
 
     func stop() { isStopped = true }
 
@@ -55,6 +61,9 @@ final class ChainFollower {
     private func carryOut(_ action: Reader.Action) {
         switch action {
         case .pass(let step): take(step)
+        case .pause:
+            let follower = NIOLoopBound(self, eventLoop: pauses.eventLoop)
+            pauses.add(run: { follower.value.handle(.resumed) })
         case .check(let offered, let id):
             parser.inOrder { CommittedBlock(copy: offered.packed, of: id) }
                 .assumeIsolated().whenSuccess { [weak self] in self?.handle(.checked(id, $0)) }

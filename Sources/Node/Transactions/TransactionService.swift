@@ -147,7 +147,7 @@ final class TransactionService {
     func follow(_ action: Action) {
         let actions = applied.follow(action) { [attachment] in
             AppliedBlocks.Facts(
-                state: group.replica.state, lastIndexed: tracker.index.last,
+                state: group.replica.state, lastKnown: follower?.lastRead ?? tracker.index.last?.id,
                 keepsFinalBlocksAtBase: { attachment?.nodeosGuard.keepsFinalBlocks(upTo: $0, atBase: $1) == true },
                 keepsFinalBlocksAfterSnapshot: { attachment?.nodeosGuard.keepsFinalBlocks(afterSnapshotOf: $0) == true }
             )

@@ -4,6 +4,7 @@ import Antelope
 import Guard
 import ProducerHA
 import Raft
+import Simulation
 import Transactions
 
 // Carries out the decisions of `TransactionTracker`, `AppliedBlocks`, `ChainReader` and `PendingReply`.
@@ -47,9 +48,10 @@ extension Peer {
     // MARK: - Blocks
 
     func followWithTransactions(_ action: ProducerHA.Action) {
-        let actions = transactions.applied.follow(action) { [lastIndexed = transactions.tracker.index.last] in
+        let lastKnown = transactions.reader?.lastRead ?? transactions.tracker.index.last?.id
+        let actions = transactions.applied.follow(action) {
             AppliedBlocks.Facts(
-                state: machine.replica.state, lastIndexed: lastIndexed,
+                state: machine.replica.state, lastKnown: lastKnown,
                 keepsFinalBlocksAtBase: nodeosGuard.keepsFinalBlocks(upTo:atBase:),
                 keepsFinalBlocksAfterSnapshot: nodeosGuard.keepsFinalBlocks(afterSnapshotOf:))
         }
@@ -103,6 +105,7 @@ extension Peer {
         for action in transactions.reader?.step(event, at: now) ?? [] {
             switch action {
             case .pass(let step): take(step)
+            case .pause: after(milliseconds(1)) { $0.readChain(.resumed) }
             case .check(let offered, let id): readChain(.checked(id, offered.proved))
             case .fetch(let id):
                 machine.read(timeout: ChainReader<Never>.fetchTimeout) { nodeos -> BlockReading in

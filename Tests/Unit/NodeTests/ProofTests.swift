@@ -145,7 +145,7 @@ import Testing
     func afterASwitchANodeosThatSeemsBehindCannotProveItsOwnBlocks(isActive: Bool, producers: GuardedProducers) throws {
         peer.value.producers = producers
         let blocks = try chain(10...12)
-        peer.groupState.region.activatedEpoch = 7
+        (peer.groupState.region.epoch, peer.groupState.region.activatedEpoch) = (7, 7)
         peer.groupState.region.activity = isActive ? .active : .standby
         peer.nodeosStatus.condition = .behind(by: 80)
         #expect(!peer.value.hasFinalBlocks(peer.facts))

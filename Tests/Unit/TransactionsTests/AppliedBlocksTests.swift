@@ -26,7 +26,7 @@ import Testing
     private let rivalOfFirst: Block
     private var applied = AppliedBlocks(awaitsFinality: false)
     private var state = GroupState()
-    private var lastIndexed: CommittedBlock.Reference?
+    private var lastKnown: BlockID?
     private var keepsFinalBlocks = true
     /// The blocks that are with the parser.
     private var jobs: [(bytes: [UInt8], job: AppliedBlocks.Job)] = []
@@ -40,7 +40,7 @@ import Testing
     /// Returns the actions other than `parse`.
     private func follow(_ action: ProducerHA.Action) -> [AppliedBlocks.Action] {
         let facts = AppliedBlocks.Facts(
-            state: state, lastIndexed: lastIndexed, keepsFinalBlocksAtBase: { _, _ in self.keepsFinalBlocks },
+            state: state, lastKnown: lastKnown, keepsFinalBlocksAtBase: { _, _ in self.keepsFinalBlocks },
             keepsFinalBlocksAfterSnapshot: { _ in self.keepsFinalBlocks })
         return applied.follow(action) { facts }.filter { action in
             guard case .parse(let bytes, let job) = action else { return true }
@@ -76,7 +76,7 @@ import Testing
 
     @Test(arguments: [true, false]) func aBaseThatContinuesTheLogKeepsItsBlocks(isParsed: Bool) {
         _ = commit(first)
-        if isParsed { (_, lastIndexed) = (finishParsing(), first.parsed.reference) }
+        if isParsed { (_, lastKnown) = (finishParsing(), first.header.id) }
         #expect(activate(at: first).isEmpty && activate(at: second).isEmpty)
         #expect(finishParsing() == (isParsed ? [second] : [first, second]).map { .pass(.block($0.parsed)) })
     }

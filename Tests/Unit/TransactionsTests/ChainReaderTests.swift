@@ -39,6 +39,21 @@ import Testing
         #expect(step(.checked(second, isProved ? block : nil)) == [isProved ? .pass(.block(block)) : .fetch(second)])
     }
 
+    @Test(arguments: [false, true]) func aJumpOfFinalityIsPassedOnOneBlockAtATime(isReset: Bool) {
+        let blocks = (2...4).map { (number: UInt32) in
+            CommittedBlock(
+                reference: .init(number: number, id: BlockID(number: number, digest: .zero), slot: slot),
+                previous: BlockID(number: number - 1, digest: .zero), receipts: [])
+        }
+        for block in blocks { #expect(step(.committed(block)).isEmpty) }
+        #expect(step(report(blocks[2].reference.id)) == [.pass(.block(blocks[0])), .pause])
+        // A rebase must know of the blocks that are still to come.
+        #expect(reader.lastRead == blocks[2].reference.id)
+        #expect(step(isReset ? .reset : report(blocks[2].reference.id)).isEmpty)
+        #expect(step(.resumed) == (isReset ? [] : [.pass(.block(blocks[1])), .pause]))
+        #expect(step(.resumed) == (isReset ? [] : [.pass(.block(blocks[2]))]))
+    }
+
     @Test func anAnswerAfterNodeosWasLostIsAskedForAgainAfterAPause() {
         #expect(step(report(second)) == [.fetch(second)])
         #expect(step(report(second, isTrusted: false)).isEmpty && step(report(second)).isEmpty)
