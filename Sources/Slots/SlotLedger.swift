@@ -136,6 +136,10 @@ package struct SlotLedger: Sendable {
     private mutating func committed(_ block: BlockRef, as state: TurnRecord.Slot, _ now: UInt32?) {
         let slot = block.slot.slot
         if duty.accepts(blockIn: slot) { miss(until: slot, horizon: slot, now: now) }
+        if let rest = endAwaitingLog, rest.contains(slot) {
+            for own in rest.lowerBound..<slot { accounts.miss(own, because: cause(of: own, slot), now: now) }
+            endAwaitingLog = slot + 1 < rest.upperBound ? slot + 1..<rest.upperBound : nil
+        }
         accounts.set(slot, to: state)
         if slot >= accounts.openSince ?? 0 { accounts.closeGaps(at: place(slot, height: block.number)) }
         (lastBlockSlot, openEnd) = (slot, nil)
@@ -223,11 +227,8 @@ package struct SlotLedger: Sendable {
     /// may stay so, and those slots are then not judged.
     private mutating func resumeEndOfLastTurn(_ log: LogState) {
         guard log == .complete || log == .partial, let slots = endAwaitingLog.take() else { return }
-        let first = max(slots.lowerBound, lastBlockSlot &+ 1)
-        guard log == .complete, TurnRecord.end(of: lastBlockSlot) == slots.upperBound, slots.contains(first) else {
-            return
-        }
-        openEnd = lastBlock.map { ($0.blockNumber &+ 1, first..<slots.upperBound) }
+        guard log == .complete, slots.lowerBound == lastBlockSlot &+ 1 else { return }
+        openEnd = lastBlock.map { ($0.blockNumber &+ 1, slots) }
     }
 
     private static func settled(at slot: UInt32) -> UInt32 { slot - min(slot, patience) }
