@@ -15,6 +15,7 @@ STANDARD = "-std=c++17"
 
 def precompiled_headers(swift: str) -> dict[str, str]:
     """For a debug build. Two packages contain BoringSSL, and each of their 500 C++ files would parse the standard library again.
+    C and C++ also get neither an index nor debug information, which take another seventh of their time.
 
     Empty with PRODHA_PLAIN_BUILDS=1, with another C compiler than Swift's, and in a folder whose name would need quotes."""
     has_other_compiler = "CC" in os.environ or "CXX" in os.environ
@@ -30,5 +31,5 @@ def precompiled_headers(swift: str) -> dict[str, str]:
     if not clang.exists() or subprocess.run(command, check=False).returncode != 0:
         return {}
     options.write_text(f"{STANDARD} -include-pch {compiled}\n")
-    # clang edits its own arguments by this rule, which leaves C and assembler files alone. The # keeps it quiet.
-    return {"CCC_OVERRIDE_OPTIONS": f"#s/^{re.escape(STANDARD)}$/--config={options}/"}
+    # clang edits its own arguments by these rules, of which the first leaves C and assembler files alone. The # keeps it quiet.
+    return {"CCC_OVERRIDE_OPTIONS": f"#s/^{re.escape(STANDARD)}$/--config={options}/ x-g X-index-store-path"}
