@@ -108,7 +108,9 @@ extension Replica {
     mutating func continueMemberChange(at now: Instant) {
         guard raft.role == .leader, !isShuttingDown, raft.transfer == nil, let members = state.members else { return }
         // Each peer stores with this entry that the removal is committed.
-        if let departing = members.departing { _ = propose(.release, of: departing, nil, at: now) { _ in } }
+        if let departing = members.departing, !mustLookFor(departing: departing.id, at: now) {
+            _ = propose(.release, of: departing, nil, at: now) { _ in }
+        }
         // A new member that has all committed entries gets its vote, unless too few of the others answer.
         let learners = members.members.filter { $0.isLearner && !poorlyLinkedLearners.contains($0.id) }
         guard let learner = learners.first(where: { answers($0.id, at: now) }),

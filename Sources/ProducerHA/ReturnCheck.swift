@@ -83,8 +83,10 @@ public struct ReturnCheck: Sendable {
     /// The local nodeos has had the time to get a survivor's blocks, and has none.
     public mutating func listened() { hasListened = true }
 
-    fileprivate func absent(among peers: @autoclosure () -> [PeerID]) -> [PeerID] {
-        unheard.isEmpty || activation == nil ? [] : peers().filter(unheard.contains)
+    /// A peer that is removed meanwhile counts until the group has made a block.
+    fileprivate func absent(voters: [PeerID]) -> [PeerID] {
+        if unheard.isEmpty || activation == nil { return [] }
+        return hasNewBlock ? voters.filter(unheard.contains) : unheard.sorted()
     }
 
     fileprivate func isAsking(at now: Instant) -> Bool {
@@ -97,16 +99,17 @@ public struct ReturnCheck: Sendable {
 extension Replica {
     /// The peers that have not been heard since this group's last return. Any of them may have gone on alone.
     public var possibleSurvivors: [PeerID] {
-        state.region.activity == .active ? returnCheck.absent(among: peersThatMaySurvive) : []
+        state.region.activity == .active ? returnCheck.absent(voters: raft.members.voters) : []
     }
 
-    /// The other voters, and those that were removed since the last block: a peer need not know of its removal.
+    /// Those that a return must hear of. The removal of a departing peer may have been committed only at the return.
     var peersThatMaySurvive: [PeerID] {
-        let since = state.lastBlock?.index ?? 0
-        let removed = state.history.items.reversed().prefix { $0.index > since }.compactMap { item -> PeerID? in
-            if case .member(let peer, .leave) = item.event { peer } else { nil }
-        }
-        return Set(raft.members.voters + removed).subtracting([raft.id]).sorted()
+        (raft.members.voters + [state.members?.departing?.id].compactMap(\.self)).filter { $0 != raft.id }
+    }
+
+    /// The end of this peer's removal would take its address from the check, and hide it from the next leader's.
+    func mustLookFor(departing peer: PeerID, at now: Instant) -> Bool {
+        keepsSwitchWaiting(at: now) && (!hasNoticedReturn(at: now) || possibleSurvivors.contains(peer))
     }
 
     /// The absent members cannot be reached, and only the chain can still show that one of them has gone on.

@@ -128,22 +128,24 @@ import Testing
         #expect(ask(trio, .add(.init(id: PeerID(4)))) == .refused(.member(.idTooLow(highest: PeerID(4)))))
     }
 
-    @Test(arguments: [false, true]) func aRemovedPeerIsLookedForUntilTheNextBlock(isForced: Bool) throws {
+    @Test(arguments: [false, true]) func theRemovalOfAnAbsentPeerEndsOnlyAfterTheCheckForASurvivor(isPaused: Bool)
+        throws
+    {
         let trio = try Trio.returned(listensToChain: true)
         trio.lead(for: ReturnCheck.longestWait)
         _ = ask(trio, .add(.init(id: PeerID(3))))
         try trio.join(3)
         trio.lead(for: .milliseconds(500))
-        guard case .applied? = ask(trio, .remove(PeerID(2), isForced: isForced)) else { throw Trio.NotCommitted() }
+        guard case .applied? = ask(trio, .remove(PeerID(2), isForced: false)) else { throw Trio.NotCommitted() }
         trio.lead(for: .milliseconds(500))
-        #expect(trio.replicas[0].possibleSurvivors == [PeerID(2)] && trio.obstacle(0) != nil)
-        // A later return would look for it, too.
-        #expect(trio.replicas[0].peersThatMaySurvive == [1, 2, 3].map { PeerID($0) })
-        trio.replicas[0].returnCheck.listened()
-        let head = trio.replicas[0].state.head?.block
-        _ = try trio.commit(try Chain.block(on: head, slot: (head?.slot.slot ?? 0) + 1), at: 0)
-        trio.lead(for: .milliseconds(100))
-        #expect(trio.replicas[0].peersThatMaySurvive == [1, 3].map { PeerID($0) })
+        #expect(trio.replicas[0].state.members?.departing?.id == PeerID(2) && trio.obstacle(0) != nil)
+        // Any peer that returns now looks for it, too.
+        #expect(trio.replicas[1].peersThatMaySurvive.contains(PeerID(2)))
+        if isPaused { _ = trio.change(0, isPaused: true) } else { trio.replicas[0].returnCheck.listened() }
+        trio.lead(for: .milliseconds(500))
+        #expect(trio.replicas[0].state.members?.departing == nil)
+        // Among other producers, a survivor shows only in its turn.
+        #expect(trio.replicas[0].possibleSurvivors == [PeerID(2)])
     }
 
     /// If the silent member had a vote, every commit could depend on it.
