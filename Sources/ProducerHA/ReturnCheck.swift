@@ -24,7 +24,7 @@ public struct ReturnCheck: Sendable {
     public private(set) var latest: Return?
     /// The region's `activatedEpoch`. Nil without a return, and once somebody has vouched that nobody else produces.
     private var activation: UInt64?
-    /// The voters that have not been heard since the return.
+    /// The peers that have not been heard since the return.
     private var unheard: Set<PeerID> = []
     /// Those of them that no attempt has failed to reach yet.
     public private(set) var unasked: Set<PeerID> = []
@@ -84,9 +84,9 @@ public struct ReturnCheck: Sendable {
     public mutating func listened() { hasListened = true }
 
     /// A peer that is removed meanwhile counts until the group has made a block.
-    fileprivate func absent(voters: [PeerID]) -> [PeerID] {
+    fileprivate func absent(among peers: @autoclosure () -> [PeerID]) -> [PeerID] {
         if unheard.isEmpty || activation == nil { return [] }
-        return hasNewBlock ? voters.filter(unheard.contains) : unheard.sorted()
+        return hasNewBlock ? peers().filter(unheard.contains) : unheard.sorted()
     }
 
     fileprivate func isAsking(at now: Instant) -> Bool {
@@ -99,13 +99,11 @@ public struct ReturnCheck: Sendable {
 extension Replica {
     /// The peers that have not been heard since this group's last return. Any of them may have gone on alone.
     public var possibleSurvivors: [PeerID] {
-        state.region.activity == .active ? returnCheck.absent(voters: raft.members.voters) : []
+        state.region.activity == .active ? returnCheck.absent(among: peersThatMaySurvive) : []
     }
 
-    /// Those that a return must hear of. The removal of a departing peer may have been committed only at the return.
-    var peersThatMaySurvive: [PeerID] {
-        (raft.members.voters + [state.members?.departing?.id].compactMap(\.self)).filter { $0 != raft.id }
-    }
+    /// Not only the voters: a peer need not know that a survivor or a removal has taken its vote.
+    var peersThatMaySurvive: [PeerID] { raft.members.others(than: raft.id) }
 
     /// The end of this peer's removal would take its address from the check, and hide it from the next leader's.
     func mustLookFor(departing peer: PeerID, at now: Instant) -> Bool {

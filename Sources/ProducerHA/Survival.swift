@@ -54,7 +54,7 @@ public enum SurvivalRefusal: Hashable, Sendable {
 
 extension Replica {
     public func refusalOfSurvival(at now: Instant) -> SurvivalRefusal? {
-        // Members that return look for survivors only among the voters.
+        // A peer without a vote may not have caught up.
         guard state.groupID != nil, state.region.epoch > 0, groupMembers.voters.contains(raft.id) else {
             return .noData
         }

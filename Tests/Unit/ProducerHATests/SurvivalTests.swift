@@ -12,8 +12,10 @@ import Vocabulary
     }
 
     /// Peer 0 has a committed block and an uncommitted one, and has been alone for a minute.
-    private func deserted() throws -> (trio: Trio, last: BlockRef) {
-        let trio = try Trio.serving()
+    private func deserted(checksReturn: Bool = false) throws -> (trio: Trio, last: BlockRef) {
+        let trio = try Trio(checksReturn: checksReturn)
+        trio.elect(0)
+        trio.lead(for: .milliseconds(1500))
         let first = try Chain.block(on: nil, slot: 1)
         _ = try trio.answer(to: first, at: 0)
         trio.cut = [1, 2]
@@ -38,6 +40,18 @@ import Vocabulary
         #expect(trio.obstacle(0) == .regionStandby)
         #expect(trio.change(0))
         #expect(trio.obstacle(0) == nil)
+    }
+
+    /// The others do not know that they have lost their votes.
+    @Test func aSurvivorThatReturnsAsksTheOthersFirst() throws {
+        let (trio, _) = try deserted(checksReturn: true)
+        trio.perform(trio.replicas[0].survive(act(), at: trio.now), 0)
+        trio.elect(0)
+        trio.lead(for: .seconds(2))
+        #expect(trio.change(0) && trio.obstacle(0) == nil)
+        trio.returnAfterAMinute()
+        #expect(trio.obstacle(0) == .askingMembers)
+        #expect(trio.replicas[0].possibleSurvivors == [PeerID(1), PeerID(2)])
     }
 
     @Test func anOldMemberStopsForASurvivorOfItsOwnGroupOnly() throws {
