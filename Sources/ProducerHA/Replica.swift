@@ -74,6 +74,8 @@ public struct Replica: Sendable {
     /// What the store has of a provisional block, once the writes so far are done.
     private var storedDoubt: Doubt?
     var steppedAt: Instant?
+    /// The process has stood still, so it can have links with old messages even before it first knows its group's state.
+    private var wasFrozen = false
     /// This leader was away with an uncommitted block. Only a new term tells every peer that the block is late.
     var mustResign = false
     var actions: [Action] = []
@@ -342,6 +344,7 @@ public struct Replica: Sendable {
             if raft.commitIndex < block, block <= raft.lastIndex { mustResign = true }
         }
         if currentAt == nil { regions.noticeStart(at: now) }
+        if let steppedAt, now.passed(since: steppedAt) > severalElections { wasFrozen = true }
         steppedAt = now
     }
 
@@ -384,7 +387,8 @@ public struct Replica: Sendable {
         // A group that this process has just begun has no survivor.
         if isAway || currentAt == nil && state.groupID != options.newGroupID, options.checksReturn {
             let others = peersThatMaySurvive
-            returnCheck.begin(state, logEnd: raft.lastIndex, others: others, isFirst: currentAt == nil, at: now)
+            let hasOldLinks = currentAt != nil || wasFrozen
+            returnCheck.begin(state, logEnd: raft.lastIndex, others: others, hasOldLinks: hasOldLinks, at: now)
         }
         currentAt = now
         if flags.runsSince != state.region.activatedEpoch, isClearedByFiles {

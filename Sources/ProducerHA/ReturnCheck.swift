@@ -38,13 +38,13 @@ public struct ReturnCheck: Sendable {
     /// A block was certainly made after the return.
     fileprivate var hasNewBlock = false
 
-    mutating func begin(_ state: GroupState, logEnd: LogIndex, others: [PeerID], isFirst: Bool, at now: Instant) {
+    mutating func begin(_ state: GroupState, logEnd: LogIndex, others: [PeerID], hasOldLinks: Bool, at now: Instant) {
         self = ReturnCheck()
         self.logEnd = logEnd
         guard state.region.activity == .active || state.region.openSwitch != nil else { return }
         latest = Return(at: now, height: state.lastBlock?.block.number ?? 0)
         activation = state.region.activatedEpoch
-        (unheard, unasked, returnedAt) = (Set(others), Set(others), isFirst ? nil : now)
+        (unheard, unasked, returnedAt) = (Set(others), Set(others), hasOldLinks ? now : nil)
     }
 
     /// Whoever activates the region with a base vouches for it. A rollback has none. In a snapshot, a later block looks
