@@ -50,8 +50,19 @@ extension NodeosGuard {
         // left them.
         guard !mayRestOnLostBlocks(facts) else { return !hasP2PGate && isTooHigh && !facts.state.wasRebased }
         if isTooHigh { return true }
-        guard let slot, hasSignatureGate, id != stampedAhead else { return false }
-        return slot.unixMilliseconds > lastSignedAt + ShownBlock.maxLead
+        guard let slot, hasSignatureGate, !mayHaveLastSignedBlock || isAtOtherPeer(id) else { return false }
+        return isLongAfterLastSignature(slot)
+    }
+
+    /// Call this when a peer has reported its nodeos's blocks.
+    mutating func noteIfLastSignedBlockIsLeft() {
+        guard mayHaveLastSignedBlock, isKnownPaused, let head = status.head, let slot = status.headTime else { return }
+        // An earlier head may be the signed block's parent.
+        if isLongAfterLastSignature(slot), isAtOtherPeer(head) { mayHaveLastSignedBlock = false }
+    }
+
+    private func isLongAfterLastSignature(_ slot: BlockTimestamp) -> Bool {
+        slot.unixMilliseconds > lastSignedAt + ShownBlock.maxLead
     }
 
     /// An uncommitted block never leaves the nodeos that has made it.

@@ -90,6 +90,7 @@ extension NodeosGuard {
         if hasSignatureGate, let signature = (try? FeedBlock(bytes))?.signature {
             if isOutstanding(signature) {
                 productionTest.madeBlock(of: block.producer, at: facts.now, wallClock: facts.wallClock)
+                mayHaveLastSignedBlock = false
                 tell(.ownBlockCommitted)
             }
             signer?.committed(signature, at: facts.now)

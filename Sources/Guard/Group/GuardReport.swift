@@ -122,6 +122,7 @@ extension NodeosGuard {
     mutating func keep(_ report: GuardReport?, of peer: PeerID) {
         let hasOtherKeys = report?.chain?.finalizerKeys != peers[peer]?.chain?.finalizerKeys
         peers[peer] = report
+        noteIfLastSignedBlockIsLeft()
         guard hasOtherKeys else { return }
         actions.append(.setPeerFinalizerKeys(Set(peers.values.flatMap { $0.chain?.finalizerKeys ?? [] })))
     }

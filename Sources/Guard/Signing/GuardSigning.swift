@@ -50,9 +50,9 @@ extension NodeosGuard {
     }
 
     /// A request shows that nodeos does not hang and, if it is refused, how far a pause has progressed.
-    private mutating func sawRequest(wasSigned: Bool, _ facts: Facts) {
+    mutating func sawRequest(wasSigned: Bool, _ facts: Facts) {
         overdue.sawSigningRequest(wasSigned: wasSigned, at: facts.now)
-        if wasSigned { lastSignedAt = facts.wallClock }
+        if wasSigned { (lastSignedAt, mayHaveLastSignedBlock) = (facts.wallClock, true) }
         driveControl(.signing(wasSigned ? .signed : .refused), facts)
     }
 

@@ -59,6 +59,32 @@ import Testing
         }
     }
 
+    /// nodeos's clock may be ahead.
+    @Test func afterAnUncommittedSignatureTheTimeOfAHeadProvesNothing() throws {
+        let peer = try GuardRig(producers: .only([Name(rawValue: 1)]))
+        let late = BlockTimestamp(slot: .max)
+        func moveHead(to height: UInt32) {
+            (peer.nodeosStatus.chainID, peer.nodeosStatus.headTime) = (.zero, late)
+            peer.nodeosStatus.head = BlockID(number: height, digest: .zero)
+            peer.noteStatus()
+        }
+        func isShown(_ height: UInt32) -> Bool {
+            peer.value.mayShow(BlockID(number: height, digest: .zero), madeBy: nil, at: late, peer.facts)
+        }
+        moveHead(to: 99)
+        let earlier = peer.value.report(votingKeys: [], peer.facts)
+        peer.value.sawRequest(wasSigned: true, peer.facts)
+        (peer.groupState.region.activity, peer.value.control.production) = (.standby, .paused)
+        moveHead(to: 101)
+        peer.value.keep(earlier, of: PeerID(2))
+        #expect(!isShown(101))
+        // Once nodeos has followed another one's chain, later heads need no second nodeos.
+        moveHead(to: 102)
+        peer.value.keep(peer.value.report(votingKeys: [], peer.facts), of: PeerID(2))
+        moveHead(to: 103)
+        #expect(isShown(103))
+    }
+
     @Test(arguments: [false, true]) func theHeightOfAHeadFromBeforeTheStartProvesNothing(isLogEmpty: Bool) throws {
         let peer = try GuardRig()
         let (id, region) = (BlockID(number: 120, digest: .zero), peer.groupState.region)
