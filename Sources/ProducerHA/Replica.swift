@@ -60,7 +60,9 @@ public struct Replica: Sendable {
     /// When this peer last had current knowledge of its region.
     var currentAt: Instant?
     /// Computed once, because each step needs them and multiplying a `Duration` is slow.
-    private let shortestFreeze, severalElections: Duration
+    private let shortestFreeze: Duration
+    /// After so long without a leader, another peer may have gone on alone.
+    public let severalElections: Duration
     /// The time of the first step.
     private var startedAt: Instant?
     var pendingBootstrap: Bootstrap?

@@ -78,7 +78,7 @@ final class RunningPeer {
     func start(links: PeerLinks) {
         node.connect(links: links, observer: self)
         membership.followMembers()
-        node.readWallClock()
+        node.readClocks()
         regions.beacon?.start()
         node.startTimer()
         let peer = NIOLoopBound(self, eventLoop: node.eventLoop)
@@ -112,7 +112,7 @@ final class RunningPeer {
 
     /// Reports to the other peers and checks the conditions that no event announces. Runs once a second.
     private func runPeriodicTasks() {
-        node.readWallClock()
+        node.readClocks()
         reports.sendReport()
         reports.pollStatuses()
         node.links?.flush()

@@ -146,6 +146,24 @@ extension Acceptance {
             }
         }
 
+        /// The freeze is too short for the links to time out.
+        @Test func aPeerThatWasFrozenReadsNoOldMessages() async throws {
+            try await withCluster { cluster in
+                try await cluster.start()
+                let leader = try await cluster.leader()
+                let follower = try #require(cluster.others(than: leader).first)
+                let losses = { follower.log.ranges(of: "the link to peer \(leader.id) is down").count }
+                let (before, stopped) = (losses(), ContinuousClock.now)
+                follower.send(SIGSTOP)
+                try await eventually("4 s are over") { ContinuousClock.now - stopped > .seconds(4) }
+                follower.send(SIGCONT)
+                try await eventually("the follower ends its link") { losses() > before }
+                let load = Load(cluster)
+                try await alongside(load.run, stop: load.stop) { try await load.advances() }
+                try await cluster.leader()
+            }
+        }
+
         @Test func aLeaderThatHungMayNotProduceWhenItResumes() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
