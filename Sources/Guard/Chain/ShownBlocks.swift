@@ -56,9 +56,12 @@ extension NodeosGuard {
 
     /// Call this when a peer has reported its nodeos's blocks.
     mutating func noteIfLastSignedBlockIsLeft() {
-        guard mayHaveLastSignedBlock, isKnownPaused, let head = status.head, let slot = status.headTime else { return }
+        guard mayHaveLastSignedBlock, control.hasHeadOfPause, let head = status.head, let slot = status.headTime else {
+            return
+        }
         // An earlier head may be the signed block's parent.
-        if isLongAfterLastSignature(slot), isAtOtherPeer(head) { mayHaveLastSignedBlock = false }
+        guard isLongAfterLastSignature(slot), isAtOtherPeer(head) || publicBlocks.isInChain(head) else { return }
+        mayHaveLastSignedBlock = false
     }
 
     private func isLongAfterLastSignature(_ slot: BlockTimestamp) -> Bool {

@@ -172,6 +172,8 @@ public struct NodeosControl: Sendable {
     }
 
     package var isKnownPaused: Bool { production == .paused }
+    /// nodeos is paused, and its head was read after that.
+    var hasHeadOfPause: Bool { isKnownPaused && knownBy > pausedBy }
 
     /// False if nodeos has been down, hung, behind or on another chain for so long that another peer should lead.
     package func isHealthy(at now: Instant) -> Bool {
@@ -281,7 +283,7 @@ public struct NodeosControl: Sendable {
         new.isWithoutVotes = isWithoutVotes && production == .resumed
         new.problem = isInStep ? problem : feedProblem ?? problem
         let isSound = new.condition == .well && clock.offset == nil
-        if production == .paused, knownBy > pausedBy, isInStep, hasAppliedHead { new.pausedAt = orders.committed }
+        if hasHeadOfPause, isInStep, hasAppliedHead { new.pausedAt = orders.committed }
         new.isReadyToProduce = isSound && production == .resumed && orders.mayProduce && !isWithoutVotes
         let isHealthy = isSound && (!orders.mayProduce || production == .resumed || orders.committed == nil)
         unhealthySince = isHealthy ? nil : unhealthySince ?? silentSince?.at ?? now

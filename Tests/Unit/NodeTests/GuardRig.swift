@@ -25,7 +25,7 @@ final class GuardRig {
     let key: PublicKey
     private var lastTicket: ProofQueue.Ticket = 0
 
-    init(producers: GuardedProducers = .all) throws {
+    init(isJustStarted: Bool = false, producers: GuardedProducers = .all) throws {
         key = try PublicKey(text: "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV")
         let replica = try FakeGroup(activeAt: .other(100)).replica
         facts = .init(replica, links: [], latestVotes: LatestVotes(), now: Instant(nanoseconds: 0), wallClock: 0)
@@ -33,6 +33,7 @@ final class GuardRig {
         value = NodeosGuard(.init(producers: producers, signingKeys: [key], finalizer: nil), facts)
         value.control.status = NodeosStatus(condition: .well)
         (value.control.production, value.control.unhealthySince) = (.paused, nil)
+        if !isJustStarted { value.mayHaveLastSignedBlock = false }
     }
 
     var nodeosStatus: NodeosStatus {

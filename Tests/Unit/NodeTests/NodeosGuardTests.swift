@@ -59,9 +59,11 @@ import Testing
         }
     }
 
-    /// nodeos's clock may be ahead.
-    @Test func afterAnUncommittedSignatureTheTimeOfAHeadProvesNothing() throws {
-        let peer = try GuardRig(producers: .only([Name(rawValue: 1)]))
+    /// nodeos's clock may be ahead, and an earlier process may have signed a block that nodeos has not finished yet.
+    @Test(arguments: [false, true]) func afterAnUncommittedSignatureTheTimeOfAHeadProvesNothing(isOfThisProcess: Bool)
+        throws
+    {
+        let peer = try GuardRig(isJustStarted: !isOfThisProcess, producers: .only([Name(rawValue: 1)]))
         let late = BlockTimestamp(slot: .max)
         func moveHead(to height: UInt32) {
             (peer.nodeosStatus.chainID, peer.nodeosStatus.headTime) = (.zero, late)
@@ -73,8 +75,9 @@ import Testing
         }
         moveHead(to: 99)
         let earlier = peer.value.report(votingKeys: [], peer.facts)
-        peer.value.sawRequest(wasSigned: true, peer.facts)
-        (peer.groupState.region.activity, peer.value.control.production) = (.standby, .paused)
+        if isOfThisProcess { peer.value.sawRequest(wasSigned: true, peer.facts) }
+        peer.groupState.region.activity = .standby
+        (peer.value.control.production, peer.value.control.knownBy) = (.paused, .max)
         moveHead(to: 101)
         peer.value.keep(earlier, of: PeerID(2))
         #expect(!isShown(101))
