@@ -8,8 +8,16 @@ import Raft
 package struct PendingReply {
     package typealias Outcome = TransactionTracker.Outcome
 
-    package struct Facts {
+    /// While this stays the same, each block that the gate signs is the next one to be committed.
+    package struct Run: Equatable {
         let term: Term
+        let givenUpBlocks: UInt64
+
+        package init(term: Term, givenUpBlocks: UInt64) { (self.term, self.givenUpBlocks) = (term, givenUpBlocks) }
+    }
+
+    package struct Facts {
+        package let run: Run
         /// The slot of the group's last committed block.
         let committedSlot: BlockTimestamp?
         /// The gate has signed a block that is not committed yet.
@@ -19,10 +27,10 @@ package struct PendingReply {
         let mayProduce: () -> Bool
 
         package init(
-            term: Term, committedSlot: BlockTimestamp?, isBlockOpen: Bool, hasOtherProducers: Bool,
+            run: Run, committedSlot: BlockTimestamp?, isBlockOpen: Bool, hasOtherProducers: Bool,
             mayProduce: @escaping () -> Bool
         ) {
-            (self.term, self.committedSlot) = (term, committedSlot)
+            (self.run, self.committedSlot) = (run, committedSlot)
             (self.isBlockOpen, self.hasOtherProducers, self.mayProduce) = (isBlockOpen, hasOtherProducers, mayProduce)
         }
     }
@@ -30,21 +38,21 @@ package struct PendingReply {
     package static let longestWait = Duration.seconds(2)
 
     private let reply: NodeosReply
-    private let term: Term
+    private let run: Run
     private let revealsTrace: Bool
 
     /// - Parameters:
-    ///   - term: the one in which nodeos was given the transaction.
+    ///   - run: the one in which nodeos was given the transaction.
     ///   - revealsTrace: false if the caller passes a trace on only after the commit of its block.
-    package init(_ reply: NodeosReply, since term: Term, revealsTrace: Bool) {
-        (self.reply, self.term, self.revealsTrace) = (reply, term, revealsTrace)
+    package init(_ reply: NodeosReply, since run: Run, revealsTrace: Bool) {
+        (self.reply, self.run, self.revealsTrace) = (reply, run, revealsTrace)
     }
 
     /// Nil: wait for the next committed block, for at most `longestWait`.
     package func outcomeAtOnce(_ facts: Facts) -> Outcome? {
         let isExecuted = if case .executed = NodeosVerdict(reply) { true } else { false }
         // The slot proves nothing if two blocks may have it: those of two leaders, or of a Spring that has changed branch.
-        let isSlotUnique = facts.term == term && !(facts.hasOtherProducers && facts.isBlockOpen)
+        let isSlotUnique = facts.run == run && !(facts.hasOtherProducers && facts.isBlockOpen)
         let followsHead = isSlotUnique && reply.slot.map { $0.slot &- 1 == facts.committedSlot?.slot } ?? false
         if isExecuted, !revealsTrace || followsHead { return .answered(reply) }
         return facts.isBlockOpen ? nil : outcomeAfterWait(sawCommit: true, facts)
@@ -52,7 +60,7 @@ package struct PendingReply {
 
     package func outcomeAfterWait(sawCommit: Bool, _ facts: Facts) -> Outcome {
         guard sawCommit else { return .unknown("the block before it was not committed") }
-        let stillProduces = facts.term == term && facts.mayProduce()
-        return stillProduces ? .answered(reply) : .unknown("leadership was lost on the way")
+        let stillProduces = facts.run == run && facts.mayProduce()
+        return stillProduces ? .answered(reply) : .unknown("production was interrupted on the way")
     }
 }

@@ -13,6 +13,9 @@ extension NodeosGuard {
     /// The digest that the gate has signed for a block that is not committed yet.
     package var outstandingDigest: Checksum256? { signer?.permit.outstanding?.digest }
 
+    /// How many signed blocks this process has given up.
+    package var givenUpBlocks: UInt64 { signer?.permit.givenUpCount ?? 0 }
+
     /// Whether the gate made this signature, and its block is not committed yet.
     package func isOutstanding(_ signature: Signature) -> Bool { signer?.permit.outstanding?.has(signature) ?? false }
 

@@ -116,6 +116,8 @@ public struct SignaturePermit: Sendable {
     private var answerCounts = false
     /// The gate should ask nodeos for its head: see `ask`.
     package private(set) var wantsQuestion = false
+    /// How often the permit has become free again without a commit.
+    package private(set) var givenUpCount: UInt64 = 0
 
     package init() {}
 
@@ -175,6 +177,11 @@ public struct SignaturePermit: Sendable {
         discardQuestion()
     }
 
+    private mutating func freeWithoutCommit() {
+        if outstanding != nil { givenUpCount += 1 }
+        state = .free
+    }
+
     private mutating func discardQuestion() {
         answerCounts = false
         wantsQuestion = false
@@ -232,7 +239,7 @@ public struct SignaturePermit: Sendable {
     /// that is already committed. That block never leaves this machine, and nodeos can undo one block.
     package mutating func confirmedPaused() {
         switch state {
-        case .spent, .unconfirmed: state = .free
+        case .spent, .unconfirmed: freeWithoutCommit()
         case .free: break
         case .signing: return
         }
@@ -258,7 +265,7 @@ public struct SignaturePermit: Sendable {
         answerCounts = false
         guard let head, head == committed else { return }
         switch state {
-        case .spent, .unconfirmed: state = .free
+        case .spent, .unconfirmed: freeWithoutCommit()
         case .free, .signing: break
         }
     }

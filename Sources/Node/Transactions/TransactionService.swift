@@ -263,7 +263,7 @@ final class TransactionService {
         }
         guard atNodeos < Self.maxAtNodeos else { return notTaken("has too many on their way to nodeos") }
         atNodeos += 1
-        let term = group.replica.raft.term
+        let run = replyFacts.run
         let reply = attachment.client.api.using(http).relay(
             call.path, body: ByteBuffer(bytes: body), timeout: TimeAmount(TransactionTracker.nodeosTime),
             maxAnswerBytes: Self.longestReply, repetition: .leftToCaller
@@ -271,7 +271,7 @@ final class TransactionService {
             NodeosReply(status: Int($0.status.code), body: Array($0.body.readableBytesView))
         }
         return reply.hop(to: group.eventLoop).assumeIsolated().always { _ in self.atNodeos -= 1 }.flatMap { [self] in
-            release(PendingReply($0, since: term, revealsTrace: revealsTrace))
+            release(PendingReply($0, since: run, revealsTrace: revealsTrace))
         }.recover { error in
             switch error as? HTTPClientError {
             case .cannotConnect(let failure): .notTaken("nodeos: \(failure)")
@@ -290,7 +290,8 @@ final class TransactionService {
 
     private var replyFacts: PendingReply.Facts {
         PendingReply.Facts(
-            term: group.replica.raft.term, committedSlot: group.replica.state.head?.block.slot,
+            run: .init(term: group.replica.raft.term, givenUpBlocks: attachment?.nodeosGuard.givenUpBlocks ?? 0),
+            committedSlot: group.replica.state.head?.block.slot,
             isBlockOpen: attachment?.nodeosGuard.outstandingDigest != nil,
             hasOtherProducers: group.replica.hasOtherProducers,
             mayProduce: { [self] in group.isLeader && group.obstacle(with: attachment, at: Clock.now()) == nil })

@@ -169,13 +169,13 @@ extension Peer {
         guard nodeosGuard.visibleObstacle(facts) == nil else {
             return done(.notTaken("does not produce"))
         }
-        let term = machine.replica.raft.term
+        let since = replyFacts.run
         machine.call(timeout: TransactionTracker.nodeosTime) { [unowned nodeos, unowned run] respond in
             run.execute(transaction, at: nodeos) { respond(.success(($0, nodeos.head))) }
         } then: { (peer, result: Result<(NodeosReply, Block), NodeosFailure>) in
             switch result {
             case .success(let (reply, head)):
-                peer.release(PendingReply(reply, since: term, revealsTrace: !transaction.isQueued)) {
+                peer.release(PendingReply(reply, since: since, revealsTrace: !transaction.isQueued)) {
                     [unowned run = peer.run] in
                     if case .answered = $0, !transaction.isQueued {
                         run.checkers.reveals(replyTo: transaction, executedOn: head)
@@ -190,7 +190,8 @@ extension Peer {
 
     private var replyFacts: PendingReply.Facts {
         PendingReply.Facts(
-            term: machine.replica.raft.term, committedSlot: machine.replica.state.head?.block.slot,
+            run: .init(term: machine.replica.raft.term, givenUpBlocks: nodeosGuard.givenUpBlocks),
+            committedSlot: machine.replica.state.head?.block.slot,
             isBlockOpen: nodeosGuard.outstandingDigest != nil, hasOtherProducers: !run.plan.expectsAllBlocks,
             mayProduce: { [self] in nodeosGuard.obstacleToProducing(facts) == nil })
     }

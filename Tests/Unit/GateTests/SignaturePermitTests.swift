@@ -272,6 +272,17 @@ private struct Bench {
         Signature(k1: [31] + [UInt8](repeating: byte, count: 64)) ?? .zero
     }
 
+    @Test(arguments: [false, true]) func onlyABlockThatIsNotCommittedCountsAsGivenUp(isCommitted: Bool) {
+        var permit = SignaturePermit()
+        permit.confirmedPaused()
+        let call = Self.call(1, Self.one)
+        #expect(permit.request(call, obstacle: nil) == .sign)
+        _ = permit.signed(call, .zero)
+        if isCommitted { permit.committed(.zero) }
+        permit.confirmedPaused()
+        #expect(permit.givenUpCount == (isCommitted ? 0 : 1))
+    }
+
     @Test func aPausedNodeosAtTheHeadNeedsNoQuestion() {
         var permit = SignaturePermit()
         permit.confirmedPaused()
