@@ -66,9 +66,10 @@ package struct NodeosGuard {
     package internal(set) var drain = Drain()
     /// When the gate last signed, or else when this process started, in milliseconds since 1970.
     var lastSignedAt: Int64
-    /// nodeos may have the block of the last signature, also an earlier process's, uncommitted and stamped by a wrong clock.
-    var mayHaveLastSignedBlock = true
-    /// nodeos's head when it first answered. An earlier process may have signed it, with any time stamp.
+    /// nodeos may have the block of that signature as its head, uncommitted, and stamped by a wrong clock.
+    var mayHaveLastSignedBlock = false
+    /// nodeos's head after its first pause, by which it has finished any block that was signed before.
+    /// An earlier process may have signed it, with any time stamp.
     var firstHead: BlockID?
     /// nodeos's block that was not proposed because of its time stamp.
     package internal(set) var stampedAhead: BlockID?

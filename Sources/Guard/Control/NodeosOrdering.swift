@@ -85,7 +85,7 @@ extension NodeosGuard {
     mutating func noteStatus(_ status: NodeosStatus, _ facts: Facts) {
         if let head = status.head {
             recentBlocks.insert(head)
-            firstHead = firstHead ?? head
+            if control.hasHeadOfPause { firstHead = firstHead ?? head }
             // The block was replaced, or the clock was set.
             if head != stampedAhead { stampedAhead = nil }
         }

@@ -48,9 +48,11 @@ import Testing
     }
 
     @Test func theTimeOfAHeadFromBeforeTheStartProvesNothing() throws {
-        let peer = try GuardRig(producers: .only([Name(rawValue: 1)]))
+        let peer = try GuardRig(isJustStarted: true, producers: .only([Name(rawValue: 1)]))
         peer.groupState.region.activity = .standby
-        for (height, isShown) in [(UInt32(101), false), (102, true)] {
+        for (height, isShown) in [(UInt32(101), false), (102, false), (103, true)] {
+            // nodeos finishes block 102 before its pause.
+            peer.value.control.production = height < 102 ? .unknown : .paused
             let id = BlockID(number: height, digest: .zero)
             peer.nodeosStatus.head = id
             let (status, facts) = (peer.nodeosStatus, peer.facts)
@@ -59,11 +61,9 @@ import Testing
         }
     }
 
-    /// nodeos's clock may be ahead, and an earlier process may have signed a block that nodeos has not finished yet.
-    @Test(arguments: [false, true]) func afterAnUncommittedSignatureTheTimeOfAHeadProvesNothing(isOfThisProcess: Bool)
-        throws
-    {
-        let peer = try GuardRig(isJustStarted: !isOfThisProcess, producers: .only([Name(rawValue: 1)]))
+    /// nodeos's clock may be ahead.
+    @Test func afterAnUncommittedSignatureTheTimeOfAHeadProvesNothing() throws {
+        let peer = try GuardRig(producers: .only([Name(rawValue: 1)]))
         let late = BlockTimestamp(slot: .max)
         func moveHead(to height: UInt32) {
             (peer.nodeosStatus.chainID, peer.nodeosStatus.headTime) = (.zero, late)
@@ -75,7 +75,7 @@ import Testing
         }
         moveHead(to: 99)
         let earlier = peer.value.report(votingKeys: [], peer.facts)
-        if isOfThisProcess { peer.value.sawRequest(wasSigned: true, peer.facts) }
+        peer.value.sawRequest(wasSigned: true, peer.facts)
         peer.groupState.region.activity = .standby
         (peer.value.control.production, peer.value.control.knownBy) = (.paused, .max)
         moveHead(to: 101)
@@ -89,7 +89,7 @@ import Testing
     }
 
     @Test(arguments: [false, true]) func theHeightOfAHeadFromBeforeTheStartProvesNothing(isLogEmpty: Bool) throws {
-        let peer = try GuardRig()
+        let peer = try GuardRig(isJustStarted: true)
         let (id, region) = (BlockID(number: 120, digest: .zero), peer.groupState.region)
         if isLogEmpty { peer.groupState = GroupState() }
         peer.groupState.region = region
