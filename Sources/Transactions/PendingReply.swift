@@ -20,7 +20,7 @@ package struct PendingReply {
         package let run: Run
         /// The slot of the group's last committed block.
         let committedSlot: BlockTimestamp?
-        /// The gate has signed a block that is not committed yet.
+        /// nodeos may have a signed block that is not committed yet.
         let isBlockOpen: Bool
         let hasOtherProducers: Bool
         /// A function, because most responses do not need it.

@@ -13,7 +13,10 @@ extension NodeosGuard {
     /// The digest that the gate has signed for a block that is not committed yet.
     package var outstandingDigest: Checksum256? { signer?.permit.outstanding?.digest }
 
-    /// How many signed blocks this process has given up.
+    /// nodeos may have a block that this peer's gate has signed, and the group has not committed.
+    package var mayHaveOpenBlock: Bool { signer?.permit.mayHaveOpenBlock ?? false }
+
+    /// Grows whenever such a block is given up.
     package var givenUpBlocks: UInt64 { signer?.permit.givenUpCount ?? 0 }
 
     /// Whether the gate made this signature, and its block is not committed yet.

@@ -116,8 +116,10 @@ public struct SignaturePermit: Sendable {
     private var answerCounts = false
     /// The gate should ask nodeos for its head: see `ask`.
     package private(set) var wantsQuestion = false
-    /// How often the permit has become free again without a commit.
+    /// How often the permit has become free without the commit of a block that nodeos may have had.
     package private(set) var givenUpCount: UInt64 = 0
+    /// Until the permit is free for the first time, that block may have a signature of an earlier process.
+    package var mayHaveOpenBlock: Bool { outstanding != nil || givenUpCount == 0 }
 
     package init() {}
 
@@ -178,7 +180,7 @@ public struct SignaturePermit: Sendable {
     }
 
     private mutating func freeWithoutCommit() {
-        if outstanding != nil { givenUpCount += 1 }
+        if mayHaveOpenBlock { givenUpCount += 1 }
         state = .free
     }
 

@@ -292,7 +292,7 @@ final class TransactionService {
         PendingReply.Facts(
             run: .init(term: group.replica.raft.term, givenUpBlocks: attachment?.nodeosGuard.givenUpBlocks ?? 0),
             committedSlot: group.replica.state.head?.block.slot,
-            isBlockOpen: attachment?.nodeosGuard.outstandingDigest != nil,
+            isBlockOpen: attachment?.nodeosGuard.mayHaveOpenBlock ?? false,
             hasOtherProducers: group.replica.hasOtherProducers,
             mayProduce: { [self] in group.isLeader && group.obstacle(with: attachment, at: Clock.now()) == nil })
     }

@@ -192,7 +192,7 @@ extension Peer {
         PendingReply.Facts(
             run: .init(term: machine.replica.raft.term, givenUpBlocks: nodeosGuard.givenUpBlocks),
             committedSlot: machine.replica.state.head?.block.slot,
-            isBlockOpen: nodeosGuard.outstandingDigest != nil, hasOtherProducers: !run.plan.expectsAllBlocks,
+            isBlockOpen: nodeosGuard.mayHaveOpenBlock, hasOtherProducers: !run.plan.expectsAllBlocks,
             mayProduce: { [self] in nodeosGuard.obstacleToProducing(facts) == nil })
     }
 

@@ -274,13 +274,16 @@ private struct Bench {
 
     @Test(arguments: [false, true]) func onlyABlockThatIsNotCommittedCountsAsGivenUp(isCommitted: Bool) {
         var permit = SignaturePermit()
+        #expect(permit.mayHaveOpenBlock, "an earlier process may have signed one")
         permit.confirmedPaused()
-        let call = Self.call(1, Self.one)
+        let (call, before) = (Self.call(1, Self.one), permit.givenUpCount)
+        #expect(!permit.mayHaveOpenBlock)
         #expect(permit.request(call, obstacle: nil) == .sign)
         _ = permit.signed(call, .zero)
+        #expect(permit.mayHaveOpenBlock)
         if isCommitted { permit.committed(.zero) }
         permit.confirmedPaused()
-        #expect(permit.givenUpCount == (isCommitted ? 0 : 1))
+        #expect(permit.givenUpCount == before + (isCommitted ? 0 : 1))
     }
 
     @Test func aPausedNodeosAtTheHeadNeedsNoQuestion() {
