@@ -40,7 +40,8 @@ extension NodeosGuard {
         // The rest relies on the signature gate, past which a nodeos with its own key signs in a test.
         guard !productionTest.mayBeRival(in: slot) else { return false }
         // An earlier process may have signed it: by a wrong clock, or under a longer log that `rejoin` has replaced.
-        guard id != firstHead ?? id || isAtOtherPeer(id) else { return false }
+        let isAfterFirstHead = firstHead != nil && id != firstHead
+        guard isAfterFirstHead || isAtOtherPeer(id) else { return false }
         guard let last = facts.state.lastBlock?.block else { return true }
         // Another peer may have signed it, on a branch that the region has given up.
         guard isAmongOthers || id.blockNumber > last.number else { return false }

@@ -118,8 +118,10 @@ public struct SignaturePermit: Sendable {
     package private(set) var wantsQuestion = false
     /// How often the permit has become free without the commit of a block that nodeos may have had.
     package private(set) var givenUpCount: UInt64 = 0
-    /// Until the permit is free for the first time, that block may have a signature of an earlier process.
-    package var mayHaveOpenBlock: Bool { outstanding != nil || givenUpCount == 0 }
+    /// Until the permit is free for the first time, nodeos may have a block that an earlier process has signed.
+    private var hasBeenFree = false
+    /// nodeos may have a signed block that is not committed.
+    package var mayHaveOpenBlock: Bool { outstanding != nil || !hasBeenFree }
 
     package init() {}
 
@@ -181,7 +183,7 @@ public struct SignaturePermit: Sendable {
 
     private mutating func freeWithoutCommit() {
         if mayHaveOpenBlock { givenUpCount += 1 }
-        state = .free
+        (state, hasBeenFree) = (.free, true)
     }
 
     private mutating func discardQuestion() {
