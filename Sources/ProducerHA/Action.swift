@@ -21,6 +21,11 @@ public enum Action: Sendable {
     /// The state was replaced by a snapshot, or its head by a block that does not follow the previous one.
     case restored
     case notice(Notice)
+    /// End the links to all peers, and drop what they have not delivered yet. This is always the last action.
+    ///
+    /// The links of a process that has stood still hold old messages. They would show a peer as present that has gone on
+    /// alone since, and keep its dead link open for longer than an election takes.
+    case closeLinks
 }
 
 /// A write to the store. The writes of one call to the replica must become durable together or not at all: a commit

@@ -62,7 +62,9 @@ public struct Replica: Sendable {
     /// Computed once, because each step needs them and multiplying a `Duration` is slow.
     private let shortestFreeze: Duration
     /// After so long without a leader, another peer may have gone on alone.
-    public let severalElections: Duration
+    let severalElections: Duration
+    /// A running process steps at least this often, so that a pause of `severalElections` shows a freeze.
+    private let longestRest: Duration
     /// The time of the first step.
     private var startedAt: Instant?
     var pendingBootstrap: Bootstrap?
@@ -76,8 +78,8 @@ public struct Replica: Sendable {
     /// What the store has of a provisional block, once the writes so far are done.
     private var storedDoubt: Doubt?
     var steppedAt: Instant?
-    /// The process has stood still, so it can have links with old messages even before it first knows its group's state.
-    private var wasFrozen = false
+    /// The process has stood still since the last actions were taken.
+    private var mustCloseLinks = false
     /// This leader was away with an uncommitted block. Only a new term tells every peer that the block is late.
     var mustResign = false
     var actions: [Action] = []
@@ -97,6 +99,7 @@ public struct Replica: Sendable {
         self.raft = raft
         shortestFreeze = raft.settings.heartbeatInterval * 2
         severalElections = raft.settings.electionTimeout.upperBound * 4 + raft.settings.grant
+        longestRest = severalElections / 3
         self.state = state
         self.blocks = blocks
         self.snapshotIndex = lastSnapshot
@@ -144,7 +147,7 @@ public struct Replica: Sendable {
     public func canProduce(at now: Instant) -> Bool { obstacle(at: now) == nil }
 
     /// When `step(.tick)` is next needed, if nothing else happens before.
-    public var nextWake: Instant { raft.nextWake }
+    public var nextWake: Instant { steppedAt.map { min($0 + longestRest, raft.nextWake) } ?? raft.nextWake }
 
     /// This peer has applied an entry of the current leader's term, so it knows all that was committed before that
     /// term.
@@ -346,7 +349,7 @@ public struct Replica: Sendable {
             if raft.commitIndex < block, block <= raft.lastIndex { mustResign = true }
         }
         if currentAt == nil { regions.noticeStart(at: now) }
-        if let steppedAt, now.passed(since: steppedAt) > severalElections { wasFrozen = true }
+        if let steppedAt, now.passed(since: steppedAt) > severalElections { mustCloseLinks = true }
         steppedAt = now
     }
 
@@ -389,8 +392,7 @@ public struct Replica: Sendable {
         // A group that this process has just begun has no survivor.
         if isAway || currentAt == nil && state.groupID != options.newGroupID, options.checksReturn {
             let others = peersThatMaySurvive
-            let hasOldLinks = currentAt != nil || wasFrozen
-            returnCheck.begin(state, logEnd: raft.lastIndex, others: others, hasOldLinks: hasOldLinks, at: now)
+            returnCheck.begin(state, logEnd: raft.lastIndex, others: others, hasOldLinks: currentAt != nil, at: now)
         }
         currentAt = now
         if flags.runsSince != state.region.activatedEpoch, isClearedByFiles {
@@ -465,6 +467,7 @@ public struct Replica: Sendable {
     }
 
     mutating func takeActions() -> [Action] {
+        if exchange(&mustCloseLinks, with: false) { actions.append(.closeLinks) }
         defer { actions = [] }
         return actions
     }

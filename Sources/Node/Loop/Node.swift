@@ -54,8 +54,6 @@ final class Node: Group {
     /// Blocks submitted in this iteration of the event loop.
     private var submitted: [Replica.Submission] = []
     private var writes: [StoreWrite] = []
-    /// The last moment at which this loop is known to have run.
-    private var ranAt = Clock.now()
     private lazy var timer = WakeTimer(on: eventLoop) { [weak self] in self?.timerFired() }
 
     init(eventLoop: any EventLoop, settings: NodeSettings, replica: Replica, store: StoreThread, logger: Logger) {
@@ -91,7 +89,6 @@ final class Node: Group {
         writes = []
         startTimer()
         observer?.stepEnded()
-        closeLinksAfterFreeze()
     }
 
     /// Blocks that arrive in the same iteration of the event loop are proposed as one batch.
@@ -133,6 +130,7 @@ final class Node: Group {
             case .passedOver: break
             case .restored: observer?.restored()
             case .notice(let notice): observer?.noticed(notice)
+            case .closeLinks: links?.closeAll(because: "this process has stood still")
             }
         }
     }
@@ -181,18 +179,7 @@ final class Node: Group {
     // MARK: - Time
 
     /// Call this at the start, and then once a second.
-    func readClocks() {
-        replicaBox.replica.setWallClock(aheadBy: Clock.wallOffset())
-        closeLinksAfterFreeze()
-    }
-
-    /// The links of a process that has stood still hold old messages. They would show a peer as present that has gone on
-    /// alone since, and keep its dead link open for longer than an election takes.
-    private func closeLinksAfterFreeze() {
-        let now = Clock.now()
-        guard now.passed(since: exchange(&ranAt, with: now)) > replica.severalElections else { return }
-        links?.closeAll(because: "this process has stood still")
-    }
+    func readClocks() { replicaBox.replica.setWallClock(aheadBy: Clock.wallOffset()) }
 
     func startTimer() { timer.wake(by: replica.nextWake) }
 

@@ -93,11 +93,22 @@ extension World {
 
     /// Cuts a connection; each side notices in its own time.
     func disconnect(_ a: Int, _ b: Int, within: ClosedRange<Int64>) {
-        for (from, to) in [(a, b), (b, a)] {
-            if let connection = network[from, to].established {
-                agenda.add(
-                    .disconnected(host: to, from: from, connection: connection), at: time + random.milliseconds(within))
-            }
+        noticeEnd(ofLinkTo: a, at: b, within: within)
+        noticeEnd(ofLinkTo: b, at: a, within: within)
+    }
+
+    func noticeEnd(ofLinkTo other: Int, at host: Int, within: ClosedRange<Int64>) {
+        guard let connection = network[other, host].established else { return }
+        agenda.add(
+            .disconnected(host: host, from: other, connection: connection), at: time + random.milliseconds(within))
+    }
+
+    /// As `PeerLinks.closeAll` does.
+    func closeLinks(of host: Int) {
+        hosts[host].inbox.removeAll { if case .received = $0 { true } else { false } }
+        for other in hosts.indices where other != host {
+            disconnect(host, other, within: 0...50)
+            if let connection = network[other, host].established { disconnected(host, other, connection) }
         }
     }
 

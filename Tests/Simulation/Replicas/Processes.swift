@@ -118,13 +118,12 @@ extension World {
         hosts[host].isStopped = false
         hosts[host].upSince = time
         hosts[host].stopToken += 1
-        let inbox = hosts[host].inbox
-        hosts[host].inbox = []
         if hosts[host].isFileUnread { readFile(host) }
         program?.resumed(host)
         // Timers and what came in meanwhile: a process may see either first.
         if random.chance(1, in: 2) { step(host, .tick) }
-        for event in inbox { step(host, event) }
+        // A step may drop what waits behind it.
+        while !hosts[host].inbox.isEmpty, !hosts[host].isStopped { step(host, hosts[host].inbox.removeFirst()) }
         hosts[host].wakeAt = .max
         scheduleWake(host)
         for other in hosts.indices where other != host { agenda.add(.connect(host, other), at: time + 1_000_000) }
@@ -132,7 +131,8 @@ extension World {
 
     func reach(_ host: Int, _ event: Event) {
         guard hosts[host].replica != nil else { return }
-        if hosts[host].isStopped { hosts[host].inbox.append(event) } else { step(host, event) }
+        let mustWait = hosts[host].isStopped || !hosts[host].inbox.isEmpty
+        if mustWait { hosts[host].inbox.append(event) } else { step(host, event) }
     }
 
     func wake(_ host: Int, _ token: Int) {
@@ -207,6 +207,7 @@ extension World {
                 onRestored(host, false)
                 followMembers(host)
             case .notice(let notice): noted(notice, host)
+            case .closeLinks: closeLinks(of: host)
             }
             program?.saw(action, of: host)
         }

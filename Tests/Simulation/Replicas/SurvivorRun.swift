@@ -197,11 +197,12 @@ final class SurvivorRun {
         let lost = Array(others.dropFirst(Int.random(in: 0...quorum - 2, using: &world.random)))
         let isFrozen = world.random.chance(1, in: 3)
         if isFrozen { count("returns from a freeze") }
+        let hearsEndsOfLinks = world.random.chance(1, in: 3)
         let isOneByOne = world.random.chance(2, in: 3)
         for host in lost {
             if isFrozen {
                 world.stop(host, for: 3600_000_000_000, isFrozen: world.random.chance(1, in: 2))
-                for other in world.hosts.indices where other != host { world.disconnect(host, other, within: 0...500) }
+                endLinks(ofFrozen: host, onBothSides: hearsEndsOfLinks)
             } else {
                 world.crash(host, restartsAfter: nil)
             }
@@ -218,6 +219,14 @@ final class SurvivorRun {
         return lost
     }
 
+    /// - Parameter onBothSides: false if the frozen machine is also cut off, and so keeps its dead links with their messages.
+    private func endLinks(ofFrozen host: Int, onBothSides: Bool) {
+        for other in world.hosts.indices where other != host {
+            world.noticeEnd(ofLinkTo: host, at: other, within: 0...500)
+            if onBothSides { world.noticeEnd(ofLinkTo: other, at: host, within: 0...500) }
+        }
+    }
+
     private func survive(_ host: Int) throws {
         guard let before = world.hosts[host].replica else { return try fail("the simulator itself", "no survivor") }
         if before.state.head?.block != world.checkers.lastBlock { count("survivors that lagged") }
@@ -228,7 +237,7 @@ final class SurvivorRun {
         let hasChainEnd = audience.head.map { end in tail.contains { $0.blockID == end.block.id } } ?? false
         isLinkedToChain = world.random.chance(hasChainEnd ? 1 : 2, in: 3)
         if isLinkedToChain || hasChainEnd { audience.forbidRivals() }
-        closeLinks(of: host)
+        world.closeLinks(of: host)
         let act = OperatorAct(operation: "survive", who: "simulator", from: "here", reason: "", at: world.timeOfDay)
         (survivor, holdsActivation) = (host, true)
         world.perform(world.hosts[host].replica?.survive(act, at: now(host)) ?? [], host)
@@ -436,7 +445,7 @@ final class SurvivorRun {
         guard world.hosts[host].replica?.supersede(by: group) == true else { return }
         world.trace.add(world.time, host) { "learns of the survivor from \(other + 1)" }
         world.hosts[host].supersededBy = group
-        closeLinks(of: host)
+        world.closeLinks(of: host)
     }
 
     private func listen(_ host: Int, _ replica: Replica) {
@@ -462,13 +471,6 @@ final class SurvivorRun {
         } else if hasFaults || world.time - since >= Self.listeningTime {
             // In bad times, the bound for a recovery has no room for this wait.
             world.hosts[host].replica?.returnCheck.listened()
-        }
-    }
-
-    private func closeLinks(of host: Int) {
-        for other in world.hosts.indices where other != host {
-            world.disconnect(host, other, within: 0...50)
-            if let connection = world.network[other, host].established { world.disconnected(host, other, connection) }
         }
     }
 }

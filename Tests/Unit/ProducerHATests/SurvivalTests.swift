@@ -123,20 +123,21 @@ import Vocabulary
         #expect(restarted.state.head != nil && restarted.producesSince == nil)
     }
 
-    @Test func aPeerThatWasFrozenWhileItStartedDistrustsItsOldLinks() throws {
-        let trio = try Trio.returned(listensToChain: true)
-        let old = trio.replicas[1]
-        let log = RecoveredLog(
-            hardState: old.raft.hardState, baseIndex: old.state.index, baseTerm: old.state.term, terms: [],
-            lastIndex: old.state.index, applied: old.state.index, tail: [])
-        trio.replicas[1] = Replica(
-            raft: RaftCore(settings: old.raft.settings, recovered: log, randomSeed: 1, at: trio.now), state: old.state,
-            blocks: BlockIndex(), lastSnapshot: old.state.index, options: old.options)
-        trio.step(1, .tick)
-        trio.returnAfterAMinute()
-        #expect(trio.replicas[1].possibleSurvivors == [PeerID(2)])
-        trio.step(1, .linkDown(PeerID(0)))
-        #expect(trio.replicas[1].possibleSurvivors == [PeerID(0), PeerID(2)])
+    @Test func aPeerThatWasFrozenClosesItsLinksOnce() throws {
+        let trio = try Trio.serving()
+        trio.now = trio.now + .seconds(60)
+        for _ in 1...2 { trio.step(1, .tick) }
+        #expect(trio.linkClosings == [1])
+    }
+
+    /// A witness waits longer for an election than a freeze must last.
+    @Test func aPeerThatIsWokenInTimeKeepsItsLinks() throws {
+        let trio = try Trio.serving(witnesses: [PeerID(2)])
+        for _ in 1...50 {
+            trio.now = trio.replicas[2].nextWake
+            trio.step(2, .tick)
+        }
+        #expect(trio.linkClosings.isEmpty)
     }
 
     /// Peer 2 returns, never hears peer 1, and gets two blocks from peer 0 before it takes over.

@@ -52,6 +52,8 @@ final class Trio {
     private(set) var storedCommits: [Int: LogIndex] = [:]
     /// The peers whose state was replaced.
     private(set) var restored: Set<Int> = []
+    /// The peers that have asked to close their links. The links stay open.
+    private(set) var linkClosings: [Int] = []
     private var mail: [(from: Int, to: Int, Message)] = []
     private var ticket: Ticket = 0
 
@@ -277,6 +279,7 @@ final class Trio {
             case .write(.keep(let snapshot, _, _)): kept[id] = snapshot
             case .write(.commit(let index)): storedCommits[id] = max(storedCommits[id] ?? 0, index)
             case .restored: restored.insert(id)
+            case .closeLinks: linkClosings.append(id)
             case .load, .write, .applied, .passedOver, .notice: break
             }
         }
