@@ -6,11 +6,34 @@ import os
 import pathlib
 import re
 import subprocess
+from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 # A glibc before 2.35 ignores this.
 HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
 STANDARD = "-std=c++17"
+# With more cores, it is faster to spread the files of a module over them.
+FEW_CORES = 4
+
+
+def target_info(swift: str) -> Any:
+    return json.loads(subprocess.run([swift, "-print-target-info"], stdout=subprocess.PIPE, check=True).stdout)
+
+
+def tool(swift: str, name: str) -> pathlib.Path:
+    """A program of the same toolchain."""
+    return pathlib.Path(target_info(swift)["paths"]["runtimeResourcePath"]).parent.parent / "bin" / name
+
+
+def whole_modules(swift: str) -> dict[str, str]:
+    """For the first debug build. One process compiles a whole module, so that its imports and declarations are read only once.
+    Later builds go file by file, and so compile a module once more at its first change."""
+    is_first = not (ROOT / ".build/debug/Modules").exists()
+    if os.environ.get("PRODHA_PLAIN_BUILDS") == "1" or not is_first or (os.cpu_count() or 1) > FEW_CORES:
+        return {}
+    # With -num-threads each file still gets its own object, as SwiftPM expects.
+    return {"ADDITIONAL_SWIFT_DRIVER_FLAGS": "-whole-module-optimization -num-threads 1 -no-emit-module-separately-wmo",
+            "SWIFT_EXEC_MANIFEST": str(ROOT / "Tests/Support/plain-swiftc"), "PRODHA_SWIFTC": str(tool(swift, "swiftc"))}
 
 
 def precompiled_headers(swift: str) -> dict[str, str]:
@@ -21,8 +44,7 @@ def precompiled_headers(swift: str) -> dict[str, str]:
     has_other_compiler = "CC" in os.environ or "CXX" in os.environ
     if os.environ.get("PRODHA_PLAIN_BUILDS") == "1" or has_other_compiler or not re.fullmatch(r"[\w./-]+", str(ROOT)):
         return {}
-    target = json.loads(subprocess.run([swift, "-print-target-info"], stdout=subprocess.PIPE, check=True).stdout)
-    clang = pathlib.Path(target["paths"]["runtimeResourcePath"]).parent.parent / "bin/clang"
+    target, clang = target_info(swift), tool(swift, "clang")
     compiled, options = ROOT / ".build/standard_library.pch", ROOT / ".build/standard_library.cfg"
     compiled.parent.mkdir(exist_ok=True)
     # clang accepts the result only under the same language options, so these are SwiftPM's.
