@@ -32,7 +32,8 @@ def whole_modules(swift: str) -> dict[str, str]:
     if os.environ.get("PRODHA_PLAIN_BUILDS") == "1" or not is_first or (os.cpu_count() or 1) > FEW_CORES:
         return {}
     # With -num-threads each file still gets its own object, as SwiftPM expects.
-    return {"ADDITIONAL_SWIFT_DRIVER_FLAGS": "-whole-module-optimization -num-threads 1 -no-emit-module-separately-wmo",
+    flags = "-whole-module-optimization -disable-batch-mode -num-threads 1 -no-emit-module-separately-wmo"
+    return {"ADDITIONAL_SWIFT_DRIVER_FLAGS": flags,
             "SWIFT_EXEC_MANIFEST": str(ROOT / "Tests/Support/plain-swiftc"), "PRODHA_SWIFTC": str(tool(swift, "swiftc"))}
 
 
