@@ -8,81 +8,10 @@ import Testing
 
 @testable import Operations
 
-/// Runs one `prodha failover` against the fake regions. Its clock advances only during waits, by five times the
-/// requested pause.
-struct Operator: Sendable {
-    var fakes: FakeRegions
-    var who = "alice@ops-1"
-    /// How often ^C was pressed.
-    var interruptions: @Sendable () -> Int = { 0 }
-    /// The answers typed at the prompts, in order; nil if there is no terminal.
-    var typed: [String]?
-    var isVerbose = true
-    let told = NIOLockedValueBox<[String]>([])
-
-    init(_ fakes: FakeRegions) { self.fakes = fakes }
-
-    func callAsFunction(_ request: FailoverRequest) async throws -> FailoverOutcome {
-        let source = try fakes.source()
-        return await withCheckedContinuation { continuation in
-            Thread.detachNewThread {
-                var time: Int64 = 0
-                var answers = typed ?? []
-                let runner = FailoverRunner(
-                    fakes.net.inspector(source), who: who, reason: "drill of the test", isVerbose: isVerbose,
-                    interruptions: interruptions,
-                    progress: { line in told.withLockedValue { $0.append(line) } },
-                    ask: typed == nil ? nil : { _ in answers.isEmpty ? nil : answers.removeFirst() })
-                runner.limits = .init(lookMS: 2_000, answerMS: 60)
-                runner.timing = Timing(now: { time }, timeOfDay: { 1_800_000_000_500 }, pause: { time += 5 * $0 })
-                continuation.resume(returning: runner.run(request))
-            }
-        }
-    }
-}
-
 private let planned = FailoverRequest(.planned, region: "west", confirmation: "west")
-private let forced = FailoverRequest(
-    .forced, region: "west", confirmation: "west", acceptsLoss: true)
 private let drill = FailoverRequest(.drill, region: "west", confirmation: "west")
 private let resume = FailoverRequest(.resume, region: nil)
 private let rollBack = FailoverRequest(.rollBack, region: nil)
-
-/// Checks that at most one region is active, no switch is open, and no block is lost.
-private func check(
-    _ fakes: FakeRegions, _ outcome: FailoverOutcome, _ comment: String,
-    _ location: SourceLocation = #_sourceLocation
-) {
-    fakes.deliverTheRest()
-    let world = fakes.world
-    let comment = Comment(
-        rawValue: "\(comment): \(outcome.kind) \(outcome.message); \(world.changes)")
-    #expect(world.violations.isEmpty, comment, sourceLocation: location)
-    #expect(
-        world.regions.values.allSatisfy { $0.openSwitch == nil }, comment, sourceLocation: location)
-    let active = world.regions.filter { $0.value.standing == .active }.keys
-    switch outcome.kind {
-    case .done, .unchanged:
-        #expect(
-            Array(active) == ["west"] || Array(active) == ["east"], comment, sourceLocation: location)
-    case .rolledBack, .refused: #expect(Array(active) == ["east"], comment, sourceLocation: location)
-    default: Issue.record(comment, sourceLocation: location)
-    }
-    if fakes["west"].standing == .active, let base = fakes["west"].base {
-        #expect(base == fakes["east"].head, comment, sourceLocation: location)
-        let next = fakes["west"].blocks.first { $0.number == base.number + 1 }
-        if let next {
-            #expect(LoggedBlock(next)?.previous == base.id, comment, sourceLocation: location)
-        }
-    }
-}
-
-extension LoggedBlock {
-    init?(_ block: FakeRegions.Block) {
-        self.init(
-            BlockDocument(blockNum: block.number, blockID: block.id, block: HexBytes(block.bytes)))
-    }
-}
 
 @Suite struct FailoverRunnerTests {
     @Test func aPlannedSwitchDoesNotBeginWithoutTheNewRegionsReport() async throws {
@@ -116,7 +45,7 @@ extension LoggedBlock {
         let alice = Operator(fakes)
         let outcome = try await alice(planned)
         #expect(outcome.kind == .done && outcome.kind.exitCode == 0, "\(outcome.message)")
-        check(fakes, outcome, "planned")
+        expectSettled(fakes, outcome, "planned")
         #expect(
             fakes.world.changes == [
                 "east standby 4", "east activating 5", "west active 6", "east standby 6",
@@ -229,7 +158,7 @@ extension LoggedBlock {
             let outcome = try await Operator(fakes)(planned)
             // A single fault does not cause a rollback.
             #expect(outcome.kind == .done, "\(fault) at \(number): \(outcome.message)")
-            check(fakes, outcome, "\(fault) at \(number)")
+            expectSettled(fakes, outcome, "\(fault) at \(number)")
         }
     }
 
@@ -249,7 +178,7 @@ extension LoggedBlock {
             if outcome.kind == .halfway || outcome.kind == .unknown {
                 outcome = try await Operator(fakes)(resume)
             }
-            check(fakes, outcome, "seed \(seed), round \(round)")
+            expectSettled(fakes, outcome, "seed \(seed), round \(round)")
         }
     }
 
@@ -280,7 +209,7 @@ extension LoggedBlock {
             fakes.deliverTheRest()
             // The begin request may have been in flight, and so invisible to the second operator.
             if number == 0, fakes["east"].openSwitch != nil { outcome = try await bob(rollBack) }
-            check(fakes, outcome, comment)
+            expectSettled(fakes, outcome, comment)
             if isForward, left.kind == .halfway {
                 #expect(outcome.kind == .done || outcome.kind == .unchanged, Comment(rawValue: comment))
                 #expect(fakes["west"].standing == .active, Comment(rawValue: comment))
@@ -299,7 +228,7 @@ extension LoggedBlock {
             var alice = Operator(fakes)
             alice.interruptions = { pressed.withLockedValue { $0 } }
             let outcome = try await alice(planned)
-            check(fakes, outcome, "^C at \(number)")
+            expectSettled(fakes, outcome, "^C at \(number)")
             kinds.append(outcome.kind)
             if outcome.kind == .rolledBack {
                 #expect(outcome.kind.exitCode == 4 && outcome.message.contains("east is active, as before"))
@@ -317,7 +246,7 @@ extension LoggedBlock {
         fakes.change { $0.regions["east"]?.turns = [4_200, 3_000, 0] }
         let alice = Operator(fakes)
         let outcome = try await alice(planned)
-        check(fakes, outcome, "in a turn")
+        expectSettled(fakes, outcome, "in a turn")
         let waits = alice.told.withLockedValue { $0.filter { $0.contains("until after its turn") } }
         #expect(!waits.contains { $0.contains(" s s") })
         #expect(waits.count == 1 && waits[0].contains("waits 3.0 s") && waits[0].contains("--now"), "\(waits)")
@@ -329,7 +258,7 @@ extension LoggedBlock {
         let alice = Operator(fakes)
         var request = planned
         request.isNow = true
-        check(fakes, try await alice(request), "now")
+        expectSettled(fakes, try await alice(request), "now")
         #expect(alice.told.withLockedValue { !$0.contains { $0.contains("until after its turn") } })
     }
 
@@ -402,7 +331,7 @@ extension LoggedBlock {
                 world.fault = { _, _ in .none }
                 for name in world.regions.keys { world.regions[name]?.isSilent = false }
             }
-            check(fakes, try await Operator(fakes)(rollBack), "\(comment)")
+            expectSettled(fakes, try await Operator(fakes)(rollBack), "\(comment)")
         }
     }
 
@@ -410,7 +339,7 @@ extension LoggedBlock {
         let fakes = try await FakeRegions()
         fakes.change { $0.refuseActivation = { $0 == "west" } }
         let outcome = try await Operator(fakes)(planned)
-        check(fakes, outcome, "refused")
+        expectSettled(fakes, outcome, "refused")
         #expect(
             outcome.kind == .rolledBack && outcome.message.contains(ErrorKind.baseRefused.what),
             "\(outcome.message)")
@@ -468,160 +397,5 @@ extension LoggedBlock {
         #expect(closed.kind == .rolledBack || closed.kind == .unchanged, "\(closed.message)")
         #expect(fakes["east"].standing == .active && fakes["west"].standing == .standby)
         #expect(fakes["east"].openSwitch == nil && fakes["west"].openSwitch == nil, "\(closed.message)")
-    }
-
-    // MARK: - Forced
-
-    @Test func aRolledBackForcedSwitchReportsTheOldRegionAsUnknown() async throws {
-        let fakes = try await FakeRegions()
-        fakes.change { world in
-            world.regions["east"]?.isSilent = true
-            world.refuseActivation = { $0 == "west" }
-        }
-        let alice = Operator(fakes)
-        let outcome = try await alice(forced)
-        #expect(outcome.kind == .rolledBack && outcome.kind.exitCode == 4)
-        #expect(
-            outcome.message.hasSuffix(
-                ". Nothing was activated by it; west is standby; whether east is active is not known"),
-            "\(outcome.message)")
-        #expect(outcome.message.contains(ErrorKind.baseRefused.what), "\(outcome.message)")
-        let told = alice.told.withLockedValue { $0.joined(separator: " ") }
-        #expect(told.contains("begin: writes into the log of west that"), "\(told)")
-        #expect(!told.contains("the logs"), "\(told)")
-    }
-
-    /// The new region's head may be older than its activation.
-    @Test func withoutABaseNoBlockProvesAForcedSwitch() async throws {
-        let fakes = try await FakeRegions()
-        fakes.change { world in
-            world.regions["east"]?.isSilent = true
-            world.tellsBase = false
-        }
-        let outcome = try await Operator(fakes)(forced)
-        #expect(outcome.kind == .done && outcome.proof == nil)
-        #expect(outcome.message.contains("west is active; that it produces was not seen"), "\(outcome.message)")
-    }
-
-    @Test func aForcedSwitchContinuesFromTheLostRegionsLastKnownBlock() async throws {
-        let fakes = try await FakeRegions()
-        fakes.change { $0.regions["east"]?.isSilent = true }
-        let outcome = try await Operator(fakes)(forced)
-        #expect(outcome.kind == .done, "\(outcome.message)")
-        #expect(fakes.world.changes == ["west active 1800000001000000"])
-        #expect(fakes["west"].base?.number == 1001, "the block that west had heard of")
-        let known = try #require(fakes["west"].givenUp?.known)
-        #expect(fakes["west"].givenUp?.region == "east" && known.block.blockNum == 1001 && known.toldBy == 2)
-        #expect(known.source == .beacon && known.ageMS == 7000)
-        #expect(fakes["west"].openSwitch == nil && fakes["west"].ended.first?.result == .done)
-        #expect(outcome.proof?.last.blockNum == 1001)
-    }
-
-    enum Meanwhile: CaseIterable { case nothing, oldRegionReturns, oldRegionIsForcedAndStopped }
-
-    @Test(arguments: Meanwhile.allCases) func aResumedForcedSwitchOverrulesNothingLater(_ meanwhile: Meanwhile)
-        async throws
-    {
-        let fakes = try await FakeRegions()
-        let (east, west) = (fakes["east"].epoch, fakes["west"].epoch)
-        let record = SwitchRecord(id: "s", kind: .forced, from: "east", to: "west", fromExpects: east, toExpects: west)
-        let act = OperatorAct(operation: "s/begin", who: "alice", from: "here", reason: "", at: 1_700_000_000_500)
-        fakes.change { world in
-            world.regions["west"]?.openSwitch = OpenSwitch(record, act: act)
-            world.regions["east"]?.isSilent = meanwhile == .nothing
-            guard meanwhile == .oldRegionIsForcedAndStopped else { return }
-            world.regions["east"]?.activatedEpoch = 1_700_000_060_000_000
-            world.regions["east"]?.epoch = 1_700_000_060_000_001
-            world.regions["east"]?.standing = .standby
-        }
-        let outcome = try await Operator(fakes)(resume)
-        guard meanwhile != .nothing else {
-            // A later switch of which nobody has heard still wins.
-            #expect(fakes.world.changes == ["west active 1700000001000000"], "\(outcome.message)")
-            return
-        }
-        #expect(outcome.kind == .refused && fakes.world.changes.isEmpty, "\(outcome.message)")
-        #expect(outcome.message.contains("prodha failover --rollback"))
-        #expect(try await Operator(fakes)(rollBack).kind == .rolledBack && fakes["west"].openSwitch == nil)
-    }
-
-    @Test func aForcedSwitchTakesOverThePlannedOneThatIsOpen() async throws {
-        for number in [2, 3] {
-            let fakes = try await FakeRegions()
-            let killed = NIOLockedValueBox(0)
-            fakes.change {
-                $0.onRequest = { at in if at == number { killed.withLockedValue { $0 = 2 } } }
-            }
-            var alice = Operator(fakes)
-            alice.interruptions = { killed.withLockedValue { $0 } }
-            #expect(try await alice(planned).kind == .halfway)
-            fakes.change { $0.regions["east"]?.isSilent = true }
-            let outcome = try await Operator(fakes)(forced)
-            #expect(outcome.kind == .done, "\(number): \(outcome.message)")
-            #expect(fakes["west"].standing == .active && fakes["west"].openSwitch == nil)
-            #expect(fakes["west"].activatedEpoch == 1_800_000_001_000_000)
-            // East returns, still with the switch in its log.
-            fakes.change { $0.regions["east"]?.isSilent = false }
-            let closed = try await Operator(fakes)(resume)
-            #expect(
-                fakes["east"].openSwitch == nil && fakes["east"].standing == .standby, "\(closed.message)")
-        }
-    }
-
-    @Test func theOldRegionIsForcedBackWhenTheNewOneIsLostHalfway() async throws {
-        let fakes = try await FakeRegions()
-        let killed = NIOLockedValueBox(0)
-        fakes.change { $0.onRequest = { at in if at == 3 { killed.withLockedValue { $0 = 2 } } } }
-        var alice = Operator(fakes)
-        alice.interruptions = { killed.withLockedValue { $0 } }
-        #expect(try await alice(planned).kind == .halfway)
-        #expect(fakes["east"].standing == .activating)
-        fakes.change { $0.regions["west"]?.isSilent = true }
-        let stuck = try await Operator(fakes)(rollBack)
-        #expect(
-            stuck.kind == .halfway
-                && stuck.message.hasSuffix(
-                    "if west is lost for good: prodha failover --region east --force --accept-loss"),
-            "\(stuck.message)")
-        let outcome = try await Operator(fakes)(
-            FailoverRequest(.forced, region: "east", confirmation: "east", acceptsLoss: true))
-        #expect(outcome.kind == .done, "\(outcome.message)")
-        #expect(fakes["east"].standing == .active && fakes["east"].openSwitch == nil)
-    }
-
-    /// The new region was fenced, and the old one is lost before it can resume.
-    @Test func aFencedRegionIsForcedActiveByANewSwitch() async throws {
-        let fakes = try await FakeRegions()
-        let killed = NIOLockedValueBox(0)
-        fakes.change { $0.onRequest = { at in if at == 3 { killed.withLockedValue { $0 = 2 } } } }
-        var alice = Operator(fakes)
-        alice.interruptions = { killed.withLockedValue { $0 } }
-        #expect(try await alice(planned).kind == .halfway)
-        fakes.change { world in
-            world.regions["west"]?.epoch += 1
-            world.regions["east"]?.isSilent = true
-        }
-        let outcome = try await Operator(fakes)(forced)
-        #expect(outcome.kind == .done, "\(outcome.message) \(fakes.world.changes)")
-        #expect(fakes["west"].activatedEpoch == 1_800_000_001_000_000 && fakes["west"].openSwitch == nil)
-        #expect(fakes["west"].ended.map(\.result) == [.rolledBack, .done])
-    }
-
-    @Test(arguments: [FakeRegions.Fault.none, .answerLost, .requestLost, .newLeader])
-    func aForcedSwitchResolvesTwoRegionsActiveAtTheSameEpoch(_ fault: FakeRegions.Fault)
-        async throws
-    {
-        let fakes = try await FakeRegions()
-        fakes.change { world in
-            world.regions["west"]?.standing = .active
-            world.regions["west"]?.activatedEpoch = 3
-            world.regions["west"]?.epoch = 3
-            world.fault = { at, _ in at == 0 ? fault : .none }
-        }
-        let outcome = try await Operator(fakes)(forced)
-        #expect(
-            outcome.kind == .done && outcome.message.contains("active since epoch 1800000001000000"),
-            "\(outcome.message)")
-        #expect(fakes.world.changes == ["west active 1800000001000000"])
     }
 }
