@@ -30,7 +30,8 @@ public struct NodeosReply: Hashable, Sendable {
             errorCode = error.exception.code.flatMap { UInt64(exactly: $0) }
             verdict = NodeosVerdict.failure(self, raisedIn: error.exception.file)
             isWellFormed = error.isWellFormed
-            if !error.message.isEmpty { errorText = error.message }
+            let message = error.message
+            if !message.isEmpty { errorText = message }
         }
     }
 }
