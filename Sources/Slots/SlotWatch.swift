@@ -69,7 +69,8 @@ package struct SlotWatch {
     // MARK: - Time
 
     /// Call this once a second.
-    /// - Returns: each of the producer's turns once, also without a quorum.
+    /// - Returns: each of the producer's turns once, also without a quorum. Only a turn whose last slots the log has
+    ///   yet to explain, before a change of schedule, waits for a quorum.
     package mutating func tick(_ replica: Replica, _ nodeos: NodeosGuard, _ facts: Facts) -> [SettledTurn] {
         let newest = nodeos.peers.values.compactMap { $0.chain?.head?.slot.slot }.max() ?? 0
         let isLagging = nodeos.isAmongOthers && Int(newest) - Int(nodeos.status.headTime?.slot ?? 0) > Self.toleratedLag

@@ -11,7 +11,7 @@ import Slots
 final class SlotCounter {
     static var presentSlot: UInt32 { BlockTimestamp(containingUnixMilliseconds: Clock.unixMilliseconds())?.slot ?? 0 }
 
-    /// Called once for each of the producer's turns, on every peer with a nodeos, also without a quorum.
+    /// Called once for each of the producer's turns, on every peer with a nodeos: see `SlotWatch.tick`.
     var onTurn: (SettledTurn) -> Void = { _ in }
 
     private let group: any Group
