@@ -68,9 +68,9 @@ package struct NodeosGuard {
     var lastSignedAt: Int64
     /// nodeos may have the block of that signature as its head, uncommitted, and stamped by a wrong clock.
     var mayHaveLastSignedBlock = false
-    /// nodeos's head after its first pause, by which it has finished any block that was signed before.
-    /// An earlier process may have signed it, with any time stamp.
-    var firstHead: BlockID?
+    /// The height of nodeos's highest block after its first pause, by which it has finished any block that was signed
+    /// before. An earlier process may have signed the blocks up to there, with any time stamp.
+    var firstHeight: UInt32?
     /// nodeos's block that was not proposed because of its time stamp.
     package internal(set) var stampedAhead: BlockID?
     /// The block that the group refused last. It is reported only once, however often it is proposed.

@@ -33,7 +33,8 @@ enum NodeosDocuments {
         var hasEarliestBlock = false
         try scanner.object { scanner, name throws(InvalidJSON) in
             switch name {
-            case "chain_id", "head_block_id", "last_irreversible_block_id": ids[name] = try scanner.checksum()
+            case "chain_id", "head_block_id", "fork_db_head_block_id", "last_irreversible_block_id":
+                ids[name] = try scanner.checksum()
             case "head_block_num", "last_irreversible_block_num": numbers[name] = try scanner.integer(UInt32.self)
             case "head_block_time":
                 time = BlockTimestamp(try scanner.string())
@@ -52,7 +53,8 @@ enum NodeosDocuments {
         else { throw scanner.invalid("a member of get_info") }
         let info = NodeosInfo(
             chainID: chain, head: BlockID(head), headTime: time, headProducer: producer,
-            irreversible: BlockID(irreversible), version: version.map { printable($0, limit: 40) },
+            bestBlock: ids["fork_db_head_block_id"].map { BlockID($0) }, irreversible: BlockID(irreversible),
+            version: version.map { printable($0, limit: 40) },
             unsupported: version.flatMap { whyUnsupported($0, hasEarliestBlock: hasEarliestBlock) })
         guard numbers["head_block_num"] == info.head.blockNumber,
             numbers["last_irreversible_block_num"] == info.irreversible.blockNumber,

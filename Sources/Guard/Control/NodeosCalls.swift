@@ -96,6 +96,9 @@ public struct NodeosInfo: Hashable, Sendable {
     /// The slot and producer of the head. The first block of a chain has no producer.
     public var headTime: BlockTimestamp
     public var headProducer: Name?
+    /// The end of nodeos's best branch, unless that is the head. Spring answers reads from that branch before it has
+    /// applied it, and after a start it can leave a part of it unapplied.
+    public var unapplied: BlockID?
     /// The last irreversible block, which nodeos never undoes.
     public var irreversible: BlockID
     /// Such as `v1.2.2`.
@@ -104,13 +107,14 @@ public struct NodeosInfo: Hashable, Sendable {
     public var unsupported: String?
 
     package init(
-        chainID: Checksum256, head: BlockID, headTime: BlockTimestamp, headProducer: Name? = nil, irreversible: BlockID,
-        version: String? = nil, unsupported: String? = nil
+        chainID: Checksum256, head: BlockID, headTime: BlockTimestamp, headProducer: Name? = nil,
+        bestBlock: BlockID? = nil, irreversible: BlockID, version: String? = nil, unsupported: String? = nil
     ) {
         self.chainID = chainID
         self.head = head
         self.headTime = headTime
         self.headProducer = headProducer
+        unapplied = bestBlock == head ? nil : bestBlock
         self.irreversible = irreversible
         self.version = version
         self.unsupported = unsupported

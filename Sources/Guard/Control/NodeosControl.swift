@@ -283,7 +283,7 @@ public struct NodeosControl: Sendable {
         new.isWithoutVotes = isWithoutVotes && production == .resumed
         new.problem = isInStep ? problem : feedProblem ?? problem
         let isSound = new.condition == .well && clock.offset == nil
-        if hasHeadOfPause, isInStep, hasAppliedHead { new.pausedAt = orders.committed }
+        if hasHeadOfPause, isInStep, hasAppliedAll { new.pausedAt = orders.committed }
         new.isReadyToProduce = isSound && production == .resumed && orders.mayProduce && !isWithoutVotes
         let isHealthy = isSound && (!orders.mayProduce || production == .resumed || orders.committed == nil)
         unhealthySince = isHealthy ? nil : unhealthySince ?? silentSince?.at ?? now

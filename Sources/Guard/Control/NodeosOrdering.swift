@@ -85,7 +85,8 @@ extension NodeosGuard {
     mutating func noteStatus(_ status: NodeosStatus, _ facts: Facts) {
         if let head = status.head {
             recentBlocks.insert(head)
-            if control.hasHeadOfPause { firstHead = firstHead ?? head }
+            let highest = max(head.blockNumber, control.info?.unapplied?.blockNumber ?? 0)
+            if control.hasHeadOfPause { firstHeight = firstHeight ?? highest }
             // The block was replaced, or the clock was set.
             if head != stampedAhead { stampedAhead = nil }
         }

@@ -80,6 +80,9 @@ extension NodeosControl {
     /// header, and serves `resume` before it applies the block. It would then produce on the parent.
     var hasAppliedHead: Bool { head == info?.head }
 
+    /// No block waits in nodeos that it may have signed earlier.
+    var hasAppliedAll: Bool { hasAppliedHead && info?.unapplied == nil }
+
     /// nodeos's head, if it is a guarded producer's block above the group's head, which can be proposed.
     var ownHead: BlockID? {
         guard let head, let committed = orders.committed else { return nil }

@@ -150,14 +150,21 @@ extension NodeosAttachment {
         }.nonisolated()
     }
 
-    /// nodeos's present head. Fails if it may not be shown.
+    /// nodeos's present head. Fails if its chain may not be shown.
     private func shownHead() -> EventLoopFuture<BlockID> {
-        client.call(.info).assumeIsolated().flatMapThrowing { [self] answer in
-            guard case .info(let info) = answer, group.replica.state.chainID.map({ $0 == info.chainID }) ?? true,
-                mayShow(info.head, madeBy: info.headProducer, at: info.headTime)
-            else { throw PlainError("its head is neither committed nor public") }
-            return info.head
+        let refusal = PlainError("its head is neither committed nor public")
+        return client.call(.info).assumeIsolated().flatMap { [self] answer in
+            guard case .info(let info) = answer else { return group.eventLoop.makeFailedFuture(refusal) }
+            return producer(of: info.unapplied).assumeIsolated().flatMapThrowing { [self] in
+                guard nodeosGuard.mayShowChain(of: info, unappliedProducer: $0, facts) else { throw refusal }
+                return info.head
+            }.nonisolated()
         }.nonisolated()
+    }
+
+    private func producer(of block: BlockID?) -> EventLoopFuture<Name?> {
+        guard let block else { return group.eventLoop.makeSucceededFuture(nil) }
+        return client.call(.header(block)).map { if case .header(let header) = $0 { header?.producer } else { nil } }
     }
 
     private func proxy(_ request: Request, about subject: ChainReads.Subject, with http: HTTPClient) -> EventLoopFuture<

@@ -30,7 +30,7 @@ extension Nodeos {
         case .info:
             let info = NodeosInfo(
                 chainID: Self.chainID, head: head.id, headTime: head.slot, headProducer: head.header.producer,
-                irreversible: root.id)
+                bestBlock: best.descends(from: head) ? best.id : head.id, irreversible: root.id)
             return .success(.info(info))
         case .isPaused: return .success(.isPaused(production.isPaused || isPausedForVotes))
         case .pause:

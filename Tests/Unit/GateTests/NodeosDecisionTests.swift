@@ -139,6 +139,14 @@ private struct ManualDriver {
         #expect(driver.control.status.head == six)
     }
 
+    @Test func aPauseConfirmsNoHeadWhileBlocksWaitAboveIt() throws {
+        var driver = ManualDriver(head: five, committed: five)
+        driver.info.unapplied = six
+        try driver.pause()
+        try driver.answerInfo()
+        #expect(driver.control.hasHeadOfPause && driver.control.status.pausedAt == nil)
+    }
+
     /// It may have made one more block before it stopped.
     @Test func onlyAHeadThatWasReadAfterThePauseCounts() throws {
         var driver = ManualDriver(head: five, committed: five)

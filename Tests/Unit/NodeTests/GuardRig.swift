@@ -33,7 +33,7 @@ final class GuardRig {
         value = NodeosGuard(.init(producers: producers, signingKeys: [key], finalizer: nil), facts)
         value.control.status = NodeosStatus(condition: .well)
         (value.control.production, value.control.unhealthySince) = (.paused, nil)
-        if isJustStarted { value.control.knownBy = value.control.pausedBy + 1 } else { value.firstHead = .zero }
+        if isJustStarted { value.control.knownBy = value.control.pausedBy + 1 } else { value.firstHeight = 0 }
     }
 
     var nodeosStatus: NodeosStatus {

@@ -61,6 +61,35 @@ import Testing
         }
     }
 
+    /// Spring can stop in the middle of the blocks that it has kept across a start.
+    @Test func aChainIsReadOnlyIfItsUnappliedBlocksMayBeShown() throws {
+        let (own, other) = (Name(rawValue: 1), Name(rawValue: 2))
+        let peer = try GuardRig(producers: .only([own]))
+        let head = try #require(peer.groupState.head?.block)
+        let later = BlockID(number: head.number + 5, digest: .zero)
+        func isRead(upTo best: BlockID, madeBy producer: Name?) -> Bool {
+            let info = NodeosInfo(
+                chainID: .zero, head: head.id, headTime: head.slot, headProducer: own, bestBlock: best,
+                irreversible: head.id)
+            return peer.value.mayShowChain(of: info, unappliedProducer: producer, peer.facts)
+        }
+        #expect(isRead(upTo: head.id, madeBy: nil) && isRead(upTo: later, madeBy: other))
+        #expect(!isRead(upTo: later, madeBy: own) && !isRead(upTo: later, madeBy: nil))
+    }
+
+    @Test func anUnappliedBlockCountsAsAHeadFromBeforeTheStart() throws {
+        let peer = try GuardRig(isJustStarted: true, producers: .only([Name(rawValue: 1)]))
+        let (late, block) = (BlockTimestamp(slot: .max), { BlockID(number: $0, digest: .zero) })
+        peer.groupState.region.activity = .standby
+        peer.value.control.production = .paused
+        peer.value.control.info = NodeosInfo(
+            chainID: .zero, head: block(101), headTime: late, bestBlock: block(105), irreversible: block(1))
+        peer.nodeosStatus.head = block(101)
+        let (status, facts) = (peer.nodeosStatus, peer.facts)
+        peer.value.noteStatus(status, facts)
+        #expect([105, 106].map { peer.value.mayShow(block($0), madeBy: nil, at: late, facts) } == [false, true])
+    }
+
     /// nodeos's clock may be ahead.
     @Test func afterAnUncommittedSignatureTheTimeOfAHeadProvesNothing() throws {
         let peer = try GuardRig(producers: .only([Name(rawValue: 1)]))

@@ -50,6 +50,19 @@ import Vocabulary
         #expect(spring.unsupported == nil && spring.version == "v2.0.13")
     }
 
+    @Test func theBestBlockIsUnappliedUnlessItIsTheHead() throws {
+        func unapplied(best: BlockID) throws -> BlockID? {
+            let json = """
+                {"chain_id":"\(id.hex)","head_block_num":7,"head_block_id":"\(id.hex)","last_irreversible_block_num":7,
+                "last_irreversible_block_id":"\(id.hex)","head_block_time":"2000-01-01T00:00:05.000",
+                "fork_db_head_block_id":"\(best.hex)"}
+                """
+            return try answer(.info, json).unapplied
+        }
+        let later = BlockID(number: 9, digest: .zero)
+        #expect(try unapplied(best: id) == nil && unapplied(best: later) == later)
+    }
+
     @Test func aProducersRowGivesItsAuthorityOrElseItsKey() throws {
         func authority(_ members: String, of name: String = "bp") throws -> SigningAuthority? {
             try answer(
