@@ -21,11 +21,11 @@ public enum Action: Sendable {
     /// The state was replaced by a snapshot, or its head by a block that does not follow the previous one.
     case restored
     case notice(Notice)
-    /// End the links to all peers, and drop what they have not delivered yet. This is always the last action.
-    ///
-    /// The links of a process that has stood still hold old messages. They would show a peer as present that has gone on
-    /// alone since, and keep its dead link open for longer than an election takes.
-    case closeLinks
+    /// Ping the peer now, and report `Event.answered`. The last proof of its presence may be a second old.
+    case ping(PeerID)
+    /// End the link to the peer, after the other actions. It may have died long ago, and nobody is asked anew while it has
+    /// a link.
+    case closeLink(PeerID)
 }
 
 /// A write to the store. The writes of one call to the replica must become durable together or not at all: a commit

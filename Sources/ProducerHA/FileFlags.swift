@@ -138,7 +138,6 @@ extension Replica {
 
     /// Records another peer's report. The file of a member without a vote does not count.
     public mutating func hear(_ edit: FlagState?, from peer: PeerID) {
-        returnCheck.heard(peer)
         if raft.members.voters.contains(peer) { flags.reported[peer] = .some(edit) }
     }
 

@@ -57,14 +57,14 @@ public struct Replica: Sendable {
     public internal(set) var supersededBy: GroupID?
     /// The activation since which this process has seen its region produce.
     private(set) var producesSince: UInt64?
-    /// When this peer last had current knowledge of its region.
+    /// The moment of which this peer last had current knowledge of its region.
     var currentAt: Instant?
     /// Computed once, because each step needs them and multiplying a `Duration` is slow.
     private let shortestFreeze: Duration
     /// After so long without a leader, another peer may have gone on alone.
     let severalElections: Duration
-    /// A running process steps at least this often, so that a pause of `severalElections` shows a freeze.
-    private let longestRest: Duration
+    /// For so long, a proof of a peer's presence counts. It is too short for that peer to go on alone meanwhile.
+    private let presenceLasts: Duration
     /// The time of the first step.
     private var startedAt: Instant?
     var pendingBootstrap: Bootstrap?
@@ -78,8 +78,6 @@ public struct Replica: Sendable {
     /// What the store has of a provisional block, once the writes so far are done.
     private var storedDoubt: Doubt?
     var steppedAt: Instant?
-    /// The process has stood still since the last actions were taken.
-    private var mustCloseLinks = false
     /// This leader was away with an uncommitted block. Only a new term tells every peer that the block is late.
     var mustResign = false
     var actions: [Action] = []
@@ -99,7 +97,7 @@ public struct Replica: Sendable {
         self.raft = raft
         shortestFreeze = raft.settings.heartbeatInterval * 2
         severalElections = raft.settings.electionTimeout.upperBound * 4 + raft.settings.grant
-        longestRest = severalElections / 3
+        presenceLasts = severalElections / 3
         self.state = state
         self.blocks = blocks
         self.snapshotIndex = lastSnapshot
@@ -147,7 +145,7 @@ public struct Replica: Sendable {
     public func canProduce(at now: Instant) -> Bool { obstacle(at: now) == nil }
 
     /// When `step(.tick)` is next needed, if nothing else happens before.
-    public var nextWake: Instant { steppedAt.map { min($0 + longestRest, raft.nextWake) } ?? raft.nextWake }
+    public var nextWake: Instant { raft.nextWake }
 
     /// This peer has applied an entry of the current leader's term, so it knows all that was committed before that
     /// term.
@@ -160,9 +158,18 @@ public struct Replica: Sendable {
     }
 
     /// The state here is the group's present state, or was a moment ago.
-    public func isCurrent(at now: Instant) -> Bool {
-        guard hasCaughtUp else { return false }
-        return raft.role == .leader ? raft.lease(at: now).isHeld : raft.isInSyncWithLeader(at: now)
+    public func isCurrent(at now: Instant) -> Bool { momentOfState(at: now) != nil }
+
+    /// That moment. On a follower, it is when the leader sent its message, however late that has arrived.
+    private func momentOfState(at now: Instant) -> Instant? {
+        guard hasCaughtUp, let leader = raft.leader else { return nil }
+        if raft.role == .leader { return raft.lease(at: now).isHeld ? now : nil }
+        return raft.isInSyncWithLeader(at: now) ? recentPresence(of: leader, at: now) : nil
+    }
+
+    private func recentPresence(of peer: PeerID, at now: Instant) -> Instant? {
+        guard let provedAt = raft.provedPresence(of: peer) else { return nil }
+        return now.passed(since: provedAt) <= presenceLasts ? provedAt : nil
     }
 
     /// Whether this peer follows a leader, or leads and hears from a quorum.
@@ -234,8 +241,6 @@ public struct Replica: Sendable {
     public mutating func step(_ event: Event, at now: Instant) -> [Action] {
         noticeAbsence(at: now)
         if exchange(&mustResign, with: false) { drive(.resign, at: now) }
-        if case .received(_, let peer) = event { returnCheck.heard(peer) }
-        if case .linkDown(let peer) = event { returnCheck.lostLink(to: peer, at: now) }
         switch event {
         case .received where supersededBy != nil: break
         case .transfer(let peer) where isInMaintenance(peer):
@@ -249,6 +254,11 @@ public struct Replica: Sendable {
             flags.forget(peer)
             drive(event, at: now)
         default: drive(event, at: now)
+        }
+        switch event {
+        case .received(_, let peer), .answered(let peer, _):
+            if recentPresence(of: peer, at: now) != nil { returnCheck.heard(peer) }
+        default: break
         }
         handOverAsWitness(at: now)
         continueMemberChange(at: now)
@@ -322,6 +332,7 @@ public struct Replica: Sendable {
             case .notice(let notice):
                 if case .lostLeadership = notice { stopProposing() }
                 if case .becameLeader(let term) = notice { regions.beginLeading(term, at: now) }
+                if case .leaderChanged(let leader?, _) = notice, leader != raft.id { actions.append(.ping(leader)) }
                 actions.append(.notice(notice))
             }
         }
@@ -349,7 +360,6 @@ public struct Replica: Sendable {
             if raft.commitIndex < block, block <= raft.lastIndex { mustResign = true }
         }
         if currentAt == nil { regions.noticeStart(at: now) }
-        if let steppedAt, now.passed(since: steppedAt) > severalElections { mustCloseLinks = true }
         steppedAt = now
     }
 
@@ -388,13 +398,16 @@ public struct Replica: Sendable {
         startedAt = startedAt ?? now
         let isAway = isAway(at: now)
         if isAway { (producesSince, flags.runsSince) = (nil, nil) }
-        guard isCurrent(at: now) else { return }
+        guard let moment = momentOfState(at: now) else { return }
         // A group that this process has just begun has no survivor.
         if isAway || currentAt == nil && state.groupID != options.newGroupID, options.checksReturn {
             let others = peersThatMaySurvive
-            returnCheck.begin(state, logEnd: raft.lastIndex, others: others, hasOldLinks: currentAt != nil, at: now)
+            returnCheck.begin(state, logEnd: raft.lastIndex, others: others, at: now)
+            for peer in raft.silentLinks(for: severalElections, at: now) where returnCheck.unasked.contains(peer) {
+                actions.append(.closeLink(peer))
+            }
         }
-        currentAt = now
+        currentAt = currentAt.map { now.passed(since: $0) < now.passed(since: moment) ? $0 : moment } ?? moment
         if flags.runsSince != state.region.activatedEpoch, isClearedByFiles {
             flags.runsSince = state.region.activatedEpoch
         }
@@ -467,7 +480,6 @@ public struct Replica: Sendable {
     }
 
     mutating func takeActions() -> [Action] {
-        if exchange(&mustCloseLinks, with: false) { actions.append(.closeLinks) }
         defer { actions = [] }
         return actions
     }

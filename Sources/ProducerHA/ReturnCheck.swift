@@ -29,8 +29,6 @@ public struct ReturnCheck: Sendable {
     /// Those of them that no attempt has failed to reach yet.
     public private(set) var unasked: Set<PeerID> = []
     private var hasListened = false
-    /// Nil if the process has just started, and so has no old links.
-    private var returnedAt: Instant?
     /// Where this peer's log ended at the return.
     private var logEnd: LogIndex = 0
     /// When this peer first applied a block after the return.
@@ -38,13 +36,13 @@ public struct ReturnCheck: Sendable {
     /// A block was certainly made after the return.
     fileprivate var hasNewBlock = false
 
-    mutating func begin(_ state: GroupState, logEnd: LogIndex, others: [PeerID], hasOldLinks: Bool, at now: Instant) {
+    mutating func begin(_ state: GroupState, logEnd: LogIndex, others: [PeerID], at now: Instant) {
         self = ReturnCheck()
         self.logEnd = logEnd
         guard state.region.activity == .active || state.region.openSwitch != nil else { return }
         latest = Return(at: now, height: state.lastBlock?.block.number ?? 0)
         activation = state.region.activatedEpoch
-        (unheard, unasked, returnedAt) = (Set(others), Set(others), hasOldLinks ? now : nil)
+        (unheard, unasked) = (Set(others), Set(others))
     }
 
     /// Whoever activates the region with a base vouches for it. A rollback has none. In a snapshot, a later block looks
@@ -55,16 +53,10 @@ public struct ReturnCheck: Sendable {
         activation = hasBase ? nil : state.region.activatedEpoch
     }
 
+    /// The peer is proved to be present. A message's arrival is no such proof.
     mutating func heard(_ peer: PeerID) {
         guard unheard.remove(peer) != nil else { return }
         unasked.remove(peer)
-    }
-
-    /// A process that was frozen reads old messages from links that have died meanwhile. They prove nothing.
-    mutating func lostLink(to peer: PeerID, at now: Instant) {
-        guard let returnedAt, now - returnedAt < Self.staleLinkTime, unheard.insert(peer).inserted else { return }
-        unasked.insert(peer)
-        latest?.at = now
     }
 
     /// A leader knows which blocks it has made since the return. A follower may get old ones, from a dead link's buffer or

@@ -8,6 +8,8 @@ public enum Event: Sendable {
     /// ever told it of.
     case linkUp(PeerID, emptyDisk: Bool, hasGroup: Bool, remembers: Watermark)
     case linkDown(PeerID)
+    /// The peer has answered a ping. Report this in the link's order of messages.
+    case answered(PeerID, askedAt: Instant)
     /// An applied entry or snapshot has changed the members. Report this before any other event.
     case members(Members)
     /// Append these, in order. Allowed only while `acceptsProposals`.

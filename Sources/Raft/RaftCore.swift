@@ -108,6 +108,8 @@ public struct RaftCore: Sendable {
 
     struct Link {
         var emptyDisk: Bool
+        var since: Instant
+        var presence = Presence()
     }
 
     /// - Parameters:
@@ -209,11 +211,13 @@ public struct RaftCore: Sendable {
         if clocks.note(now), role == .leader { heartbeatDue = min(heartbeatDue, now) }
         switch event {
         case .tick: tick(at: now)
+        case .answered(let peer, let askedAt): links[peer]?.presence.answered(askedAt: askedAt, now: now)
         case .received(let message, let peer):
+            notePresence(of: peer, in: message, at: now)
             if peer != settings.id, role == .leader || !isBacklogged { receive(message, from: peer, at: now) }
         case .linkUp(let peer, let emptyDisk, let hasGroup, let remembers):
             noticeLostWrites(remembered: remembers, by: peer, at: now)
-            linkUp(peer, Link(emptyDisk: emptyDisk), hasGroup: hasGroup || remembers != .none, at: now)
+            linkUp(peer, Link(emptyDisk: emptyDisk, since: now), hasGroup: hasGroup || remembers != .none, at: now)
         case .linkDown(let peer): linkDown(peer, at: now)
         case .propose(let proposals): propose(proposals, at: now)
         case .persisted(let sequence): persisted(through: sequence, at: now)

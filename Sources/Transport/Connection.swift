@@ -56,7 +56,10 @@ final class Connection: ChannelInboundHandler {
     private var greetedGroup: GroupID?
 
     private(set) var lastHeard = NIODeadline.now()
-    private var lastPing: (stamp: NIODeadline, wallClock: Int64)?
+    /// The latest pings without an answer, oldest first.
+    private var pings: [(ping: Ping, askedAt: Instant)] = []
+    /// With a ping each second, older ones would prove nothing of use.
+    private static let mostPings = 8
     private(set) var roundTrip: Duration?
     private(set) var clockOffset: Duration?
 
@@ -228,7 +231,7 @@ final class Connection: ChannelInboundHandler {
         switch frame.type {
         case .greeting, .refusal: throw .unexpected(frame.type)
         case .ping: write(.frame(.pong, Ping(stamp: try Ping(body: frame.body).stamp, wallClock: links.wallClock())))
-        case .pong: receive(pong: try Ping(body: frame.body))
+        case .pong: receive(pong: try Ping(body: frame.body), from: peer)
         case .report:
             guard frame.body.readableBytes <= LinkLimits.maxReportBytes else {
                 throw .tooLong(bytes: frame.body.readableBytes, limit: LinkLimits.maxReportBytes)
@@ -277,18 +280,29 @@ final class Connection: ChannelInboundHandler {
         if now - lastHeard >= silence {
             return end("nothing was heard for \(Int(Duration(now - lastHeard).inMilliseconds)) ms")
         }
-        let ping = Ping(stamp: now.uptimeNanoseconds, wallClock: links.wallClock())
-        if write(.frame(.ping, ping)) { lastPing = (now, ping.wallClock) }
+        ping()
         schedule(after: min(limits.pingInterval, Duration(lastHeard + silence - now))) { $0.keepAlive() }
     }
 
-    private func receive(pong: Ping) {
-        guard let sent = lastPing, sent.stamp.uptimeNanoseconds == pong.stamp else { return }
-        lastPing = nil
-        let roundTrip = Duration(NIODeadline.now() - sent.stamp)
-        self.roundTrip = roundTrip
-        // The subtraction wraps, because the other side may send any value.
-        clockOffset = .milliseconds(pong.wallClock &- sent.wallClock) - roundTrip / 2
+    func ping() {
+        guard let askedAt = links.owner?.readClock() else { return }
+        let ping = Ping(stamp: NIODeadline.now().uptimeNanoseconds, wallClock: links.wallClock())
+        guard write(.frame(.ping, ping)) else { return }
+        pings = pings.suffix(Self.mostPings - 1) + [(ping, askedAt)]
+    }
+
+    private func receive(pong: Ping, from peer: PeerID) {
+        guard let place = pings.firstIndex(where: { $0.ping.stamp == pong.stamp }) else { return }
+        let (sent, askedAt) = pings[place]
+        pings.removeFirst(place + 1)
+        // An answer that was overtaken by the next ping would measure a backlog.
+        if pings.isEmpty {
+            let roundTrip = Duration(NIODeadline.now() - .uptimeNanoseconds(sent.stamp))
+            self.roundTrip = roundTrip
+            // The subtraction wraps, because the other side may send any value.
+            clockOffset = .milliseconds(pong.wallClock &- sent.wallClock) - roundTrip / 2
+        }
+        links.owner?.answered(peer, askedAt: askedAt)
     }
 
     private func schedule(after delay: Duration, _ body: @escaping (Connection) -> Void) {
@@ -403,7 +417,7 @@ final class Connection: ChannelInboundHandler {
         phase = .ended
         timer?.cancel()
         timer = nil
-        lastPing = nil
+        pings = []
         calls.end(reason)
         guard let channel = context?.channel else { return nil }
         channel.close(mode: .all, promise: nil)

@@ -19,6 +19,11 @@ public protocol PeerLinksOwner: AnyObject {
     func linkDown(_ peer: PeerID, reason: String)
     /// Called as soon as the message is decoded, so that the owner can take the time of its arrival.
     func received(_ message: Message, from peer: PeerID)
+    /// The time of a ping, for `answered`.
+    func readClock() -> Instant
+    /// The peer has answered a ping, so it sent all that follows later than that. Each link is pinged when it comes up, and
+    /// then every `LinkLimits.pingInterval`.
+    func answered(_ peer: PeerID, askedAt: Instant)
     /// An opaque status report of at most `LinkLimits.maxReportBytes`.
     func received(report: [UInt8], from peer: PeerID)
     /// Call and answer have at most `LinkLimits.maxCallBytes`. The caller has its own timeout.
@@ -143,6 +148,18 @@ public final class PeerLinks {
         eventLoop.preconditionInEventLoop()
         guard let remote = remotes[peer], remote.connection == nil, settings.peers[peer] != nil else { return }
         dial(remote)
+    }
+
+    /// Sends a ping besides the regular ones.
+    public func ping(_ peer: PeerID) {
+        eventLoop.preconditionInEventLoop()
+        remotes[peer]?.connection?.ping()
+    }
+
+    /// Ends the link to a peer. Calls the owner's `linkDown` before it returns.
+    public func close(_ peer: PeerID, because reason: String) {
+        eventLoop.preconditionInEventLoop()
+        remotes[peer]?.connection?.end(reason)
     }
 
     /// Ends all connections, so that every peer greets again. Calls the owner's `linkDown` before it returns.

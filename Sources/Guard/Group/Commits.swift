@@ -62,7 +62,7 @@ extension NodeosGuard {
         case .passedOver(let id): committedIDs.insert(id)
         case .restored: restored(facts)
         case .notice(.transferEnded(_, let outcome)): transferEnded(outcome, facts)
-        case .applied, .notice, .write, .send, .load, .answer, .closeLinks: break
+        case .applied, .notice, .write, .send, .load, .answer, .ping, .closeLink: break
         }
     }
 
@@ -134,7 +134,7 @@ extension Action {
     package var concernsGuard: Bool {
         switch self {
         case .applied, .released, .passedOver, .restored, .notice: true
-        case .write, .send, .load, .answer, .closeLinks: false
+        case .write, .send, .load, .answer, .ping, .closeLink: false
         }
     }
 }

@@ -130,8 +130,12 @@ final class Node: Group {
             case .passedOver: break
             case .restored: observer?.restored()
             case .notice(let notice): observer?.noticed(notice)
-            case .closeLinks: links?.closeAll(because: "this process has stood still")
+            case .ping(let peer): links?.ping(peer)
+            case .closeLink: break
             }
+        }
+        for case .closeLink(let peer) in actions {
+            links?.close(peer, because: "it has not answered since this peer lost its group")
         }
     }
 

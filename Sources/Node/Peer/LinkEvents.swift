@@ -36,6 +36,10 @@ extension RunningPeer: PeerLinksOwner {
         node.handle(.linkDown(peer))
     }
 
+    func readClock() -> Instant { Clock.now() }
+
+    func answered(_ peer: PeerID, askedAt: Instant) { node.handle(.answered(peer, askedAt: askedAt)) }
+
     func received(_ message: Message, from peer: PeerID) {
         reports.sawMessage(from: peer, at: Clock.now())
         if case .transferRequest(node.replica.raft.term) = message, attachment != nil, node.isLeader {

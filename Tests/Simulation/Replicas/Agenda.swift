@@ -11,7 +11,9 @@ enum Happening {
     case wake(host: Int, token: Int)
     /// Something reaches a process: at once, or when it goes on if it is stopped.
     case reach(host: Int, life: Int, Event)
-    case arrive(from: Int, to: Int, connection: Int, Message)
+    /// A message, or the answer to a ping.
+    case arrive(from: Int, to: Int, connection: Int, Event)
+    case pingAll(host: Int, life: Int)
     /// The first thing that a connection brings.
     case greeting(from: Int, to: Int, connection: Int, Greeting)
     case disconnected(host: Int, from: Int, connection: Int)

@@ -8,13 +8,35 @@ extension World {
     func send(_ message: Message, from: Int, to: Int) {
         // A process writes to the connection that it knows.
         guard let connection = network[to, from].established else { return }
+        write(.received(message, from: PeerID(from + 1)), connection, from: from, to: to)
+    }
+
+    private func write(_ event: Event, _ connection: Int, from: Int, to: Int) {
         if network[from, to].cuts > 0 {
             if plan.network.kind == .streams, network[from, to].heldUp.count < 5000 {
-                network[from, to].heldUp.append((connection, message))
+                network[from, to].heldUp.append((connection, event))
             }
             return
         }
-        carry(message, connection, from: from, to: to)
+        carry(event, connection, from: from, to: to)
+    }
+
+    /// A ping takes no time. Its answer travels behind the other side's earlier messages.
+    func ping(_ other: Int, from host: Int) {
+        guard let connection = network[other, host].established, !hosts[host].isStopped,
+            hosts[other].replica != nil, !hosts[other].isStopped, network[host, other].cuts == 0
+        else { return }
+        // The other side has closed this connection, unless its greeting is still on the way.
+        guard network[host, other].established == connection || network[host, other].greeted < connection else {
+            return
+        }
+        let askedAt = hosts[host].clock.reading(at: time)
+        write(.answered(PeerID(other + 1), askedAt: askedAt), connection, from: other, to: host)
+    }
+
+    func pingAll(from host: Int) {
+        for other in hosts.indices where other != host { ping(other, from: host) }
+        agenda.add(.pingAll(host: host, life: hosts[host].life), at: time + 1_000_000_000)
     }
 
     private func distance(_ a: Int, _ b: Int) -> Int64 { plan.site(of: a) == plan.site(of: b) ? 0 : plan.distance }
@@ -23,19 +45,19 @@ extension World {
         Int64.random(in: plan.network.delay, using: &random) + network[from, to].slowness + distance(from, to)
     }
 
-    func carry(_ message: Message, _ connection: Int, from: Int, to: Int) {
+    func carry(_ event: Event, _ connection: Int, from: Int, to: Int) {
         let delay = delay(from: from, to: to)
         switch plan.network.kind {
         case .streams:
             let arrival = max(time + delay, network[from, to].lastArrival + 1)
             network[from, to].lastArrival = arrival
-            agenda.add(.arrive(from: from, to: to, connection: connection, message), at: arrival)
+            agenda.add(.arrive(from: from, to: to, connection: connection, event), at: arrival)
         case .datagrams:
             if !isCalm, random.chance(plan.network.lossPerMille, in: 1000) { return }
-            agenda.add(.arrive(from: from, to: to, connection: connection, message), at: time + delay)
+            agenda.add(.arrive(from: from, to: to, connection: connection, event), at: time + delay)
             if random.chance(plan.network.doublesPerMille, in: 1000) {
                 let again = time + delay + random.milliseconds(0...200)
-                agenda.add(.arrive(from: from, to: to, connection: connection, message), at: again)
+                agenda.add(.arrive(from: from, to: to, connection: connection, event), at: again)
             }
         }
     }
@@ -73,12 +95,13 @@ extension World {
         trace.add(time, to) {
             "has a link to \(from + 1)\(greeting.emptyDisk ? ", fresh" : "")\(greeting.hasGroup ? "" : ", without a group")"
         }
-        network[from, to].established = connection
+        (network[from, to].established, network[from, to].greeted) = (connection, connection)
         reach(
             to,
             .linkUp(
                 PeerID(from + 1), emptyDisk: greeting.emptyDisk, hasGroup: greeting.hasGroup,
                 remembers: greeting.remembers))
+        ping(from, from: to)
         reportFlag(to, to: from)
     }
 
@@ -103,18 +126,23 @@ extension World {
             .disconnected(host: host, from: other, connection: connection), at: time + random.milliseconds(within))
     }
 
-    /// As `PeerLinks.closeAll` does.
-    func closeLinks(of host: Int) {
-        hosts[host].inbox.removeAll { if case .received = $0 { true } else { false } }
-        for other in hosts.indices where other != host {
-            disconnect(host, other, within: 0...50)
-            if let connection = network[other, host].established { disconnected(host, other, connection) }
+    /// As `PeerLinks.close` does.
+    func closeLink(of host: Int, to other: Int) {
+        hosts[host].inbox.removeAll {
+            switch $0 {
+            case .received(_, let peer), .answered(let peer, _): peer.value == other + 1
+            default: false
+            }
         }
+        disconnect(host, other, within: 0...50)
+        if let connection = network[other, host].established { disconnected(host, other, connection) }
     }
+
+    func closeLinks(of host: Int) { for other in hosts.indices where other != host { closeLink(of: host, to: other) } }
 
     func flushHeldUp(_ from: Int, _ to: Int) {
         let heldUp = network[from, to].heldUp
         network[from, to].heldUp = []
-        for (connection, message) in heldUp { carry(message, connection, from: from, to: to) }
+        for (connection, event) in heldUp { carry(event, connection, from: from, to: to) }
     }
 }

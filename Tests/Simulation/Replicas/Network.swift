@@ -12,9 +12,11 @@ struct Network {
         var slowness: Int64 = 0
         var lastArrival: TrueTime = 0
         /// The messages that a stream holds until the partition ends.
-        var heldUp: [(connection: Int, Message)] = []
+        var heldUp: [(connection: Int, Event)] = []
         /// The connection as the receiver sees it; nil: none.
         var established: Int?
+        /// The last connection on which the receiver was greeted.
+        var greeted = 0
     }
 
     let count: Int

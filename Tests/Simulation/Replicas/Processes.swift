@@ -57,6 +57,7 @@ extension World {
         }
         hosts[host].wakeAt = .max
         scheduleWake(host)
+        pingAll(from: host)
         for other in hosts.indices where other != host {
             agenda.add(.connect(host, other), at: time + random.milliseconds(1...100))
         }
@@ -207,10 +208,12 @@ extension World {
                 onRestored(host, false)
                 followMembers(host)
             case .notice(let notice): noted(notice, host)
-            case .closeLinks: closeLinks(of: host)
+            case .ping(let peer): ping(peer.value - 1, from: host)
+            case .closeLink: break
             }
             program?.saw(action, of: host)
         }
+        for case .closeLink(let peer) in actions { closeLink(of: host, to: peer.value - 1) }
         if let replica = hosts[host].replica {
             let leads = replica.raft.role == .leader
             if leads != leading.contains(host) {

@@ -154,11 +154,13 @@ public final class World {
         case .wake(let host, let token): wake(host, token)
         case .reach(let host, let life, let event):
             if hosts[host].life == life { reach(host, event) }
-        case .arrive(let from, let to, let connection, let message):
-            if network[from, to].established == connection {
+        case .arrive(let from, let to, let connection, let event):
+            guard network[from, to].established == connection else { return }
+            if case .received(let message, _) = event {
                 trace.add(time, to) { "gets \(message.short) from \(from + 1)" }
-                reach(to, .received(message, from: PeerID(from + 1)))
             }
+            reach(to, event)
+        case .pingAll(let host, let life): if hosts[host].life == life { pingAll(from: host) }
         case .greeting(let from, let to, let connection, let words): greet(from, to, connection, words)
         case .disconnected(let host, let from, let connection): disconnected(host, from, connection)
         case .connect(let a, let b): connect(a, b)

@@ -146,21 +146,22 @@ extension Acceptance {
             }
         }
 
-        /// The freeze is too short for the links to time out.
-        @Test func aPeerThatWasFrozenReadsNoOldMessages() async throws {
+        /// The followers stand still with the leader's last heartbeats in their sockets, and then the leader does.
+        @Test func thawedPeersTakeNoOldMessageForTheLeadersPresence() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
-                let leader = try await cluster.leader()
-                let follower = try #require(cluster.others(than: leader).first)
-                let losses = { follower.log.ranges(of: "the link to peer \(leader.id) is down").count }
-                let (before, stopped) = (losses(), ContinuousClock.now)
-                follower.send(SIGSTOP)
+                let old = try await cluster.leader()
+                let followers = cluster.others(than: old)
+                let stopped = ContinuousClock.now
+                for follower in followers { follower.send(SIGSTOP) }
                 try await eventually("4 s are over") { ContinuousClock.now - stopped > .seconds(4) }
-                follower.send(SIGCONT)
-                try await eventually("the follower ends its link") { losses() > before }
-                let load = Load(cluster)
-                try await alongside(load.run, stop: load.stop) { try await load.advances() }
-                try await cluster.leader()
+                old.send(SIGSTOP)
+                defer { old.send(SIGCONT) }
+                let logLengths = Dictionary(uniqueKeysWithValues: followers.map { ($0.id, $0.log.count) })
+                for follower in followers { follower.send(SIGCONT) }
+                let new = try await cluster.leader(among: followers)
+                let sinceThaw = new.log.dropFirst(logLengths[new.id] ?? 0)
+                #expect(sinceThaw.contains("the link to peer \(old.id) is down"), "it must be asked anew")
             }
         }
 

@@ -206,7 +206,7 @@ import Testing
 
     @Test(arguments: [false, true]) func aReturningFollowerDialsAgainOnceIfAPeerIsAbsent(isAbsent: Bool) {
         let (state, now) = (peer.groupState, peer.facts.now)
-        peer.facts.replica.returnCheck.begin(state, logEnd: 1, others: [PeerID(3)], hasOldLinks: true, at: now)
+        peer.facts.replica.returnCheck.begin(state, logEnd: 1, others: [PeerID(3)], at: now)
         if !isAbsent { peer.facts.replica.returnCheck.heard(PeerID(3)) }
         for _ in 1...2 {
             peer.value.survivorSearch.follow(peer.facts.replica.returnCheck)

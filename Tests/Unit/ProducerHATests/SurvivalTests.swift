@@ -82,12 +82,12 @@ import Vocabulary
         #expect(trio.obstacle(0) == nil)
     }
 
-    @Test func aMessageFromALinkThatEndsRightAfterTheReturnProvesNothing() throws {
+    @Test(arguments: [(secondsOld: 0, isPresent: true), (secondsOld: 30, isPresent: false)])
+    func onlyARecentAnswerShowsThatAPeerIsPresent(secondsOld: Int, isPresent: Bool) throws {
         let trio = try Trio.returned(listensToChain: false)
-        trio.replicas[0].hear(nil, from: PeerID(2))
-        #expect(trio.obstacle(0) == nil)
-        trio.step(0, .linkDown(PeerID(2)))
-        #expect(trio.obstacle(0) == .askingMembers)
+        trio.step(0, .answered(PeerID(2), askedAt: trio.now + .seconds(-secondsOld)))
+        trio.step(0, .received(.preVoteRequest(VoteRequest(term: 1, lastIndex: 0, lastTerm: 0)), from: PeerID(2)))
+        #expect(trio.obstacle(0) == (isPresent ? nil : .askingMembers))
     }
 
     @Test func aGroupBesideNodeosAlsoListensToTheChainUnlessAllMembersAreBack() throws {
@@ -123,21 +123,22 @@ import Vocabulary
         #expect(restarted.state.head != nil && restarted.producesSince == nil)
     }
 
-    @Test func aPeerThatWasFrozenClosesItsLinksOnce() throws {
-        let trio = try Trio.serving()
-        trio.now = trio.now + .seconds(60)
-        for _ in 1...2 { trio.step(1, .tick) }
-        #expect(trio.linkClosings == [1])
-    }
-
-    /// A witness waits longer for an election than a freeze must last.
-    @Test func aPeerThatIsWokenInTimeKeepsItsLinks() throws {
-        let trio = try Trio.serving(witnesses: [PeerID(2)])
-        for _ in 1...50 {
-            trio.now = trio.replicas[2].nextWake
-            trio.step(2, .tick)
-        }
-        #expect(trio.linkClosings.isEmpty)
+    /// Peer 0 leads and is then lost. Its last heartbeats arrive shortly before the others elect a leader.
+    @Test(arguments: [(secondsLate: 0, asks: false), (secondsLate: 20, asks: true)])
+    func lateHeartbeatsDoNotHideThatTheGroupWasAway(secondsLate: Int, asks: Bool) throws {
+        let trio = try Trio(checksReturn: true, listensToChain: true)
+        trio.elect(0)
+        trio.lead(for: .seconds(2))
+        trio.delayed = [0]
+        trio.lead(for: .milliseconds(500))
+        trio.now = trio.now + .seconds(secondsLate)
+        trio.releaseDelayed()
+        #expect(trio.replicas[1].isCurrent(at: trio.now) == !asks)
+        trio.cut = [0]
+        trio.elect(1)
+        trio.lead(for: .milliseconds(1500))
+        #expect(trio.obstacle(1) == (asks ? .askingMembers : nil))
+        #expect(trio.closedLinks.contains(0) == asks)
     }
 
     /// Peer 2 returns, never hears peer 1, and gets two blocks from peer 0 before it takes over.

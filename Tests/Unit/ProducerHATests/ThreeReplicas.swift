@@ -52,9 +52,12 @@ final class Trio {
     private(set) var storedCommits: [Int: LogIndex] = [:]
     /// The peers whose state was replaced.
     private(set) var restored: Set<Int> = []
-    /// The peers that have asked to close their links. The links stay open.
-    private(set) var linkClosings: [Int] = []
-    private var mail: [(from: Int, to: Int, Message)] = []
+    /// The other ends of the links that peers have asked to close. The links stay open.
+    private(set) var closedLinks: [Int] = []
+    private var mail: [(from: Int, to: Int, Message, sentAt: Instant)] = []
+    /// The messages of these peers stay in the network until `releaseDelayed`.
+    var delayed: Set<Int> = []
+    private var delayedMail: [(from: Int, to: Int, Message, sentAt: Instant)] = []
     private var ticket: Ticket = 0
 
     init(
@@ -164,9 +167,17 @@ final class Trio {
     /// Delivers messages until none is left or `isDone` returns true.
     func deliver(until isDone: () -> Bool = { false }) {
         while !mail.isEmpty && !isDone() {
-            let (from, to, message) = mail.removeFirst()
-            if !cut.contains(from) && !cut.contains(to) { step(to, .received(message, from: PeerID(from))) }
+            let (from, to, message, sentAt) = mail.removeFirst()
+            guard !cut.contains(from), !cut.contains(to) else { continue }
+            // As if the answer to a ping went before each message.
+            step(to, .answered(PeerID(from), askedAt: sentAt))
+            step(to, .received(message, from: PeerID(from)))
         }
+    }
+
+    func releaseDelayed() {
+        mail += exchange(&delayedMail, with: [])
+        deliver()
     }
 
     /// The ticket under which the answer comes.
@@ -271,7 +282,8 @@ final class Trio {
                 if !stalled.contains(id) { step(id, .persisted(through: persist.sequence)) }
             case .send(let message, let to):
                 messages[id] += 1
-                mail.append((id, to.value, message))
+                let letter = (id, to.value, message, now)
+                if delayed.contains(id) { delayedMail.append(letter) } else { mail.append(letter) }
             case .answer(let answer): answer()
             case .notice(.transferEnded(let peer, let outcome)): transfers.append((id, peer, outcome))
             case .applied(_, _, let block?): published[id].append(block.id)
@@ -279,8 +291,8 @@ final class Trio {
             case .write(.keep(let snapshot, _, _)): kept[id] = snapshot
             case .write(.commit(let index)): storedCommits[id] = max(storedCommits[id] ?? 0, index)
             case .restored: restored.insert(id)
-            case .closeLinks: linkClosings.append(id)
-            case .load, .write, .applied, .passedOver, .notice: break
+            case .closeLink(let peer): closedLinks.append(peer.value)
+            case .load, .write, .applied, .passedOver, .notice, .ping: break
             }
         }
     }

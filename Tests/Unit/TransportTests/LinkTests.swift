@@ -294,6 +294,20 @@ private final class NextVersion: Sendable {
         try await two.stop()
     }
 
+    @Test func theOwnerLearnsWhenEachAnsweredPingWasSent() async throws {
+        let slow: @Sendable (inout LinkLimits) -> Void = {
+            ($0.pingInterval, $0.silenceTimeout) = (.seconds(600), .seconds(1200))
+        }
+        let one = try await PeerHandle.make(settings(1, slow))
+        let two = try await PeerHandle.make(settings(2, ports: [1: try await one.start()], slow))
+        _ = try await two.start()
+        try await eventually("a new link is pinged") { try await two.on { $0.answeredPings } == [1] }
+        try await two.with { links in for _ in 1...2 { links.ping(PeerID(1)) } }
+        try await eventually("both pings are answered") { try await two.on { $0.answeredPings } == [1, 2, 3] }
+        try await one.stop()
+        try await two.stop()
+    }
+
     @Test func theOwnerMayStopFromWithinACallback() async throws {
         let (one, two) = try await pair()
         try await one.on { peer in

@@ -59,6 +59,8 @@ final class TestPeer: PeerLinksOwner {
     var greetings: [PeerID: Greeting] = [:]
     var messages: [Message] = []
     var reports: [[UInt8]] = []
+    var answeredPings: [Int64] = []
+    private var clockReadings: Int64 = 0
     var calls: [[UInt8]] = []
     var onCall: ([UInt8]) -> EventLoopFuture<[UInt8]> = { _ in preconditionFailure("nobody asks here") }
     /// Lets a test act from within a callback.
@@ -106,6 +108,14 @@ final class TestPeer: PeerLinksOwner {
         messages.append(message)
         onMessage(message)
     }
+
+    /// Counts its readings.
+    func readClock() -> Instant {
+        clockReadings += 1
+        return Instant(nanoseconds: clockReadings)
+    }
+
+    func answered(_ peer: PeerID, askedAt: Instant) { answeredPings.append(askedAt.nanoseconds) }
 
     func received(report: [UInt8], from peer: PeerID) { reports.append(report) }
 
