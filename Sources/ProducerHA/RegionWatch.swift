@@ -33,7 +33,7 @@ public struct RegionWatch: Sendable {
     /// The last term and activation in which this leader made sure that no other region had taken over.
     private var confirmed: (term: Term, epoch: UInt64)?
     /// When this peer last found that it had known nothing of its group for longer than the return gate.
-    private var absentAt: Instant?
+    private(set) var absentAt: Instant?
     /// When it first found that. Answers to earlier questions no longer count.
     private var answersCountFrom: Instant?
     /// The last moment at which this new process did not know its group's state yet.

@@ -59,11 +59,15 @@ public struct Replica: Sendable {
     private(set) var producesSince: UInt64?
     /// The moment of which this peer last had current knowledge of its region.
     var currentAt: Instant?
+    /// How long ago that moment already was when this peer learnt of it.
+    private var lagOfKnowledge = Duration.zero
+    /// When this peer last sent a message that shows it with a leader: see `Message.showsLeadership`.
+    private(set) var showedLeadershipAt: Instant?
     /// Computed once, because each step needs them and multiplying a `Duration` is slow.
     private let shortestFreeze: Duration
     /// After so long without a leader, another peer may have gone on alone.
     let severalElections: Duration
-    /// For so long, a proof of a peer's presence counts. It is too short for that peer to go on alone meanwhile.
+    /// A proof of a peer's presence counts if it is at most this old. That is well within `severalElections`.
     private let presenceLasts: Duration
     /// The time of the first step.
     private var startedAt: Instant?
@@ -255,10 +259,8 @@ public struct Replica: Sendable {
             drive(event, at: now)
         default: drive(event, at: now)
         }
-        switch event {
-        case .received(_, let peer), .answered(let peer, _):
+        if case .received(let message, let peer) = event, message.showsLeadership, message.term == raft.term {
             if recentPresence(of: peer, at: now) != nil { returnCheck.heard(peer) }
-        default: break
         }
         handOverAsWitness(at: now)
         continueMemberChange(at: now)
@@ -318,7 +320,9 @@ public struct Replica: Sendable {
         for effect in raft.step(event, at: now) {
             switch effect {
             case .persist(let persist): actions.append(.write(.persist(persist)))
-            case .send(let message, let peer): actions.append(.send(message, to: peer))
+            case .send(let message, let peer):
+                if message.showsLeadership { showedLeadershipAt = now }
+                actions.append(.send(message, to: peer))
             case .load(let from, let through, let peer): actions.append(.load(from: from, through: through, for: peer))
             case .sendSnapshot(let term, let round, let peer):
                 let install = InstallSnapshot(term: term, round: round, snapshot: state.snapshot())
@@ -353,8 +357,8 @@ public struct Replica: Sendable {
     /// A peer was away if it has not known its group's state, or has not run at all.
     private mutating func noticeAbsence(at now: Instant) {
         // The later moment comes first, so that a freeze within a longer absence counts as a new one.
-        for case let since? in [steppedAt, currentAt] {
-            let wasAway = regions.noticeAbsence(since: since, shortest: shortestFreeze, at: now)
+        for case (let since?, let lag) in [(steppedAt, .zero), (currentAt, lagOfKnowledge)] {
+            let wasAway = regions.noticeAbsence(since: since, shortest: shortestFreeze + lag, at: now)
             guard wasAway, !regions.others.isEmpty, let block = proposed?.lastBlock?.index else { continue }
             // A block that is only now being proposed is new.
             if raft.commitIndex < block, block <= raft.lastIndex { mustResign = true }
@@ -407,7 +411,8 @@ public struct Replica: Sendable {
                 actions.append(.closeLink(peer))
             }
         }
-        currentAt = currentAt.map { now.passed(since: $0) < now.passed(since: moment) ? $0 : moment } ?? moment
+        let latest = currentAt.map { now.passed(since: $0) < now.passed(since: moment) ? $0 : moment } ?? moment
+        (currentAt, lagOfKnowledge) = (latest, now.passed(since: latest))
         if flags.runsSince != state.region.activatedEpoch, isClearedByFiles {
             flags.runsSince = state.region.activatedEpoch
         }

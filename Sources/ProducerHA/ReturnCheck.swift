@@ -53,7 +53,7 @@ public struct ReturnCheck: Sendable {
         activation = hasBase ? nil : state.region.activatedEpoch
     }
 
-    /// The peer is proved to be present. A message's arrival is no such proof.
+    /// The peer has led or followed a moment ago, so it cannot have gone on alone.
     mutating func heard(_ peer: PeerID) {
         guard unheard.remove(peer) != nil else { return }
         unasked.remove(peer)
@@ -86,6 +86,19 @@ public struct ReturnCheck: Sendable {
     }
 
     fileprivate var mustListen: Bool { !hasListened }
+}
+
+extension Message {
+    /// Its sender leads or follows, and refuses to go on alone for `Replica.severalElections` afterwards. Any other sign
+    /// of life can come from a peer that does so a moment later.
+    var showsLeadership: Bool {
+        switch self {
+        case .append, .appendResponse: true
+        case .preVoteRequest, .preVoteResponse, .voteRequest, .voteResponse, .installSnapshot, .timeoutNow,
+            .transferRequest:
+            false
+        }
+    }
 }
 
 extension Replica {

@@ -60,6 +60,7 @@ extension Replica {
         }
         if isWitness { return .witness }
         if raft.storageIsBlocked || raft.isBacklogged || isShuttingDown { return .cannotWrite }
+        if let showedLeadershipAt, now - showedLeadershipAt <= severalElections { return .hasQuorum }
         return supersededBy != nil || raft.leader == nil && isAway(at: now) ? nil : .hasQuorum
     }
 

@@ -49,6 +49,9 @@ extension NodeosGuard {
     private mutating func askListedNodesForHeads(_ facts: Facts) {
         guard producers == .all, !facts.isLeader, !survivorSearch.hasAskedForHeads, facts.replica.mayHaveSurvivor
         else { return }
+        // Only the leader sees which followers are back. This peer goes by its links.
+        let replica = facts.replica
+        guard replica.possibleSurvivors.contains(where: { replica.raft.provedPresence(of: $0) == nil }) else { return }
         survivorSearch.hasAskedForHeads = true
         actions.append(.relink)
     }

@@ -83,11 +83,58 @@ import Vocabulary
     }
 
     @Test(arguments: [(secondsOld: 0, isPresent: true), (secondsOld: 30, isPresent: false)])
-    func onlyARecentAnswerShowsThatAPeerIsPresent(secondsOld: Int, isPresent: Bool) throws {
+    func onlyARecentAnswerToTheLeaderShowsThatAPeerIsBack(secondsOld: Int, isPresent: Bool) throws {
         let trio = try Trio.returned(listensToChain: false)
-        trio.step(0, .answered(PeerID(2), askedAt: trio.now + .seconds(-secondsOld)))
-        trio.step(0, .received(.preVoteRequest(VoteRequest(term: 1, lastIndex: 0, lastTerm: 0)), from: PeerID(2)))
+        let response = AppendResponse(
+            term: trio.replicas[0].raft.term, sentAt: trio.now + .seconds(-secondsOld), isVoter: true,
+            result: .matches(through: 0))
+        trio.step(0, .received(.appendResponse(response), from: PeerID(2)))
         #expect(trio.obstacle(0) == (isPresent ? nil : .askingMembers))
+    }
+
+    @Test func aPeerThatAnswersWithoutFollowingMayStillGoOnAlone() throws {
+        let trio = try Trio.returned(listensToChain: false)
+        let request = VoteRequest(term: trio.replicas[0].raft.term, lastIndex: 0, lastTerm: 0)
+        trio.step(0, .answered(PeerID(2), askedAt: trio.now))
+        trio.step(0, .received(.preVoteRequest(request), from: PeerID(2)))
+        #expect(trio.obstacle(0) == .askingMembers)
+    }
+
+    /// It has not caught up, so it still counts as away.
+    @Test func aPeerThatHasAnsweredALeaderWaitsAnewBeforeItGoesOnAlone() throws {
+        let trio = try Trio.returned(listensToChain: false)
+        func refusal(after seconds: Int) -> SurvivalRefusal? {
+            trio.now = trio.now + .seconds(seconds)
+            trio.step(2, .tick)
+            return trio.replicas[2].refusalOfSurvival(at: trio.now)
+        }
+        #expect(refusal(after: 0) == nil)
+        let (term, round) = (trio.replicas[0].raft.term, Round(sentAt: trio.now, grant: .seconds(1)))
+        let append = Append(term: term, round: round, previousIndex: 99, previousTerm: term, commit: 99, entries: [])
+        trio.step(2, .received(.append(append), from: PeerID(0)))
+        #expect([5, 15].map(refusal) == [.hasQuorum, nil])
+    }
+
+    /// The gate is shorter than the delay of each heartbeat.
+    @Test func aDistantFollowerIsNotAwayWhileHeartbeatsKeepComing() throws {
+        let trio = try Trio(otherRegions: ["west"], returnGate: .milliseconds(200))
+        trio.elect(0)
+        trio.lead(for: .seconds(2))
+        let (term, end) = (trio.replicas[0].raft.term, trio.replicas[0].raft.lastIndex)
+        func sendHeartbeats(after delay: Duration) {
+            trio.now = trio.now + delay
+            for _ in 1...20 {
+                trio.now = trio.now + .milliseconds(50)
+                let round = Round(sentAt: trio.now + .milliseconds(-300), grant: .seconds(1))
+                let append = Append(
+                    term: term, round: round, previousIndex: end, previousTerm: term, commit: end, entries: [])
+                trio.step(1, .received(.append(append), from: PeerID(0)))
+            }
+        }
+        sendHeartbeats(after: .milliseconds(300))
+        let absentAt = try #require(trio.replicas[1].regions.absentAt)
+        sendHeartbeats(after: .zero)
+        #expect(trio.replicas[1].regions.absentAt == absentAt)
     }
 
     @Test func aGroupBesideNodeosAlsoListensToTheChainUnlessAllMembersAreBack() throws {
