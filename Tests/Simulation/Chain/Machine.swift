@@ -96,6 +96,9 @@ final class Machine {
         var isOver = false
     }
 
+    /// The calls that nodeos has not answered at once.
+    private var waitingCalls: [(call: Call, close: () -> Void)] = []
+
     /// Calls nodeos over HTTP. A call that has timed out may still be carried out.
     /// - Parameter work: runs in nodeos, and is given the function that responds.
     func call<Answer>(
@@ -113,14 +116,20 @@ final class Machine {
             call.isOver = true
             peer.after(Self.loopback) { done($0, result) }
         }
-        timeline.after(Self.loopback) { [timeline] in
+        timeline.after(Self.loopback) { [self] in
             guard nodeos.life == life else { return end(.failure(.noAnswer("connection closed"))) }
             nodeos.serve(onMainThread: needsMainThread) { work(end) }
             guard !call.isOver else { return }
-            timeline.after(timeout.inNanoseconds) {
-                end(.failure(nodeos.life == life ? .late("no answer in time") : .noAnswer("connection closed")))
-            }
+            waitingCalls.removeAll { $0.call.isOver }
+            waitingCalls.append((call, { end(.failure(.noAnswer("connection closed"))) }))
+            timeline.after(timeout.inNanoseconds) { end(.failure(.late("no answer in time"))) }
         }
+    }
+
+    /// The system closes the connections of a process that ends.
+    func nodeosEnded(hadLinks: Bool) {
+        for waiting in exchange(&waitingCalls, with: []) { waiting.close() }
+        peer?.nodeosEnded(hadLinks: hadLinks)
     }
 
     // MARK: - Calls to the signature gate

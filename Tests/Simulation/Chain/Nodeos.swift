@@ -80,7 +80,7 @@ final class Nodeos {
         let hadLinks = ports.contains { $0.isUp }
         for port in ports { port.close() }
         (hang, mainQueue, earlyVotes, pool, deferredRequests, isApplyingSoon) = (nil, [], [], [], [], false)
-        machine?.peer?.nodeosEnded(hadLinks: hadLinks)
+        machine?.nodeosEnded(hadLinks: hadLinks)
     }
 
     func start(_ start: Start) {

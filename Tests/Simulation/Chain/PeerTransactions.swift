@@ -34,6 +34,7 @@ extension Peer {
             ticket: UInt64(transaction.number), call: .sendTransaction, body: transaction.body,
             transaction: TransactionCall.sendTransaction.transaction(in: transaction.body), wait: .committed,
             deadline: now + .seconds(60))
+        note { "gets transaction \(transaction.number)" }
         track(.handedIn(handIn))
     }
 
