@@ -171,7 +171,7 @@ public struct Replica: Sendable {
         return raft.isInSyncWithLeader(at: now) ? recentPresence(of: leader, at: now) : nil
     }
 
-    private func recentPresence(of peer: PeerID, at now: Instant) -> Instant? {
+    func recentPresence(of peer: PeerID, at now: Instant) -> Instant? {
         guard let provedAt = raft.provedPresence(of: peer) else { return nil }
         return now.passed(since: provedAt) <= presenceLasts ? provedAt : nil
     }
@@ -259,9 +259,7 @@ public struct Replica: Sendable {
             drive(event, at: now)
         default: drive(event, at: now)
         }
-        if case .received(let message, let peer) = event, message.showsLeadership, message.term == raft.term {
-            if recentPresence(of: peer, at: now) != nil { returnCheck.heard(peer) }
-        }
+        noticePeersReturn(in: event, at: now)
         handOverAsWitness(at: now)
         continueMemberChange(at: now)
         return takeActions()

@@ -53,7 +53,7 @@ public struct ReturnCheck: Sendable {
         activation = hasBase ? nil : state.region.activatedEpoch
     }
 
-    /// The peer has led or followed a moment ago, so it cannot have gone on alone.
+    /// The peer is back: see `Replica.noticePeersReturn`.
     mutating func heard(_ peer: PeerID) {
         guard unheard.remove(peer) != nil else { return }
         unasked.remove(peer)
@@ -102,6 +102,19 @@ extension Message {
 }
 
 extension Replica {
+    /// A peer is back if it cannot have gone on alone before the group has had a leader for `severalElections`.
+    mutating func noticePeersReturn(in event: Event, at now: Instant) {
+        switch event {
+        case .received(let message, let peer) where message.showsLeadership && message.term == raft.term:
+            if recentPresence(of: peer, at: now) != nil { returnCheck.heard(peer) }
+        // Followers send each other no such messages, but any of them may have to take over.
+        case .answered(let peer, let askedAt) where raft.role == .follower:
+            guard let returnedAt = returnCheck.latest?.at, askedAt - returnedAt >= severalElections else { return }
+            returnCheck.heard(peer)
+        default: break
+        }
+    }
+
     /// The peers that have not been heard since this group's last return. Any of them may have gone on alone.
     public var possibleSurvivors: [PeerID] {
         state.region.activity == .active ? returnCheck.absent(among: peersThatMaySurvive) : []

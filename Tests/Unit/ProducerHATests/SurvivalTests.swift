@@ -100,6 +100,15 @@ import Vocabulary
         #expect(trio.obstacle(0) == .askingMembers)
     }
 
+    /// Otherwise its take-over would cost a check if that follower has failed by then.
+    @Test(arguments: [(secondsLater: 1, isBack: false), (secondsLater: 20, isBack: true)])
+    func aFollowerCountsAnotherAsBackThatAnswersWellAfterTheReturn(secondsLater: Int, isBack: Bool) throws {
+        let trio = try Trio.returned(listensToChain: false)
+        trio.lead(for: .seconds(secondsLater))
+        trio.step(1, .answered(PeerID(2), askedAt: trio.now))
+        #expect(trio.replicas[1].possibleSurvivors == (isBack ? [] : [PeerID(2)]))
+    }
+
     /// It has not caught up, so it still counts as away.
     @Test func aPeerThatHasAnsweredALeaderWaitsAnewBeforeItGoesOnAlone() throws {
         let trio = try Trio.returned(listensToChain: false)
