@@ -204,6 +204,8 @@ final class Connection: ChannelInboundHandler {
             write(.frame(greeting))
         } else if let mismatch = links.settings.mismatch(with: theirs, role: role, group: greetedGroup) {
             return refuse(mismatch)
+        } else if links.owner?.makeGreeting(to: theirs.sender).group != greetedGroup {
+            return end("this peer has joined a group since its greeting")
         }
         self.reader.maxBodyBytes = limits.maxFrameBytes
         phase = .up(theirs.sender)

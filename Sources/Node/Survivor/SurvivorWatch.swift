@@ -14,6 +14,7 @@ final class SurvivorWatch {
     private let group: any Group
     private let attachment: NodeosAttachment?
     private var absent = AbsentMembers()
+    private var greeted = GreetedGroups()
     private var takenAlong: Set<PeerID> = []
     /// The process ends in order to start again without its data.
     private(set) var isRejoining = false
@@ -26,7 +27,18 @@ final class SurvivorWatch {
     private var marks: DataMarks { DataMarks(directory: group.settings.atStart.dataDirectory) }
 
     /// Call this after each step of the replica.
-    func follow() { for peer in absent.toAsk(after: group.replica.returnCheck) { group.links?.ask(peer) } }
+    func follow() {
+        for peer in greeted.toEnd(own: group.replica.state.groupID) {
+            group.links?.close(peer, because: "this peer has joined a group, and greets again")
+        }
+        for peer in absent.toAsk(after: group.replica.returnCheck) { group.links?.ask(peer) }
+    }
+
+    func linkUp(_ peer: PeerID, greeting: Greeting) {
+        greeted.linkUp(peer, group: greeting.group, own: group.replica.state.groupID)
+    }
+
+    func linkDown(_ peer: PeerID) { greeted.linkDown(peer) }
 
     func runPeriodicTasks(_ now: Instant) {
         let unlinked = group.others.filter { !group.isLinked(to: $0) }
@@ -56,6 +68,9 @@ final class SurvivorWatch {
                 return .removed(greeting.sender)
             }
             return .superseded(by: newest, takesAlong: latest == nil && takenAlong.contains(greeting.sender))
+        }
+        if let rival = greeted.rival(of: greeting.group, greetedBy: greeting.sender) {
+            return .other("peer \(group.id) has no data yet, and is joining the other group of peer \(rival)")
         }
         return latest == nil
             ? nil : .other("peer \(group.id) has data that a survivor has superseded: run prodha rejoin there")

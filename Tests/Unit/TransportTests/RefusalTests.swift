@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import Raft
@@ -41,6 +42,24 @@ private func expectRefusal(
 private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.on { $0.greetingsMade } }
 
 @Suite struct RefusalTests {
+    @Test func aPeerThatJoinsAGroupWhileItGreetsDoesNotLinkWithAnother() async throws {
+        @Sendable func greeting(_ plain: Greeting, group mark: UInt8?) -> Greeting {
+            var greeting = plain
+            greeting.group = mark.flatMap { GroupID(bytes: Array(repeating: $0, count: 16)) }
+            return greeting
+        }
+        let one = try await PeerHandle.make(settings(1), greets: { greeting($0, group: 1) })
+        let mark = NIOLockedValueBox<UInt8?>(nil)
+        let two = try await PeerHandle.make(
+            settings(2, ports: [1: try await one.start()]),
+            greets: { greeting($0, group: mark.withLockedValue { exchange(&$0, with: 2) }) })
+        _ = try await two.start()
+        try await eventually("it is refused") { try await two.status(of: 1).lastRefusal != nil }
+        #expect(try await two.events().isEmpty)
+        try await one.stop()
+        try await two.stop()
+    }
+
     @Test func aPeerOfAnotherRegionIsRefused() async throws {
         try await expectRefusal(
             "peer 2 belongs to region us and peer 1 to region eu", settings(1),
