@@ -66,6 +66,7 @@ package struct NodeosGuard {
     package internal(set) var drain = Drain()
     /// When the gate last signed, or else when this process started, in milliseconds since 1970.
     var lastSignedAt: Int64
+    var signatureCount: UInt64 = 0
     /// nodeos may have the block of that signature as its head, uncommitted, and stamped by a wrong clock.
     var mayHaveLastSignedBlock = false
     /// The height of nodeos's highest block after its first pause, by which it has finished any block that was signed

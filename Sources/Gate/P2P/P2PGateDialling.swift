@@ -1,10 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
 import Configuration
+import Guard
 import HTTP
 import NIOCore
 import NIOPosix
 import Names
+import Raft
 
 // The p2p gate's outgoing connections, to the configured peers and to the local nodeos, and their retries.
 
@@ -55,8 +57,7 @@ struct P2PNodeosState {
     var waiting: [P2PLink] = []
     var probe: Scheduled<Void>?
     var probePause: Duration = .zero
-    /// When nodeos accepted a connection again for the first time.
-    var backSince: NIODeadline?
+    var wait = LinkWait()
 }
 
 extension P2PGate {
@@ -255,11 +256,10 @@ extension P2PGate {
                     self.probe(node)
                 case .success(let end):
                     end.close()
-                    let since = self.nodeos.backSince ?? .now()
-                    self.nodeos.backSince = since
-                    let mayWait = NIODeadline.now() - since < TimeAmount(self.limits.readyTime)
                     self.refreshFacts {
-                        if mayWait, !self.facts.isNodeosReady { self.probe(node) } else { self.nodeosIsBack() }
+                        let isOver = self.nodeos.wait.ends(
+                            isNodeosReady: self.facts.isNodeosReady, limit: self.limits.readyTime, at: Instant(.now()))
+                        if isOver { self.nodeosIsBack() } else { self.probe(node) }
                     }
                 }
             }
@@ -268,7 +268,7 @@ extension P2PGate {
 
     private func nodeosIsBack() {
         nodeos.isReachable = true
-        nodeos.backSince = nil
+        nodeos.wait = LinkWait()
         if !nodeos.isFirstWait { logger.info("p2p: the local nodeos accepts connections again") }
         nodeos.isFirstWait = false
         let waiting = nodeos.waiting

@@ -36,16 +36,6 @@ extension NodeosGuard {
         ).mayBeShown
     }
 
-    /// Whether a chain read may go to nodeos. It answers from its head and from the blocks that it has yet to apply.
-    /// - Parameter unappliedProducer: of `info.unapplied`; nil if it is not known.
-    package func mayShowChain(of info: NodeosInfo, unappliedProducer: Name?, _ facts: Facts) -> Bool {
-        guard facts.state.chainID ?? info.chainID == info.chainID,
-            mayShow(info.head, madeBy: info.headProducer, at: info.headTime, facts)
-        else { return false }
-        guard let unapplied = info.unapplied else { return true }
-        return mayShow(unapplied, madeBy: unappliedProducer, at: nil, facts)
-    }
-
     private func isBeyondOwnBlocks(_ id: BlockID, at slot: BlockTimestamp?, _ facts: Facts) -> Bool {
         // The rest relies on the signature gate, past which a nodeos with its own key signs in a test.
         guard !productionTest.mayBeRival(in: slot) else { return false }

@@ -59,6 +59,7 @@ extension NodeosGuard {
     mutating func sawRequest(wasSigned: Bool, _ facts: Facts) {
         overdue.sawSigningRequest(wasSigned: wasSigned, at: facts.now)
         if wasSigned { (lastSignedAt, mayHaveLastSignedBlock) = (facts.wallClock, true) }
+        if wasSigned { signatureCount += 1 }
         driveControl(.signing(wasSigned ? .signed : .refused), facts)
     }
 

@@ -3,6 +3,7 @@
 import API
 import Antelope
 import Gate
+import Guard
 import HTTP
 import NIOCore
 import ProducerHA
@@ -80,7 +81,9 @@ extension Forwarding {
             guard group.replica.groupMembers.isWitness(group.id) else { return noNodeos("this peer has none") }
             return readElsewhere(request, because: "this peer is a witness")
         }
-        guard attachment.isAtRest else { return readElsewhere(request, because: "this peer's nodeos may be producing") }
+        guard let read = attachment.nodeosGuard.beginChainRead(attachment.facts) else {
+            return readElsewhere(request, because: "this peer's nodeos may be producing")
+        }
         let subject = ChainReads.subject(of: request.path, body: request.body.readableBytesView)
         guard subject != .unreadable else {
             return answer(.error(.malformedRequest, message: "name one block, by its number or by 64 hex digits"))
@@ -89,7 +92,7 @@ extension Forwarding {
             return answer(.error(.overloaded, message: "\(ChainReads.most) reading calls are at nodeos already"))
         }
         chainReads.count += 1
-        return attachment.read(request, about: subject, with: chainClient).assumeIsolated()
+        return attachment.carryOut(read, request, about: subject, with: chainClient).assumeIsolated()
             .always { _ in chainReads.count -= 1 }.map { answer($0) }
             .recover { readElsewhere(request, because: "this peer's nodeos: \($0)") }.flatMap { $0 }.nonisolated()
     }
@@ -128,22 +131,19 @@ extension Forwarding {
 }
 
 extension NodeosAttachment {
-    /// nodeos makes no block, so only the feed and the p2p gate can change its head.
-    fileprivate var isAtRest: Bool { !group.isLeader && nodeosGuard.isKnownPaused }
-
-    /// Fails if the answer could show an uncommitted block. The head is read anew, because the status may be older than
-    /// nodeos's last block.
-    fileprivate func read(_ request: Request, about subject: ChainReads.Subject, with http: HTTPClient)
+    /// Fails if the answer could show an uncommitted block.
+    fileprivate func carryOut(
+        _ read: ChainRead, _ request: Request, about subject: ChainReads.Subject, with http: HTTPClient
+    )
         -> EventLoopFuture<Response>
     {
-        let signed = signing?.port.counters.signed
         return shownHead().assumeIsolated().flatMap { [self] head in
             proxy(request, about: subject, with: http).assumeIsolated().flatMap { [self] response in
                 nodeosGuard.mayGetLostBlocks(above: head, facts)
                     ? shownHead().map { _ in response } : group.eventLoop.makeSucceededFuture(response)
             }.nonisolated()
         }.flatMapThrowing { [self] (response: Response) in
-            guard isAtRest, signing?.port.counters.signed == signed else {
+            guard nodeosGuard.mayAnswer(read, facts) else {
                 throw PlainError("it may have begun to produce")
             }
             return response

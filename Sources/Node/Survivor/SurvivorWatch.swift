@@ -15,7 +15,6 @@ final class SurvivorWatch {
     private let attachment: NodeosAttachment?
     private var absent = AbsentMembers()
     private var greeted = GreetedGroups()
-    private var takenAlong: Set<PeerID> = []
     /// The process ends in order to start again without its data.
     private(set) var isRejoining = false
 
@@ -61,19 +60,16 @@ final class SurvivorWatch {
     }
 
     func refusal(of greeting: Greeting) -> LinkRefusal? {
-        let (own, latest) = (group.replica.state.groupID, group.replica.supersededBy)
-        if let newest = latest ?? own, let theirs = greeting.group, newest.supersedes(theirs) {
-            // The released version knows only this way to stop.
-            if greeting.wireVersion == LinkSettings.firstWithMembers {
-                return .removed(greeting.sender)
-            }
-            return .superseded(by: newest, takesAlong: latest == nil && takenAlong.contains(greeting.sender))
+        switch greeted.refusal(of: greeting.sender, group: greeting.group, at: group.replica) {
+        // The released version knows only this way to stop.
+        case .superseded where greeting.wireVersion == LinkSettings.firstWithMembers: .removed(greeting.sender)
+        case .superseded(let successor, let takesAlong): .superseded(by: successor, takesAlong: takesAlong)
+        case .joinsGroup(let rival):
+            .other("peer \(group.id) has no data yet, and is joining the other group of peer \(rival)")
+        case .ownDataIsSuperseded:
+            .other("peer \(group.id) has data that a survivor has superseded: run prodha rejoin there")
+        case nil: nil
         }
-        if let rival = greeted.rival(of: greeting.group, greetedBy: greeting.sender) {
-            return .other("peer \(group.id) has no data yet, and is joining the other group of peer \(rival)")
-        }
-        return latest == nil
-            ? nil : .other("peer \(group.id) has data that a survivor has superseded: run prodha rejoin there")
     }
 
     func refused(by peer: PeerID, with refusal: LinkRefusal) {
@@ -101,7 +97,7 @@ final class SurvivorWatch {
 
     /// `Replica.refusalOfSurvival` must be nil.
     func survive(_ act: OperatorAct) {
-        takenAlong = Set(group.others.filter(group.isLinked))
+        greeted.takenAlong = Set(group.others.filter(group.isLinked))
         group.links?.closeAll(because: "peer \(group.id) goes on alone")
         group.perform { $0.survive(act, at: $1) }
         group.announce(.member, "peer \(group.id) continues the group as its only voter", act.details, level: .warning)

@@ -30,7 +30,7 @@ extension Nodeos {
         case .info:
             let info = NodeosInfo(
                 chainID: Self.chainID, head: head.id, headTime: head.slot, headProducer: head.header.producer,
-                bestBlock: best.descends(from: head) ? best.id : head.id, irreversible: root.id)
+                bestBlock: highestShownBlock.id, irreversible: root.id)
             return .success(.info(info))
         case .isPaused: return .success(.isPaused(production.isPaused || isPausedForVotes))
         case .pause:
@@ -55,8 +55,10 @@ extension Nodeos {
     }
 
     /// Spring shows a block as soon as it has checked the header, which is before it applies the block.
+    var highestShownBlock: Block { best.descends(from: head) ? best : head }
+
     func shownBlock(at number: UInt32) -> Block? {
-        let block = (best.descends(from: head) ? best : head).ancestor(at: number)
+        let block = highestShownBlock.ancestor(at: number)
         return block.number == number && canShow(block) ? block : nil
     }
 

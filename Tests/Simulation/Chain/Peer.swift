@@ -170,18 +170,33 @@ final class Peer {
             handle(.request(.drain(.renewTerm)))
         }
         showHead(facts)
+        serveChainRead(facts)
         judgeSlots(facts)
         followChainWithTransactions(facts)
         followWithQueue()
     }
 
-    /// Somebody reads the status, or the chain through the API.
+    /// Somebody reads the status.
     private func showHead(_ facts: NodeosGuard.Facts) {
         let status = nodeosGuard.status
         guard let head = status.head.flatMap(run.chain.block),
             nodeosGuard.mayShow(head.id, madeBy: status.headProducer, at: status.headTime, facts)
         else { return }
         run.checkers.isShown(head, by: host)
+    }
+
+    /// Somebody reads nodeos's highest block through the API.
+    private func serveChainRead(_ facts: NodeosGuard.Facts) {
+        guard let read = nodeosGuard.beginChainRead(facts) else { return }
+        machine.call(.info) { peer, answer in
+            guard case .success(.info(let info)) = answer else { return }
+            let producer = info.unapplied.flatMap(peer.run.chain.block)?.header.producer
+            guard peer.nodeosGuard.mayShowChain(of: info, unappliedProducer: producer, peer.facts) else { return }
+            peer.machine.read(\.highestShownBlock) { peer, block in
+                guard let block, peer.nodeosGuard.mayAnswer(read, peer.facts) else { return }
+                peer.run.checkers.isShown(block, by: peer.host)
+            }
+        }
     }
 
     // MARK: - Actions

@@ -17,7 +17,7 @@ extension Peer {
         var lastTicket: ProofQueue.Ticket = 0
         /// The peer has started, or nodeos has ended, since the links were last made.
         var awaitsNodeos = true
-        var nodeosIsBackSince: Time?
+        var wait = LinkWait()
         /// The node id in nodeos's latest handshake, which is new at each of its starts.
         var localNode: String?
     }
@@ -26,15 +26,13 @@ extension Peer {
     var acceptsLinks: Bool {
         guard !process.isStopped, nodeosGuard.status.chainID != nil else { return false }
         guard links.awaitsNodeos else { return true }
-        let since = links.nodeosIsBackSince ?? run.timeline.time
-        links.nodeosIsBackSince = since
-        let mayWait = run.timeline.time - since < NodeosGuard.longestWaitOfLinks.inNanoseconds
-        links.awaitsNodeos = !nodeosGuard.takesBlocksFromOutside && mayWait
+        let isReady = nodeosGuard.takesBlocksFromOutside
+        links.awaitsNodeos = !links.wait.ends(isNodeosReady: isReady, limit: NodeosGuard.longestWaitOfLinks, at: now)
         return !links.awaitsNodeos
     }
 
     func nodeosEnded(hadLinks: Bool) {
-        (links.awaitsNodeos, links.nodeosIsBackSince) = (true, nil)
+        (links.awaitsNodeos, links.wait) = (true, LinkWait())
         let request = nodeos.production.signing
         after(Machine.loopback) { peer in
             if let request { peer.nodeosGaveUp(on: request) }

@@ -37,7 +37,7 @@ enum Happening {
 /// The first message of a peer on a new connection.
 struct Greeting {
     var emptyDisk: Bool
-    var hasGroup: Bool
+    var group: GroupID?
     var remembers: Watermark
 }
 

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import ProducerHA
 import Raft
 
 // How the simulated network handles messages and connections.
@@ -67,7 +68,8 @@ extension World {
         guard let one = hosts[a].replica, let other = hosts[b].replica, !hosts[a].isStopped, !hosts[b].isStopped,
             !network.isCut(a, b), mayMeet(a, b), mayMeet(b, a)
         else { return }
-        guard accepts(one, b, other), accepts(other, a, one), !one.shuns(other), !other.shuns(one) else {
+        guard accepts(one, b, other), accepts(other, a, one), refusal(of: a, at: b) == nil, refusal(of: b, at: a) == nil
+        else {
             return agenda.add(.connect(a, b), at: time + random.milliseconds(100...400))
         }
         if let there = network[a, b].established, there == network[b, a].established { return }
@@ -77,10 +79,15 @@ extension World {
             let arrival = max(time + delay, network[from, to].lastArrival + 1)
             network[from, to].lastArrival = arrival
             let greeting = Greeting(
-                emptyDisk: replica.raft.hasEmptyDisk, hasGroup: replica.state.groupID != nil,
+                emptyDisk: replica.raft.hasEmptyDisk, group: replica.state.groupID,
                 remembers: replica.raft.watermark(of: PeerID(to + 1)))
             agenda.add(.greeting(from: from, to: to, connection: connection, greeting), at: arrival)
         }
+    }
+
+    func refusal(of sender: Int, at host: Int) -> GreetedGroups.Refusal? {
+        let group = hosts[sender].replica?.state.groupID
+        return hosts[host].replica.flatMap { hosts[host].greeted.refusal(of: PeerID(sender + 1), group: group, at: $0) }
     }
 
     /// A peer with an old copy of its disk first meets a peer that remembers more.
@@ -93,13 +100,15 @@ extension World {
         guard hosts[to].replica != nil, (network[from, to].established ?? 0) < connection else { return }
         if network[from, to].established != nil { reach(to, .linkDown(PeerID(from + 1))) }
         trace.add(time, to) {
-            "has a link to \(from + 1)\(greeting.emptyDisk ? ", fresh" : "")\(greeting.hasGroup ? "" : ", without a group")"
+            "has a link to \(from + 1)\(greeting.emptyDisk ? ", fresh" : "")\(greeting.group != nil ? "" : ", without a group")"
         }
+        let own = hosts[to].replica?.state.groupID
+        hosts[to].greeted.linkUp(PeerID(from + 1), group: greeting.group, own: own)
         (network[from, to].established, network[from, to].greeted) = (connection, connection)
         reach(
             to,
             .linkUp(
-                PeerID(from + 1), emptyDisk: greeting.emptyDisk, hasGroup: greeting.hasGroup,
+                PeerID(from + 1), emptyDisk: greeting.emptyDisk, hasGroup: greeting.group != nil,
                 remembers: greeting.remembers))
         ping(from, from: to)
         reportFlag(to, to: from)
@@ -109,6 +118,7 @@ extension World {
         guard network[from, host].established == connection else { return }
         trace.add(time, host) { "has no link to \(from + 1) any more" }
         network[from, host].established = nil
+        hosts[host].greeted.linkDown(PeerID(from + 1))
         network[host, from].heldUp = []
         reach(host, .linkDown(PeerID(from + 1)))
         agenda.add(.connect(host, from), at: time + random.milliseconds(10...300))

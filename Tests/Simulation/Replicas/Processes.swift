@@ -47,6 +47,7 @@ extension World {
         }
         hosts[host].replica = replica
         hosts[host].lastContact = [:]
+        hosts[host].greeted = GreetedGroups()
         hosts[host].upSince = time
         setWallClock(host)
         onRestored(host, true)
@@ -214,6 +215,8 @@ extension World {
             program?.saw(action, of: host)
         }
         for case .closeLink(let peer) in actions { closeLink(of: host, to: peer.value - 1) }
+        let group = hosts[host].replica?.inPlace { $0.state.groupID }
+        for peer in hosts[host].greeted.toEnd(own: group) { closeLink(of: host, to: peer.value - 1) }
         if let replica = hosts[host].replica {
             let leads = replica.raft.role == .leader
             if leads != leading.contains(host) {

@@ -36,16 +36,6 @@ public struct SurvivorReport: Sendable, CustomStringConvertible {
     }
 }
 
-extension Replica {
-    /// As `SurvivorWatch` refuses a greeting.
-    func shuns(_ other: Replica) -> Bool { supersededBy != nil || notice(for: other) != nil }
-
-    fileprivate func notice(for other: Replica) -> GroupID? {
-        guard let group = supersededBy ?? state.groupID, let theirs = other.state.groupID else { return nil }
-        return group.supersedes(theirs) ? group : nil
-    }
-}
-
 /// After bad times, a group loses its quorum for good, and one peer goes on alone. The others return, must not produce
 /// beside it, and rejoin.
 ///
@@ -436,9 +426,9 @@ final class SurvivorRun {
 
     private func end(_ attempt: Attempt) {
         let (host, other) = (attempt.host, attempt.other)
-        guard world.hosts[host].life == attempt.life, let own = world.hosts[host].replica else { return }
+        guard world.hosts[host].life == attempt.life, world.hosts[host].replica != nil else { return }
         let answers = !world.hosts[other].isStopped && !world.network.isCut(host, other)
-        guard answers, let group = world.hosts[other].replica?.notice(for: own) else {
+        guard answers, case .superseded(let group, _)? = world.refusal(of: host, at: other) else {
             world.hosts[host].replica?.returnCheck.failedToReach(PeerID(other + 1), attemptBegan: attempt.began)
             return
         }

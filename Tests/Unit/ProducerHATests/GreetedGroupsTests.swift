@@ -1,10 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import ProducerHA
 import Raft
 import Testing
 
-@testable import Node
+@testable import ProducerHA
 
 @Suite struct GreetedGroupsTests {
     private let old = GroupID(bytes: Array(repeating: 1, count: 16))

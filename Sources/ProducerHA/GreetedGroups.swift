@@ -1,0 +1,55 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Raft
+
+/// Decides with whom a peer may link, so that a survivor's group and the old one never mix. Groups are compared in the
+/// greetings, where a peer that starts without data has none. A value without clock or I/O.
+package struct GreetedGroups {
+    package enum Refusal: Equatable {
+        /// A survivor has continued the sender's group. `takesAlong`: the sender was linked to it then, and may rejoin.
+        case superseded(by: GroupID, takesAlong: Bool)
+        /// This peer has no data yet, and that linked peer has another group than the sender.
+        case joinsGroup(of: PeerID)
+        case ownDataIsSuperseded
+    }
+
+    /// The peers that were linked to this one when it went on alone.
+    package var takenAlong: Set<PeerID> = []
+    /// What each link's peer has greeted with, while this peer knows no group.
+    private var links: [PeerID: GroupID?] = [:]
+    /// Otherwise the group that this peer learns is a new one, which no link can be older than.
+    private var hasMetGroup = false
+
+    package init() {}
+
+    package func refusal(of sender: PeerID, group: GroupID?, at replica: Replica) -> Refusal? {
+        let latest = replica.supersededBy
+        if let newest = latest ?? replica.state.groupID, let group, newest.supersedes(group) {
+            return .superseded(by: newest, takesAlong: latest == nil && takenAlong.contains(sender))
+        }
+        if let rival = rival(of: group, greetedBy: sender) { return .joinsGroup(of: rival) }
+        return latest == nil ? nil : .ownDataIsSuperseded
+    }
+
+    package mutating func linkUp(_ peer: PeerID, group: GroupID?, own: GroupID?) {
+        guard own == nil else { return }
+        links[peer] = .some(group)
+        if group != nil { hasMetGroup = true }
+    }
+
+    package mutating func linkDown(_ peer: PeerID) { links[peer] = nil }
+
+    /// A linked peer of another group than this one. It has come first, so this greeting must be refused.
+    func rival(of group: GroupID?, greetedBy sender: PeerID) -> PeerID? {
+        guard let group else { return nil }
+        return links.filter { $0.key != sender && $0.value != nil && $0.value != group }.keys.min()
+    }
+
+    /// Call this after each step of the replica.
+    /// - Returns: the links that must be greeted again. Their peers may have joined another group meanwhile.
+    package mutating func toEnd(own: GroupID?) -> [PeerID] {
+        guard let own, !links.isEmpty else { return [] }
+        defer { links = [:] }
+        return hasMetGroup ? links.filter { $0.value != own }.keys.sorted() : []
+    }
+}
