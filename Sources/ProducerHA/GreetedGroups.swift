@@ -8,8 +8,8 @@ package struct GreetedGroups {
     package enum Refusal: Equatable {
         /// A survivor has continued the sender's group. `takesAlong`: the sender was linked to it then, and may rejoin.
         case superseded(by: GroupID, takesAlong: Bool)
-        /// This peer has no data yet, and that linked peer has another group than the sender.
-        case joinsGroup(of: PeerID)
+        /// This peer has no data yet, and follows the leader of another group than the sender's.
+        case joinsOtherGroup
         case ownDataIsSuperseded
     }
 
@@ -19,6 +19,8 @@ package struct GreetedGroups {
     private var links: [PeerID: GroupID?] = [:]
     /// Otherwise the group that this peer learns is a new one, which no link can be older than.
     private var hasMetGroup = false
+    /// The group of this peer's leader, until its log says so. A link alone binds nobody: its peer may never send a log.
+    private var followed: GroupID?
 
     package init() {}
 
@@ -27,7 +29,7 @@ package struct GreetedGroups {
         if let newest = latest ?? replica.state.groupID, let group, newest.supersedes(group) {
             return .superseded(by: newest, takesAlong: latest == nil && takenAlong.contains(sender))
         }
-        if let rival = rival(of: group, greetedBy: sender) { return .joinsGroup(of: rival) }
+        if isRival(group) { return .joinsOtherGroup }
         return latest == nil ? nil : .ownDataIsSuperseded
     }
 
@@ -39,16 +41,17 @@ package struct GreetedGroups {
 
     package mutating func linkDown(_ peer: PeerID) { links[peer] = nil }
 
-    /// A linked peer of another group than this one. It has come first, so this greeting must be refused.
-    func rival(of group: GroupID?, greetedBy sender: PeerID) -> PeerID? {
-        guard let group else { return nil }
-        return links.filter { $0.key != sender && $0.value != nil && $0.value != group }.keys.min()
-    }
+    func isRival(_ group: GroupID?) -> Bool { followed != nil && group != nil && group != followed }
 
     /// Call this after each step of the replica.
-    /// - Returns: the links that must be greeted again. Their peers may have joined another group meanwhile.
-    package mutating func toEnd(own: GroupID?) -> [PeerID] {
-        guard let own, !links.isEmpty else { return [] }
+    /// - Returns: the links that must be greeted again. Their peers are of another group, or may have joined one.
+    package mutating func toEnd(own: GroupID?, leader: PeerID?) -> [PeerID] {
+        guard let own else {
+            followed = leader.flatMap { links[$0] ?? followed }
+            return links.filter { isRival($0.value) }.keys.sorted()
+        }
+        followed = nil
+        guard !links.isEmpty else { return [] }
         defer { links = [:] }
         return hasMetGroup ? links.filter { $0.value != own }.keys.sorted() : []
     }

@@ -27,8 +27,8 @@ final class SurvivorWatch {
 
     /// Call this after each step of the replica.
     func follow() {
-        for peer in greeted.toEnd(own: group.replica.state.groupID) {
-            group.links?.close(peer, because: "this peer has joined a group, and greets again")
+        for peer in greeted.toEnd(own: group.replica.state.groupID, leader: group.replica.raft.leader) {
+            group.links?.close(peer, because: "this peer joins a group, and greets again")
         }
         for peer in absent.toAsk(after: group.replica.returnCheck) { group.links?.ask(peer) }
     }
@@ -64,8 +64,7 @@ final class SurvivorWatch {
         // The released version knows only this way to stop.
         case .superseded where greeting.wireVersion == LinkSettings.firstWithMembers: .removed(greeting.sender)
         case .superseded(let successor, let takesAlong): .superseded(by: successor, takesAlong: takesAlong)
-        case .joinsGroup(let rival):
-            .other("peer \(group.id) has no data yet, and is joining the other group of peer \(rival)")
+        case .joinsOtherGroup: .other("peer \(group.id) has no data yet, and follows the leader of another group")
         case .ownDataIsSuperseded:
             .other("peer \(group.id) has data that a survivor has superseded: run prodha rejoin there")
         case nil: nil

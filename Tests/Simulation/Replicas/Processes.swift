@@ -216,7 +216,8 @@ extension World {
         }
         for case .closeLink(let peer) in actions { closeLink(of: host, to: peer.value - 1) }
         let group = hosts[host].replica?.inPlace { $0.state.groupID }
-        for peer in hosts[host].greeted.toEnd(own: group) { closeLink(of: host, to: peer.value - 1) }
+        let leader = hosts[host].replica?.inPlace { $0.raft.leader }
+        for peer in hosts[host].greeted.toEnd(own: group, leader: leader) { closeLink(of: host, to: peer.value - 1) }
         if let replica = hosts[host].replica {
             let leads = replica.raft.role == .leader
             if leads != leading.contains(host) {
