@@ -115,6 +115,10 @@ public struct Script {
         case "transfer":
             let id = try words.number("peer")
             step(id, .transfer(to: PeerID(try words.number("target"))))
+        case "quorum":
+            // As after a committed change of the members.
+            let members = Members(voters: all.map { PeerID($0) }, quorum: try words.number("quorum"))
+            for id in all { step(id, .members(members)) }
         case "request-leadership": step(try words.number("peer"), .requestLeadership)
         case "compact":
             let (id, index) = (try words.number("peer"), LogIndex(try words.number("index")))
