@@ -16,6 +16,8 @@ enum Chore {
     /// From now on this region is the one that may produce.
     case turnTo(region: Int)
     case await(RegionActivity, region: Int)
+    /// All its files say true again, if possible between the proposal and the commit of the change that they demanded.
+    case takeBack(region: Int)
 }
 
 struct FileOperators {
@@ -30,6 +32,8 @@ extension TwoRegions {
     /// A peer whose disk was replaced does not know that its file was edited. If an edit has had no effect for this
     /// long, the operator writes the old value and then the new one, as the documentation says.
     private static let choreTime: Int64 = 12_000_000_000
+    /// A leader hears of edits and acts on them once a second.
+    private static let proposalTime: Int64 = 2_500_000_000
 
     func nextChore() {
         agenda.add(.chore, at: time + random.milliseconds(0...(isCalm ? 150 : random.pick([20, 300, 1500]))))
@@ -38,7 +42,12 @@ extension TwoRegions {
             return
         }
         // A group that begins active asks nodeos for the chain's head, which is not simulated.
-        if case .write(true, let region, _) = chore, worlds[region].checkers.region.epoch == 0 { return }
+        switch chore {
+        case .write(true, let region, _), .takeBack(let region):
+            if worlds[region].checkers.region.epoch == 0 { return }
+        default: break
+        }
+        if case .takeBack = chore, time - files.since < Self.proposalTime { return }
         if case .await(let activity, let region) = chore {
             guard facts(region)?.activity == activity else { return remind(activity, region) }
         } else {
@@ -48,6 +57,13 @@ extension TwoRegions {
         files.since = time
     }
 
+    func takeBackEdits(of region: Int) {
+        guard let chore = files.chores.first, case .takeBack(region) = chore else { return }
+        files.chores.removeFirst()
+        files.since = time
+        carryOut(chore)
+    }
+
     private func planChores() {
         let (old, new) = (checkers.chosen, 1 - checkers.chosen)
         (files.since, files.disks) = (time, disksReplaced)
@@ -55,7 +71,10 @@ extension TwoRegions {
         case 0:
             // Somebody changes his mind, once or twice.
             report.count("minds changed")
-            for _ in 0..<random.pick([1, 2]) { files.chores += writes(false, old) + writes(true, old) }
+            for _ in 0..<random.pick([1, 2]) {
+                files.chores += writes(false, old)
+                files.chores += random.chance(1, in: 3) ? [.takeBack(region: old)] : writes(true, old)
+            }
             files.chores.append(.await(.active, region: old))
         case 1:
             report.count("switches by files")
@@ -92,6 +111,13 @@ extension TwoRegions {
             for (index, host) in world.hosts.indices.shuffled(using: &random).enumerated() {
                 if index >= forgotten { world.hosts[host].file = false }
                 world.crash(host, restartsAfter: random.milliseconds(0...random.pick([300, 3000, 8000])))
+            }
+        case .takeBack(let region):
+            let world = enter(region)
+            trace.add(time, nil) { "\(RegionsPlan.names[region]): all files say true" }
+            for host in world.hosts.indices {
+                world.hosts[host].file = true
+                world.readFile(host)
             }
         case .turnTo(let region): checkers.chosen = region
         case .await: break

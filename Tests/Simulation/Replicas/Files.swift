@@ -62,5 +62,6 @@ extension World {
         }
         trace.add(time, host) { "follows the files: \(change.activity), \(change.act?.from ?? "")" }
         hand(.region(change), to: host, at: now)
+        onChangeByFiles()
     }
 }

@@ -157,6 +157,7 @@ public final class TwoRegions {
             }
             world.onChanged = { [unowned self] ticket, answer in changed(index, ticket, answer) }
             world.chainHead = { [unowned self] in checkers.chainHead }
+            world.onChangeByFiles = { [unowned self] in takeBackEdits(of: index) }
             world.onLeader = { [unowned self] host in checkers.leads(index, host, at: worlds[index].time) }
         }
     }

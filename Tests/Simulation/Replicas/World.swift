@@ -58,6 +58,8 @@ public final class World {
     /// The packed transactions of a peer's next block in `proposeChain`, given its parent.
     var transactions: (Int, BlockID) -> [[UInt8]] = { _, _ in [] }
     var onLeader: (Int) -> Void = { _ in }
+    /// The leader has been handed the change that the files demand.
+    var onChangeByFiles: () -> Void = {}
     /// Makes the blocks instead of `Clients`.
     weak var program: (any PeerProgram)?
     /// The last block of the chain, wherever it was made.
