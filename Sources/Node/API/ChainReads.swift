@@ -3,7 +3,6 @@
 import API
 import Antelope
 import Gate
-import Guard
 import HTTP
 import NIOCore
 import ProducerHA
