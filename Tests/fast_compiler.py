@@ -1,6 +1,7 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """Settings that only make the compilers faster. They are in the environment, because with other flags than those of a plain
 `swift build`, each of the two builds would compile everything again after the other."""
+import functools
 import json
 import os
 import pathlib
@@ -16,6 +17,7 @@ STANDARD = "-std=c++17"
 FEW_CORES = 4
 
 
+@functools.cache
 def target_info(swift: str) -> Any:
     return json.loads(subprocess.run([swift, "-print-target-info"], stdout=subprocess.PIPE, check=True).stdout)
 

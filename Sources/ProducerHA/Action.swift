@@ -23,9 +23,16 @@ public enum Action: Sendable {
     case notice(Notice)
     /// Ping the peer now, and report `Event.answered`. The last proof of its presence may be a second old.
     case ping(PeerID)
-    /// End the link to the peer, after the other actions. It may have died long ago, and nobody is asked anew while it has
-    /// a link.
-    case closeLink(PeerID)
+    /// End the link to the peer, so that it is made anew. These are the last actions of a call.
+    case closeLink(PeerID, StaleLink)
+}
+
+/// Why a link must be made anew.
+public enum StaleLink: Sendable {
+    /// It may have died long ago, and nobody is asked anew while it has a link.
+    case silent
+    /// This peer had no group when they greeted. The other one is of another group, or may have joined one.
+    case greetedWithoutGroup
 }
 
 /// A write to the store. The writes of one call to the replica must become durable together or not at all: a commit

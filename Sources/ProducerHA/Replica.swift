@@ -53,13 +53,14 @@ public struct Replica: Sendable {
     /// New members that must not get their vote yet, because they lack links.
     public var poorlyLinkedLearners: Set<PeerID> = []
     public var returnCheck = ReturnCheck()
+    var greeted = GreetedGroups()
     /// A survivor continues this peer's group under this id, so this peer takes no part in anything.
     public internal(set) var supersededBy: GroupID?
     /// The activation since which this process has seen its region produce.
     private(set) var producesSince: UInt64?
     /// The moment of which this peer last had current knowledge of its region.
     var currentAt: Instant?
-    /// How long ago that moment already was when this peer learnt of it.
+    /// The age of `currentAt` when it was set. A follower learns of its group with that delay, so it is no absence.
     private var lagOfKnowledge = Duration.zero
     /// When this peer last sent a message that shows it with a leader: see `Message.showsLeadership`.
     private(set) var showedLeadershipAt: Instant?
@@ -85,6 +86,8 @@ public struct Replica: Sendable {
     /// This leader was away with an uncommitted block. Only a new term tells every peer that the block is late.
     var mustResign = false
     var actions: [Action] = []
+    /// They are closed after the other actions.
+    private var silentLinks: [PeerID] = []
     /// The entry of the last change of members that was passed to the core.
     private var membersInCore: LogIndex
 
@@ -253,8 +256,13 @@ public struct Replica: Sendable {
             actions.append(.notice(.transferEnded(to: peer, .targetIsWitness)))
         case .received(.transferRequest, let peer) where hasLowPriority(peer): break
         case .requestLeadership where hasLowPriority(raft.id): break
-        case .linkUp(let peer, _, _, _), .linkDown(let peer):
-            // Its process may be a new one, which has read its file again.
+        case .linkUp(let peer, _, let group, _):
+            greeted.linkUp(peer, group: group, own: state.groupID)
+            flags.forget(peer)
+            drive(event, at: now)
+        case .linkDown(let peer):
+            greeted.linkDown(peer)
+            // Its next process may be a new one, which has read its file again.
             flags.forget(peer)
             drive(event, at: now)
         default: drive(event, at: now)
@@ -355,14 +363,17 @@ public struct Replica: Sendable {
     /// A peer was away if it has not known its group's state, or has not run at all.
     private mutating func noticeAbsence(at now: Instant) {
         // The later moment comes first, so that a freeze within a longer absence counts as a new one.
-        for case (let since?, let lag) in [(steppedAt, .zero), (currentAt, lagOfKnowledge)] {
-            let wasAway = regions.noticeAbsence(since: since, shortest: shortestFreeze + lag, at: now)
-            guard wasAway, !regions.others.isEmpty, let block = proposed?.lastBlock?.index else { continue }
-            // A block that is only now being proposed is new.
-            if raft.commitIndex < block, block <= raft.lastIndex { mustResign = true }
-        }
+        if let steppedAt { noticeAbsence(since: steppedAt, shortest: shortestFreeze, at: now) }
+        if let currentAt { noticeAbsence(since: currentAt, shortest: shortestFreeze + lagOfKnowledge, at: now) }
         if currentAt == nil { regions.noticeStart(at: now) }
         steppedAt = now
+    }
+
+    private mutating func noticeAbsence(since: Instant, shortest: Duration, at now: Instant) {
+        let wasAway = regions.noticeAbsence(since: since, shortest: shortest, at: now)
+        guard wasAway, !regions.others.isEmpty, let block = proposed?.lastBlock?.index else { return }
+        // A block that is only now being proposed is new.
+        if raft.commitIndex < block, block <= raft.lastIndex { mustResign = true }
     }
 
     private mutating func apply(_ entry: Entry, at now: Instant) {
@@ -405,9 +416,7 @@ public struct Replica: Sendable {
         if isAway || currentAt == nil && state.groupID != options.newGroupID, options.checksReturn {
             let others = peersThatMaySurvive
             returnCheck.begin(state, logEnd: raft.lastIndex, others: others, at: now)
-            for peer in raft.silentLinks(for: severalElections, at: now) where returnCheck.unasked.contains(peer) {
-                actions.append(.closeLink(peer))
-            }
+            silentLinks += raft.silentLinks(for: severalElections, at: now).filter(returnCheck.unasked.contains)
         }
         let latest = currentAt.map { now.passed(since: $0) < now.passed(since: moment) ? $0 : moment } ?? moment
         (currentAt, lagOfKnowledge) = (latest, now.passed(since: latest))
@@ -483,7 +492,10 @@ public struct Replica: Sendable {
     }
 
     mutating func takeActions() -> [Action] {
-        defer { actions = [] }
-        return actions
+        for peer in exchange(&silentLinks, with: []) { actions.append(.closeLink(peer, .silent)) }
+        for peer in greeted.toEnd(own: state.groupID, leader: raft.leader) {
+            actions.append(.closeLink(peer, .greetedWithoutGroup))
+        }
+        return exchange(&actions, with: [])
     }
 }

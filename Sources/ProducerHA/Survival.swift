@@ -68,7 +68,9 @@ extension Replica {
     /// only the lost peers committed, and an activation continues from the chain's head. The last uncommitted block is
     /// provisional until then.
     /// The caller must have closed all links.
-    public mutating func survive(_ act: OperatorAct, at now: Instant) -> [Action] {
+    /// - Parameter linked: the peers that were linked before. They may rejoin by themselves.
+    public mutating func survive(_ act: OperatorAct, takingAlong linked: Set<PeerID> = [], at now: Instant) -> [Action]
+    {
         guard refusalOfSurvival(at: now) == nil, let former = supersededBy ?? state.groupID,
             let group = former.successor(by: raft.id, at: act.at.unixMilliseconds)
         else { return [] }
@@ -81,7 +83,7 @@ extension Replica {
         // An uncommitted removal of this peer does not keep it from going on.
         let members = next.members.flatMap { $0[raft.id] == nil ? nil : $0 } ?? groupMembers
         next.begin(group, of: members, survivor: raft.id, term: raft.term + 1, act)
-        supersededBy = nil
+        (supersededBy, greeted.takenAlong) = (nil, linked)
         drive(.survive(next.snapshot()), at: now)
         return takeActions()
     }

@@ -4,9 +4,9 @@ public enum Event: Sendable {
     /// Due at `RaftCore.nextWake`. Early and late ticks are harmless.
     case tick
     case received(Message, from: PeerID)
-    /// A link to a peer is up. `hasGroup`: the peer knows its group's id. `remembers`: the most writes that this peer
+    /// A link to a peer is up. `group`: the id that the peer knows of its group. `remembers`: the most writes that this peer
     /// ever told it of.
-    case linkUp(PeerID, emptyDisk: Bool, hasGroup: Bool, remembers: Watermark)
+    case linkUp(PeerID, emptyDisk: Bool, group: GroupID?, remembers: Watermark)
     case linkDown(PeerID)
     /// The peer has answered a ping. Report this in the link's order of messages.
     case answered(PeerID, askedAt: Instant)

@@ -215,9 +215,10 @@ public struct RaftCore: Sendable {
         case .received(let message, let peer):
             notePresence(of: peer, in: message, at: now)
             if peer != settings.id, role == .leader || !isBacklogged { receive(message, from: peer, at: now) }
-        case .linkUp(let peer, let emptyDisk, let hasGroup, let remembers):
+        case .linkUp(let peer, let emptyDisk, let group, let remembers):
             noticeLostWrites(remembered: remembers, by: peer, at: now)
-            linkUp(peer, Link(emptyDisk: emptyDisk, since: now), hasGroup: hasGroup || remembers != .none, at: now)
+            let hasGroup = group != nil || remembers != .none
+            linkUp(peer, Link(emptyDisk: emptyDisk, since: now), hasGroup: hasGroup, at: now)
         case .linkDown(let peer): linkDown(peer, at: now)
         case .propose(let proposals): propose(proposals, at: now)
         case .persisted(let sequence): persisted(through: sequence, at: now)

@@ -268,7 +268,6 @@ extension P2PGate {
 
     private func nodeosIsBack() {
         nodeos.isReachable = true
-        nodeos.wait = LinkWait()
         if !nodeos.isFirstWait { logger.info("p2p: the local nodeos accepts connections again") }
         nodeos.isFirstWait = false
         let waiting = nodeos.waiting

@@ -131,11 +131,11 @@ final class Node: Group {
             case .restored: observer?.restored()
             case .notice(let notice): observer?.noticed(notice)
             case .ping(let peer): links?.ping(peer)
-            case .closeLink: break
+            case .closeLink(let peer, .silent):
+                links?.close(peer, because: "it has not answered since this peer lost its group")
+            case .closeLink(let peer, .greetedWithoutGroup):
+                links?.close(peer, because: "this peer joins a group, and greets again")
             }
-        }
-        for case .closeLink(let peer) in actions {
-            links?.close(peer, because: "it has not answered since this peer lost its group")
         }
     }
 

@@ -23,16 +23,12 @@ extension RunningPeer: PeerLinksOwner {
 
     func linkUp(_ peer: PeerID, greeting: Greeting) {
         node.events.emit(.peer, "the link to peer \(peer) is up", ["peer": JSONValue(peer), "connected": true])
-        survivors.linkUp(peer, greeting: greeting)
-        node.handle(
-            .linkUp(
-                peer, emptyDisk: greeting.emptyDisk, hasGroup: greeting.group != nil, remembers: greeting.remembers))
+        node.handle(.linkUp(peer, emptyDisk: greeting.emptyDisk, group: greeting.group, remembers: greeting.remembers))
     }
 
     func linkDown(_ peer: PeerID, reason: String) {
         node.events.emit(
             .peer, "the link to peer \(peer) is down: \(reason)", ["peer": JSONValue(peer), "connected": false])
-        survivors.linkDown(peer)
         node.keep(nil, of: peer)
         attachment?.handle(.group(.heard(nil, from: peer)))
         node.handle(.linkDown(peer))

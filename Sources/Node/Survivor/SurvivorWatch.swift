@@ -14,7 +14,6 @@ final class SurvivorWatch {
     private let group: any Group
     private let attachment: NodeosAttachment?
     private var absent = AbsentMembers()
-    private var greeted = GreetedGroups()
     /// The process ends in order to start again without its data.
     private(set) var isRejoining = false
 
@@ -27,17 +26,8 @@ final class SurvivorWatch {
 
     /// Call this after each step of the replica.
     func follow() {
-        for peer in greeted.toEnd(own: group.replica.state.groupID, leader: group.replica.raft.leader) {
-            group.links?.close(peer, because: "this peer joins a group, and greets again")
-        }
         for peer in absent.toAsk(after: group.replica.returnCheck) { group.links?.ask(peer) }
     }
-
-    func linkUp(_ peer: PeerID, greeting: Greeting) {
-        greeted.linkUp(peer, group: greeting.group, own: group.replica.state.groupID)
-    }
-
-    func linkDown(_ peer: PeerID) { greeted.linkDown(peer) }
 
     func runPeriodicTasks(_ now: Instant) {
         let unlinked = group.others.filter { !group.isLinked(to: $0) }
@@ -60,7 +50,7 @@ final class SurvivorWatch {
     }
 
     func refusal(of greeting: Greeting) -> LinkRefusal? {
-        switch greeted.refusal(of: greeting.sender, group: greeting.group, at: group.replica) {
+        switch group.replica.refusal(ofGreetingFrom: greeting.sender, group: greeting.group) {
         // The released version knows only this way to stop.
         case .superseded where greeting.wireVersion == LinkSettings.firstWithMembers: .removed(greeting.sender)
         case .superseded(let successor, let takesAlong): .superseded(by: successor, takesAlong: takesAlong)
@@ -96,9 +86,9 @@ final class SurvivorWatch {
 
     /// `Replica.refusalOfSurvival` must be nil.
     func survive(_ act: OperatorAct) {
-        greeted.takenAlong = Set(group.others.filter(group.isLinked))
+        let linked = Set(group.others.filter(group.isLinked))
         group.links?.closeAll(because: "peer \(group.id) goes on alone")
-        group.perform { $0.survive(act, at: $1) }
+        group.perform { $0.survive(act, takingAlong: linked, at: $1) }
         group.announce(.member, "peer \(group.id) continues the group as its only voter", act.details, level: .warning)
         attachment?.handle(.group(.survived))
     }

@@ -34,7 +34,6 @@ package final class Host {
     /// Since when its hypervisor has stopped the machine, and its monotonic clock with it.
     var frozenSince: TrueTime?
     var inbox: [Event] = []
-    var greeted = GreetedGroups()
     /// The settings of its next start have a short lease.
     var shortLease = false
     /// How many more times its disk fails after a failure.

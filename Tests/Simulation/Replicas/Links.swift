@@ -85,9 +85,9 @@ extension World {
         }
     }
 
-    func refusal(of sender: Int, at host: Int) -> GreetedGroups.Refusal? {
+    func refusal(of sender: Int, at host: Int) -> GreetingRefusal? {
         let group = hosts[sender].replica?.state.groupID
-        return hosts[host].replica.flatMap { hosts[host].greeted.refusal(of: PeerID(sender + 1), group: group, at: $0) }
+        return hosts[host].replica?.refusal(ofGreetingFrom: PeerID(sender + 1), group: group)
     }
 
     /// A peer with an old copy of its disk first meets a peer that remembers more.
@@ -102,13 +102,11 @@ extension World {
         trace.add(time, to) {
             "has a link to \(from + 1)\(greeting.emptyDisk ? ", fresh" : "")\(greeting.group != nil ? "" : ", without a group")"
         }
-        let own = hosts[to].replica?.state.groupID
-        hosts[to].greeted.linkUp(PeerID(from + 1), group: greeting.group, own: own)
         (network[from, to].established, network[from, to].greeted) = (connection, connection)
         reach(
             to,
             .linkUp(
-                PeerID(from + 1), emptyDisk: greeting.emptyDisk, hasGroup: greeting.group != nil,
+                PeerID(from + 1), emptyDisk: greeting.emptyDisk, group: greeting.group,
                 remembers: greeting.remembers))
         ping(from, from: to)
         reportFlag(to, to: from)
@@ -118,7 +116,6 @@ extension World {
         guard network[from, host].established == connection else { return }
         trace.add(time, host) { "has no link to \(from + 1) any more" }
         network[from, host].established = nil
-        hosts[host].greeted.linkDown(PeerID(from + 1))
         network[host, from].heldUp = []
         reach(host, .linkDown(PeerID(from + 1)))
         agenda.add(.connect(host, from), at: time + random.milliseconds(10...300))

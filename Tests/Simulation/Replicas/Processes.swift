@@ -47,7 +47,6 @@ extension World {
         }
         hosts[host].replica = replica
         hosts[host].lastContact = [:]
-        hosts[host].greeted = GreetedGroups()
         hosts[host].upSince = time
         setWallClock(host)
         onRestored(host, true)
@@ -210,14 +209,10 @@ extension World {
                 followMembers(host)
             case .notice(let notice): noted(notice, host)
             case .ping(let peer): ping(peer.value - 1, from: host)
-            case .closeLink: break
+            case .closeLink(let peer, _): closeLink(of: host, to: peer.value - 1)
             }
             program?.saw(action, of: host)
         }
-        for case .closeLink(let peer) in actions { closeLink(of: host, to: peer.value - 1) }
-        let group = hosts[host].replica?.inPlace { $0.state.groupID }
-        let leader = hosts[host].replica?.inPlace { $0.raft.leader }
-        for peer in hosts[host].greeted.toEnd(own: group, leader: leader) { closeLink(of: host, to: peer.value - 1) }
         if let replica = hosts[host].replica {
             let leads = replica.raft.role == .leader
             if leads != leading.contains(host) {

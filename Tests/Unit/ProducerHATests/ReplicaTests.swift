@@ -214,8 +214,10 @@ import Vocabulary
         trio.replicas[2] = Replica(
             raft: raft, state: GroupState(), blocks: BlockIndex(), lastSnapshot: 0, options: options)
         for other in [0, 1] {
-            trio.step(2, .linkUp(PeerID(other), emptyDisk: false, hasGroup: true, remembers: .none))
-            trio.step(other, .linkUp(PeerID(2), emptyDisk: true, hasGroup: false, remembers: .none))
+            trio.step(
+                2, .linkUp(PeerID(other), emptyDisk: false, group: trio.replicas[other].state.groupID, remembers: .none)
+            )
+            trio.step(other, .linkUp(PeerID(2), emptyDisk: true, group: nil, remembers: .none))
         }
         trio.deliver()
         trio.lead(for: .milliseconds(200))

@@ -85,7 +85,7 @@ final class Trio {
         }
         for a in 0..<3 {
             for b in 0..<3 where a != b {
-                step(a, .linkUp(PeerID(b), emptyDisk: true, hasGroup: false, remembers: .none))
+                step(a, .linkUp(PeerID(b), emptyDisk: true, group: nil, remembers: .none))
             }
         }
         deliver()
@@ -108,8 +108,8 @@ final class Trio {
         published.append([])
         messages.append(0)
         for other in 0..<id {
-            step(other, .linkUp(PeerID(id), emptyDisk: true, hasGroup: false, remembers: .none))
-            step(id, .linkUp(PeerID(other), emptyDisk: false, hasGroup: true, remembers: .none))
+            step(other, .linkUp(PeerID(id), emptyDisk: true, group: nil, remembers: .none))
+            step(id, .linkUp(PeerID(other), emptyDisk: false, group: replicas[other].state.groupID, remembers: .none))
         }
         deliver()
     }
@@ -291,7 +291,7 @@ final class Trio {
             case .write(.keep(let snapshot, _, _)): kept[id] = snapshot
             case .write(.commit(let index)): storedCommits[id] = max(storedCommits[id] ?? 0, index)
             case .restored: restored.insert(id)
-            case .closeLink(let peer): closedLinks.append(peer.value)
+            case .closeLink(let peer, _): closedLinks.append(peer.value)
             case .load, .write, .applied, .passedOver, .notice, .ping: break
             }
         }

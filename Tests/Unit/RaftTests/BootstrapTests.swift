@@ -6,6 +6,7 @@ import Testing
 
 /// Peer 3 of three starts without data.
 @Suite struct BootstrapTests {
+    private static let group = GroupID(bytes: Array(repeating: 1, count: 16))
     private static let start = Instant(nanoseconds: 1_000_000_000)
     private static let wait = Duration.seconds(2)
 
@@ -13,7 +14,7 @@ import Testing
         var settings = Settings(id: PeerID(3), peers: [1, 2, 3].map { PeerID($0) }, quorum: 2)
         settings.bootstrapWait = Self.wait
         var core = RaftCore(settings: settings, recovered: RecoveredLog(), randomSeed: 1, at: Self.start)
-        _ = core.step(.linkUp(PeerID(2), emptyDisk: true, hasGroup: false, remembers: .none), at: Self.start)
+        _ = core.step(.linkUp(PeerID(2), emptyDisk: true, group: nil, remembers: .none), at: Self.start)
         return core
     }
 
@@ -25,7 +26,7 @@ import Testing
     @Test func aPeerWithDataThatLinksAMomentLaterKeepsEmptyPeersFromVoting() {
         var core = metAnEmptyPeer()
         let later = Self.start + .milliseconds(40)
-        _ = core.step(.linkUp(PeerID(1), emptyDisk: false, hasGroup: true, remembers: .none), at: later)
+        _ = core.step(.linkUp(PeerID(1), emptyDisk: false, group: Self.group, remembers: .none), at: later)
         _ = core.step(.linkDown(PeerID(1)), at: later)
         run(&core, until: later + Self.wait * 2)
         #expect(!core.isVoter)
@@ -33,14 +34,14 @@ import Testing
 
     @Test func aGroupThatWasSeenCountsUntilItsPeerReturnsWithoutData() {
         var core = metAnEmptyPeer()
-        _ = core.step(.linkUp(PeerID(1), emptyDisk: false, hasGroup: true, remembers: .none), at: Self.start)
+        _ = core.step(.linkUp(PeerID(1), emptyDisk: false, group: Self.group, remembers: .none), at: Self.start)
         for peer in [1, 2] { _ = core.step(.linkDown(PeerID(peer)), at: Self.start) }
-        _ = core.step(.linkUp(PeerID(2), emptyDisk: true, hasGroup: false, remembers: .none), at: Self.start)
+        _ = core.step(.linkUp(PeerID(2), emptyDisk: true, group: nil, remembers: .none), at: Self.start)
         let later = Self.start + Self.wait * 2
         run(&core, until: later)
         let hasBegunAGroup = core.isVoter
         #expect(!hasBegunAGroup)
-        _ = core.step(.linkUp(PeerID(1), emptyDisk: true, hasGroup: false, remembers: .none), at: later)
+        _ = core.step(.linkUp(PeerID(1), emptyDisk: true, group: nil, remembers: .none), at: later)
         #expect(core.isVoter)
     }
 
@@ -57,13 +58,13 @@ import Testing
         let later = Self.start + Self.wait
         run(&core, until: later)
         let hadVote = core.isVoter
-        _ = core.step(.linkUp(PeerID(1), emptyDisk: false, hasGroup: true, remembers: .none), at: later)
+        _ = core.step(.linkUp(PeerID(1), emptyDisk: false, group: Self.group, remembers: .none), at: later)
         #expect([hadVote, core.isVoter] == [true, false])
     }
 
     @Test func emptyPeersThatAreAllPresentBeginAGroupAtOnce() {
         var core = metAnEmptyPeer()
-        _ = core.step(.linkUp(PeerID(1), emptyDisk: true, hasGroup: false, remembers: .none), at: Self.start)
+        _ = core.step(.linkUp(PeerID(1), emptyDisk: true, group: nil, remembers: .none), at: Self.start)
         #expect(core.isVoter)
     }
 }

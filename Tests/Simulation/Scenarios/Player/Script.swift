@@ -301,11 +301,12 @@ public struct Script {
         else { return }
         links.formUnion([[a, b], [b, a]])
         // A group has its name from its first entry on.
+        let group = GroupID(bytes: Array(repeating: 1, count: 16))
         for (id, from, peer) in [(a, b, other), (b, a, one)] {
             step(
                 id,
                 .linkUp(
-                    PeerID(from), emptyDisk: peer.hasEmptyDisk, hasGroup: peer.commitIndex > 0,
+                    PeerID(from), emptyDisk: peer.hasEmptyDisk, group: peer.commitIndex > 0 ? group : nil,
                     remembers: peer.watermark(of: PeerID(id))))
         }
     }
