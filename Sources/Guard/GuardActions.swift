@@ -32,6 +32,8 @@ extension NodeosGuard {
         case release(BlockRef, [UInt8], isFirstSender: Bool)
         /// End all links, so that nodeos asks for blocks again.
         case relink
+        /// `defersIncomingBlocks` has ended.
+        case judgeDeferredBlocks
         /// Votes with these keys are the group's, although they come from other nodes.
         case setPeerFinalizerKeys(Set<FinalizerKey.Fingerprint>)
 

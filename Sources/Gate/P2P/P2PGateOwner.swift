@@ -33,6 +33,8 @@ public protocol P2PGateOwner: AnyObject {
     /// for an own block after its release, or with false within 5 s. The gate has one question open for each id, and
     /// remembers the latest ids that got true.
     func mayName(_ id: BlockID) -> EventLoopFuture<Bool>
+    /// Not nil while blocks from outside must wait, for a few seconds at most. The later messages of their links wait, too.
+    func endOfDeferral() -> EventLoopFuture<Void>?
     /// A block from outside. Nobody has checked its signature yet.
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict
     /// Some transactions of the local nodeos may have to be held back: see `withholds`. Read once, at the gate's start.

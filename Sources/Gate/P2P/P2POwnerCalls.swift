@@ -57,6 +57,10 @@ final class P2POwnerCalls {
         var answer = P2PAnswer(ticket: question.ticket)
         switch question.side {
         case .outside:
+            if let end = owner.endOfDeferral() {
+                // After an answer without verdicts the link asks again, within its share of the owner's loop.
+                return end.assumeIsolated().whenComplete { [answer] _ in self.tellGate { reply(answer) } }
+            }
             answer.blocks = question.blocks.map { P2PRuling(owner.incoming(block: $0)) }
             tellGate { [answer] in reply(answer) }
         case .local:

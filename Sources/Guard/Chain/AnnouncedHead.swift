@@ -28,12 +28,16 @@ extension NodeosGuard {
         producers == .all ? announced.value(at: now) : nil
     }
 
-    /// What the gate of any peer has heard of public blocks above this height.
-    func announcedHead(above height: UInt32, at now: Instant) -> AnnouncedHead? {
-        guard producers == .all else { return nil }
+    /// What the gates of all peers have heard.
+    func announcedHeads(at now: Instant) -> [AnnouncedHead] {
+        guard producers == .all else { return [] }
         let reported = peers.sorted { $0.key < $1.key }.map { announcedHead(reportedBy: $0.key) }
-        let all = [ownAnnouncedHead(at: now)] + reported + [announcedToLostPeers.value(at: now)]
-        return all.compactMap(\.self).first { $0.showsBlocks(above: height) }
+        return ([ownAnnouncedHead(at: now)] + reported + [announcedToLostPeers.value(at: now)]).compactMap(\.self)
+    }
+
+    /// One that shows public blocks above this height.
+    func announcedHead(above height: UInt32, at now: Instant) -> AnnouncedHead? {
+        announcedHeads(at: now).first { $0.showsBlocks(above: height) }
     }
 
     /// A nodeos of the group that has public blocks above this height.

@@ -175,7 +175,9 @@ extension NodeosGuard {
         guard let common, !baseSearch.isForced else { return false }
         // The block after the log's last one may be the group's own, which never leaves its nodeos.
         let settled = max(common.blockNumber, (facts.state.lastBlock?.block.number ?? 0) + 1)
-        return baseSearch.progress.awaitsBlock(above: settled, at: facts.now)
+        // A higher announcement hinders the start anyway.
+        let announced = announcedHeads(at: facts.now).map(\.height).first { $0 == common.blockNumber + 1 }
+        return baseSearch.progress.awaitsBlock(above: settled, announced: announced, at: facts.now)
     }
 
     /// A peer that has not reported yet may have a higher block, so linked peers are waited for.

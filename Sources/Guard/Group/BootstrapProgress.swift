@@ -23,7 +23,7 @@ struct BootstrapProgress {
     private var heads: Set<BlockID> = []
     private var since: Instant?
     private var stableSince: Instant?
-    /// When the leader began to wait for one of `heads`.
+    /// When the leader began to wait for a block that fewer than a quorum have.
     private var spreadsSince: Instant?
     /// When the leader was first seen behind a quorum, and that quorum's height.
     private var lag: (since: Instant, goal: UInt32)?
@@ -66,8 +66,9 @@ struct BootstrapProgress {
     func lagLasts(_ now: Instant) -> Bool { lag.map { now - $0.since >= Self.spreadTime } ?? false }
 
     /// Some nodeos has a higher block, which may be public. The wait ends, because it may also never have been published.
-    mutating func awaitsBlock(above height: UInt32, at now: Instant) -> Bool {
-        guard heads.contains(where: { $0.blockNumber > height }) else { return false }
+    /// - Parameter announced: the height of a block that a listed node has.
+    mutating func awaitsBlock(above height: UInt32, announced: UInt32? = nil, at now: Instant) -> Bool {
+        guard announced ?? 0 > height || heads.contains(where: { $0.blockNumber > height }) else { return false }
         let start = spreadsSince ?? now
         spreadsSince = start
         return now - start < Self.spreadTime

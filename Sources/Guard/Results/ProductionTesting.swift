@@ -121,6 +121,7 @@ extension NodeosGuard {
     }
 
     mutating func productionTestEnded(isComplete: Bool, _ facts: Facts) {
+        actions.append(.judgeDeferredBlocks)
         guard let result = productionTest.end(isComplete: isComplete, at: facts.now, wallClock: facts.wallClock) else {
             return
         }

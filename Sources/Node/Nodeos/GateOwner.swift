@@ -13,6 +13,11 @@ extension NodeosAttachment: P2PGateOwner {
 
     var nodeosHeight: UInt32? { status.head?.blockNumber }
 
+    func endOfDeferral() -> EventLoopFuture<Void>? {
+        guard nodeosGuard.defersIncomingBlocks(facts), !nodeosGuard.hasStopped else { return nil }
+        return deferredBlocks.wait(on: group.eventLoop)
+    }
+
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {
         // The group's own blocks come from its log.
         let isNew =

@@ -26,6 +26,8 @@ final class NodeosAttachment {
     private(set) var signing: SigningServer?
     private(set) var p2p: P2PGateHandle?
     let proofWaiters = ProofWaiters()
+    /// One for each link at most.
+    let deferredBlocks = Waiters<Void>()
     let halt: DebugHalt?
 
     private let feed: BlockFeedSession
@@ -83,6 +85,7 @@ final class NodeosAttachment {
         handle(.stop)
         return stopped.assumeIsolated().flatMap { [self] in
             proofWaiters.stop()
+            deferredBlocks.resume(with: ())
             feed.stop()
             return signing?.stop() ?? done
         }.flatMap { [self] in p2p?.stop() ?? done }.flatMap { [self] in http.close() }.nonisolated()
@@ -153,6 +156,7 @@ final class NodeosAttachment {
         case .verdict(let verdict): proofWaiters.resume(with: verdict)
         case .release(let block, let bytes, let isFirstSender): release(block, bytes, isFirstSender: isFirstSender)
         case .relink: p2p?.relink()
+        case .judgeDeferredBlocks: deferredBlocks.resume(with: ())
         case .setPeerFinalizerKeys(let keys): p2p?.setPeerFinalizerKeys(keys)
         case .propose(let block, let bytes): propose(block, bytes)
         case .load(let height): load(height)

@@ -233,6 +233,7 @@ final class Peer {
         case .release(let reference, _, _):
             if let block = run.chain.block(reference.id) { release(block) }
         case .relink: for port in nodeos.ports { port.close() }
+        case .judgeDeferredBlocks: if !links.deferred.isEmpty { after(0) { $0.passDeferredIn() } }
         case .setPeerFinalizerKeys(let keys): links.votes.peerKeys = keys
         case .propose(let block, let bytes): propose(block, bytes)
         case .load(let height):

@@ -12,6 +12,8 @@ extension Peer {
         var held: Set<BlockID> = []
         /// By port: what nodeos has sent, and the gate has not judged yet.
         var backlogs: [UInt64: [P2PMessage]] = [:]
+        /// What has come from outside behind a deferred block, beginning with that block.
+        var deferred: [(message: P2PMessage, port: Port)] = []
         var runs: [ProofQueue.Ticket: (blocks: [Block], port: Port)] = [:]
         var heldVotes: [ProofQueue.Ticket: (vote: Vote, port: Port)] = [:]
         var lastTicket: ProofQueue.Ticket = 0
@@ -33,6 +35,7 @@ extension Peer {
 
     func nodeosEnded(hadLinks: Bool) {
         (links.awaitsNodeos, links.wait) = (true, LinkWait())
+        links.deferred = []
         let request = nodeos.production.signing
         after(Machine.loopback) { peer in
             if let request { peer.nodeosGaveUp(on: request) }
@@ -41,6 +44,11 @@ extension Peer {
     }
 
     func passIn(_ message: P2PMessage, over port: Port) {
+        let isDeferred =
+            message.block != nil && nodeosGuard.isTestingProduction && nodeosGuard.defersIncomingBlocks(facts)
+        if isDeferred || links.deferred.contains(where: { $0.port === port }) {
+            return links.deferred.append((message, port))
+        }
         switch message {
         case .block(let block):
             if case .drop(let reason) = judge(incoming: block, over: port) {
@@ -55,6 +63,12 @@ extension Peer {
         case .request, .transaction: break
         }
         nodeos.receive(message, over: port)
+    }
+
+    func passDeferredIn() {
+        let deferred = links.deferred
+        links.deferred = []
+        for (message, port) in deferred { passIn(message, over: port) }
     }
 
     func passOut(_ message: P2PMessage, over port: Port) {

@@ -224,6 +224,8 @@ final class FakeOwner: P2PGateOwner, Sendable {
         var isNodeosReady = true
         var hasNodeosLeft = false
         var withheld: Set<TransactionID>?
+        var deferral: EventLoopFuture<Void>?
+        var deferredQuestions = 0
         /// Blocks that may be named only when a test says so, and the open questions about them.
         var unproved: Set<BlockID> = []
         var naming: [BlockID: EventLoopPromise<Bool>] = [:]
@@ -269,6 +271,12 @@ final class FakeOwner: P2PGateOwner, Sendable {
             let promise = loop.makePromise(of: Bool.self)
             $0.naming[id] = promise
             return promise.futureResult
+        }
+    }
+    func endOfDeferral() -> EventLoopFuture<Void>? {
+        state.withLockedValue {
+            if $0.deferral != nil { $0.deferredQuestions += 1 }
+            return $0.deferral
         }
     }
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict {

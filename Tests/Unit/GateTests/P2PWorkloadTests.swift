@@ -122,6 +122,23 @@ import Testing
         await node.stop()
     }
 
+    @Test func aDeferredBlockReachesNodeosAlthoughItsSenderHasLeft() async throws {
+        let node = try await FakeNode.start()
+        try await TestGate.run(node: node.port) { gate in
+            let producer = try await gate.link(node, 10)
+            let end = gate.owner.loop.makePromise(of: Void.self)
+            defer { end.succeed() }
+            gate.owner.state.withLockedValue { ($0.deferral, $0.drop) = (end.futureResult, { _ in .nodeosNotPaused }) }
+            try await producer.outside.send(Frames.block(0) + Frames.time(1))
+            await producer.outside.close()
+            try await eventually("the block waits") { gate.owner.state.withLockedValue(\.deferredQuestions) == 1 }
+            gate.owner.state.withLockedValue { ($0.deferral, $0.drop) = (nil, { _ in nil }) }
+            end.succeed()
+            try await producer.local.receives(Frames.handshake(10) + Frames.block(0) + Frames.time(1))
+        }
+        await node.stop()
+    }
+
     @Test func messagesThatNodeosMustAnswerCountAgainstTheBudget() async throws {
         let node = try await FakeNode.start()
         let limits = quick { ($0.readingShare, $0.upkeepCost) = (TimeShare(oneIn: 1, burst: .hours(2)), .hours(1)) }

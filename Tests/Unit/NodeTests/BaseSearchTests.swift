@@ -164,6 +164,14 @@ import Testing
         #expect(!began.needsNodeosForBase(hasExternalControl: true))
     }
 
+    @Test func aBlockThatOnlyAListedNodeHasGetsTimeToArrive() {
+        setHeads(110, 110, 110)
+        _ = peer.value.step(.p2p(.announced(AnnouncedHead(height: 111, by: "10.0.0.9:9876"))), peer.facts)
+        activate(isForced: false)
+        #expect(search(forSeconds: 4) == ["relink"])
+        #expect(search(forSeconds: 1) == ["start at 110"], "it may never have been published")
+    }
+
     @Test func aHigherBlockGetsNewLinksHoweverLongTheSearchWasHeldUp() {
         setHeads(110, 111)
         peer.value.control.production = .unknown
