@@ -12,12 +12,15 @@ struct ClockOffsets {
     private static let largestStepBack: Int64 = 100_000_000
 
     private var changes: [(since: Instant, ahead: Int64)] = []
+    private var lastReading: Instant?
 
     /// - Returns: whether the time of day has jumped since the last reading.
     mutating func note(_ now: Instant) -> Bool {
+        // If the monotonic clock has not advanced at all, a stamp with this reading may be from before the change.
+        let since = exchange(&lastReading, with: now) == now ? now + .nanoseconds(1) : now
         let jump = now.wallAhead - (changes.last?.ahead ?? now.wallAhead)
         if !changes.isEmpty, abs(jump) < Self.resolution { return false }
-        changes.append((now, now.wallAhead))
+        changes.append((since, now.wallAhead))
         if changes.count > Self.most { changes.removeFirst() }
         return abs(jump) > Self.largestStepBack
     }

@@ -50,8 +50,6 @@ final class P2PGatePeer {
 
 /// What is known about the connection to the local nodeos.
 struct P2PNodeosState {
-    /// False from a failed connection until nodeos is available again.
-    var isReachable = true
     /// The gate has just started, and no connection has failed.
     var isFirstWait = false
     var waiting: [P2PLink] = []
@@ -68,7 +66,7 @@ extension P2PGate {
         guard isRunning, settings.node != nil, facts.chainID != nil else { return }
         for peer in peers {
             guard case .idle = peer.state else { continue }
-            if !nodeos.isReachable { peer.state = .waitingForNodeos } else { dial(peer) }
+            if !nodeos.wait.isOver { peer.state = .waitingForNodeos } else { dial(peer) }
         }
     }
 
@@ -179,11 +177,10 @@ extension P2PGate {
     /// Connects a link to the local nodeos, as soon as nodeos is available.
     func joinLocal(_ link: P2PLink) {
         guard let node = settings.node else { return end(link, reason: "nodeos.p2p.node is not given", by: nil) }
-        guard nodeos.isReachable else { return nodeos.waiting.append(link) }
+        guard nodeos.wait.isOver else { return nodeos.waiting.append(link) }
         connect(to: node, side: .local) { result in
             switch (result, link.phase) {
             case (.success(let end), .joining):
-                self.nodeos.isReachable = true
                 self.join(link, end)
             case (.success(let end), _): end.close()
             case (.failure(let error), let phase):
@@ -226,7 +223,7 @@ extension P2PGate {
     }
 
     private func nodeosIsGone(_ reason: String) {
-        guard isRunning, nodeos.isReachable, let node = settings.node else { return }
+        guard isRunning, nodeos.wait.isOver, let node = settings.node else { return }
         warnUnreachable(node, reason)
         beginProbing(node)
     }
@@ -236,7 +233,7 @@ extension P2PGate {
     }
 
     private func beginProbing(_ node: HostPort) {
-        nodeos.isReachable = false
+        nodeos.wait.begin()
         nodeos.probePause = limits.probePause.lowerBound
         probe(node)
     }
@@ -253,13 +250,14 @@ extension P2PGate {
                         for peer in self.peers { peer.lastFailure = Self.unreachable }
                     }
                     self.nodeos.isFirstWait = false
+                    self.nodeos.wait.begin()
                     self.probe(node)
                 case .success(let end):
                     end.close()
                     self.refreshFacts {
-                        let isOver = self.nodeos.wait.ends(
+                        self.nodeos.wait.portIsOpen(
                             isNodeosReady: self.facts.isNodeosReady, limit: self.limits.readyTime, at: Instant(.now()))
-                        if isOver { self.nodeosIsBack() } else { self.probe(node) }
+                        if self.nodeos.wait.isOver { self.nodeosIsBack() } else { self.probe(node) }
                     }
                 }
             }
@@ -267,7 +265,6 @@ extension P2PGate {
     }
 
     private func nodeosIsBack() {
-        nodeos.isReachable = true
         if !nodeos.isFirstWait { logger.info("p2p: the local nodeos accepts connections again") }
         nodeos.isFirstWait = false
         let waiting = nodeos.waiting

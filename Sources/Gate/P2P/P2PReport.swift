@@ -44,7 +44,7 @@ extension P2PGate {
                     link.outsideNodeID.map { .init(nodeID: $0.short, address: link.outsideAddress) }
                 },
                 peersOfOtherChains: peers.filter(\.isOfAnotherChain).map(\.address.description),
-                reachesNodeos: nodeos.isReachable || nodeos.isFirstWait || nodeos.wait.hasBegun),
+                reachesNodeos: nodeos.isFirstWait || nodeos.wait.isPortOpen),
             finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),
             announcedHead: heads.compactMap(\.self).max())
     }

@@ -2,20 +2,29 @@
 
 import Raft
 
-/// After a start, the p2p gate links nodeos only once it takes blocks from outside, or after a limit. A value without
-/// clock or I/O.
+/// Decides when the p2p gate links nodeos again: once it takes blocks from outside, or has accepted connections for a limited
+/// time. A value without clock or I/O.
 package struct LinkWait {
-    private var reachableSince: Instant?
+    private enum Phase: Equatable {
+        case over
+        case awaitsPort
+        case awaitsReadiness(since: Instant)
+    }
 
-    package var hasBegun: Bool { reachableSince != nil }
+    private var phase = Phase.over
+
+    package var isOver: Bool { phase == .over }
+    package var isPortOpen: Bool { phase != .awaitsPort }
 
     package init() {}
 
-    /// Call this while nodeos accepts connections. After true, the next call begins a new wait.
-    package mutating func ends(isNodeosReady: Bool, limit: Duration, at now: Instant) -> Bool {
-        let since = reachableSince ?? now
-        let isOver = isNodeosReady || now - since >= limit
-        reachableSince = isOver ? nil : since
-        return isOver
+    /// Call this at the peer's start, and whenever nodeos's port is closed.
+    package mutating func begin() { phase = .awaitsPort }
+
+    /// Call this when nodeos has accepted a connection.
+    package mutating func portIsOpen(isNodeosReady: Bool, limit: Duration, at now: Instant) {
+        if phase == .awaitsPort { phase = .awaitsReadiness(since: now) }
+        guard case .awaitsReadiness(let since) = phase else { return }
+        if isNodeosReady || now - since >= limit { phase = .over }
     }
 }

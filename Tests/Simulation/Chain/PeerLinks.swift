@@ -17,24 +17,23 @@ extension Peer {
         var runs: [ProofQueue.Ticket: (blocks: [Block], port: Port)] = [:]
         var heldVotes: [ProofQueue.Ticket: (vote: Vote, port: Port)] = [:]
         var lastTicket: ProofQueue.Ticket = 0
-        /// The peer has started, or nodeos has ended, since the links were last made.
-        var awaitsNodeos = true
         var wait = LinkWait()
         /// The node id in nodeos's latest handshake, which is new at each of its starts.
         var localNode: String?
+
+        init() { wait.begin() }
     }
 
     /// After a start of either, the gate waits for nodeos to be ready.
     var acceptsLinks: Bool {
         guard !process.isStopped, nodeosGuard.status.chainID != nil else { return false }
-        guard links.awaitsNodeos else { return true }
         let isReady = nodeosGuard.takesBlocksFromOutside
-        links.awaitsNodeos = !links.wait.ends(isNodeosReady: isReady, limit: NodeosGuard.longestWaitOfLinks, at: now)
-        return !links.awaitsNodeos
+        links.wait.portIsOpen(isNodeosReady: isReady, limit: NodeosGuard.longestWaitOfLinks, at: now)
+        return links.wait.isOver
     }
 
     func nodeosEnded(hadLinks: Bool) {
-        (links.awaitsNodeos, links.wait) = (true, LinkWait())
+        links.wait.begin()
         links.deferred = []
         let request = nodeos.production.signing
         after(Machine.loopback) { peer in

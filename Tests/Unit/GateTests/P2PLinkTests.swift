@@ -188,7 +188,7 @@ import Testing
             _ = try await peer.wire(0)
             await node.stop()
             try await eventually("the gate finds nodeos unreachable") {
-                try await gate.on(\.nodeos.isReachable) == false
+                try await gate.on(\.nodeos.wait.isOver) == false
             }
             // A node that dials now has to wait.
             let outside = try await Wire.dial(gate.port)
@@ -220,14 +220,14 @@ import Testing
             gate.owner.state.withLockedValue { $0.isNodeosReady = false }
             await node.stop()
             try await eventually("the gate finds nodeos unreachable") {
-                try await gate.on(\.nodeos.isReachable) == false
+                try await gate.on(\.nodeos.wait.isOver) == false
             }
             let again = try await FakeNode.start(port: node.port)
             // The gate may have dialled the peer just before it missed nodeos.
             try await eventually("the gate probes nodeos") { again.count > 3 }
             let (before, probes) = (peer.count, again.count)
             try await eventually("the gate keeps probing nodeos") { again.count > probes + 3 }
-            #expect(try await gate.on(\.nodeos.isReachable) == false && peer.count == before)
+            #expect(try await gate.on(\.nodeos.wait.isOver) == false && peer.count == before)
             gate.owner.state.withLockedValue { $0.isNodeosReady = true }
             _ = try await peer.wire(before)
             await again.stop()
