@@ -140,7 +140,7 @@ extension NodeosGuard {
             }
             proposeHeld(bytes, facts)
         case .greeted(let id): nodeosGreeted(as: id)
-        case .announced(let head): announced.note(head, at: facts.now)
+        case .announced(let head): noteAnnouncement(head, facts)
         case .linksLost: driveControl(.linksLost, facts)
         }
     }

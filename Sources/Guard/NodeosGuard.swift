@@ -82,6 +82,7 @@ package struct NodeosGuard {
     /// Ids of committed blocks by height, as far as the log has them.
     var committedIDs = CommittedIDs()
     var proofs = ProofQueue()
+    var deferralEndsAt: Instant?
     package internal(set) var publicBlocks = PublicBlockSearch()
 
     // The chain.
@@ -147,6 +148,7 @@ package struct NodeosGuard {
         wake = earlier(wake, earlier(signer?.nextWake, drain.nextWake))
         wake = earlier(wake, earlier(proofs.nextWake, survivorSearch.secondRequestAt))
         wake = earlier(wake, earlier(baseSearch.activation?.deadline, baseSearch.restEndsAt))
+        wake = earlier(wake, deferralEndsAt)
         switch phase {
         case .running: return wake
         case .stopping(let until): return earlier(wake, until)
@@ -165,6 +167,7 @@ package struct NodeosGuard {
         case .p2p(let event): handle(event, facts)
         case .request(let request): handle(request, facts)
         }
+        endDeferralIfDue(facts)
         if case .stopping(let until) = phase, isKnownPaused || !status.isReachable || facts.now >= until {
             endActivation(.refused(.notLeader))
             phase = .stopped

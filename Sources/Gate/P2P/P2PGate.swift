@@ -311,7 +311,7 @@ final class P2PGate {
     private func sendReport() {
         guard !isReporting else { return }
         isReporting = true
-        callOwner { [report, latest = votes.latest] calls, _ in (calls.report, calls.latestVotes) = (report, latest) }
+        callOwner { [report, latest = votes.latest] calls, _ in calls.take(report, latestVotes: latest) }
         refreshFacts {
             self.isReporting = false
             if let height = self.facts.nodeosHeight { self.votes.nodeosReported(head: height, at: self.now()) }

@@ -21,7 +21,7 @@ public final class P2PGateHandle {
     ///   - key: signs the gate's own handshakes with the local nodeos.
     ///   - now: the clock of `latestVotes`.
     ///   - wallClock: returns milliseconds since 1970.
-    public init(
+    package init(
         gateLoop: any EventLoop, ownerQueue: WorkQueue, settings: NodeosSettings.P2P, key: PrivateKey? = nil,
         limits: P2PLimits = P2PLimits(), owner: any P2PGateOwner, logger: Logger,
         now: @escaping @Sendable () -> Instant, wallClock: @escaping @Sendable () -> Int64
@@ -109,8 +109,6 @@ public final class P2PGateHandle {
     public var localNode: String? { calls.report.localNode }
     /// The nodes at the other end of all links, and of the working ones that carry blocks.
     public var outsideNodes: (all: [String], withBlocks: [String]) { calls.report.outsideNodes }
-    /// The highest one on the present links, and on those that have just ended.
-    package var announcedHead: AnnouncedHead? { calls.report.announcedHead }
     public var linkEvidence: P2PLinkEvidence { calls.report.linkEvidence }
     /// The finalizer keys with which the local nodeos has voted since the gate started.
     public var finalizers: [StatusDocument.Finalizer] { calls.report.finalizers }

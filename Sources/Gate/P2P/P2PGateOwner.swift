@@ -16,7 +16,7 @@ import Antelope
 import NIOCore
 
 /// Decides what may pass. Everything is called on the owner's event loop, and may call `P2PGateHandle.release`.
-public protocol P2PGateOwner: AnyObject {
+package protocol P2PGateOwner: AnyObject {
     /// The chain's id (nodeos's get_info); nil until it is known. Until then the gate does not connect to
     /// `nodeos.p2p.peers`, because the first message of a p2p session contains it.
     var chainID: Checksum256? { get }
@@ -44,6 +44,9 @@ public protocol P2PGateOwner: AnyObject {
     /// A block got the verdict `hold`. Called once for each id, as far as the last `P2PLimits.maxRememberedBlocks` ids
     /// are concerned. Only `P2PGateHandle.release` sends the block.
     func held(block: SignedBlockView)
+    /// The highest head that a dialled node has announced or sent, if its link lasts or has ended a short time ago. Called
+    /// with each of the gate's reports.
+    func announced(_ head: AnnouncedHead)
     /// The local nodeos has closed an established link, and there is none left. A stranger can cause that, so it is
     /// only a reason to look whether nodeos still runs.
     func nodeosLeft()

@@ -21,7 +21,7 @@ final class P2POwnerCalls {
     private let gateLoop: any EventLoop
     private var heldIDs: RecentIDs<BlockID>
 
-    var report = P2PReport()
+    private(set) var report = P2PReport()
     var latestVotes = LatestVotes()
     var released: UInt64 = 0
     private(set) var held: UInt64 = 0
@@ -43,6 +43,11 @@ final class P2POwnerCalls {
     /// Answers travel in one queue with the handle's commands, so the gate sees both in the order in which they arose.
     func tellGate(_ body: @escaping @Sendable () -> Void) {
         if owner != nil { gateLoop.execute(body) }
+    }
+
+    func take(_ report: P2PReport, latestVotes: LatestVotes) {
+        (self.report, self.latestVotes) = (report, latestVotes)
+        if let head = report.announcedHead { owner?.announced(head) }
     }
 
     func mayName(_ id: BlockID, reply: @escaping @Sendable (Bool) -> Void) {

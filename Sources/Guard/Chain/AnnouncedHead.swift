@@ -28,6 +28,16 @@ extension NodeosGuard {
         producers == .all ? announced.value(at: now) : nil
     }
 
+    /// The leader may be about to start below a block that this peer's nodeos has not taken yet, so it hears of that at once.
+    mutating func noteAnnouncement(_ head: AnnouncedHead, _ facts: Facts) {
+        let known = max(announced.value(at: facts.now)?.height ?? 0, status.head?.blockNumber ?? 0)
+        announced.note(head, at: facts.now)
+        guard producers == .all, !facts.isActive, head.height > known, let leader = facts.replica.raft.leader,
+            leader != facts.id
+        else { return }
+        actions.append(.sendReport(to: leader))
+    }
+
     /// What the gates of all peers have heard.
     func announcedHeads(at now: Instant) -> [AnnouncedHead] {
         guard producers == .all else { return [] }

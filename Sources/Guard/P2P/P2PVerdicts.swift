@@ -15,10 +15,6 @@ extension NodeosGuard {
         (isKnownPaused || status.production == .resumed) && publicBlocks.wanted == nil
     }
 
-    /// A production test is running in which nodeos would drop blocks, and no log brings them later. One of them may be the
-    /// last of the chain, so the gate asks for no verdict until `Action.judgeDeferredBlocks`.
-    package func defersIncomingBlocks(_ facts: Facts) -> Bool { control.trial?.takesBlocks == false && !facts.isActive }
-
     /// Whether nodeos's head, a block of a guarded producer, cannot be the group's. Blocks that were committed since a
     /// peer returned are above its height at the return, but are no sign of a survivor.
     func isMadeElsewhere(_ head: BlockID, _ facts: Facts) -> Bool {
@@ -146,7 +142,7 @@ extension NodeosGuard {
             && head.blockNumber < facts.state.head?.block.number ?? 0
     }
 
-    private var production: P2PProduction {
+    var production: P2PProduction {
         if isKnownPaused || control.trial?.takesBlocks == true { return .paused }
         if status.head == nil { return .unknown }
         return status.isReadyToProduce ? .leading : .possible

@@ -106,6 +106,7 @@ extension NodeosGuard {
         else { return }
         let due = facts.now + .milliseconds(wait)
         productionTest.begin(for: producer, in: slot, resumeDue: due, above: status.irreversible)
+        beginDeferral(facts)
         // Only Spring knows votes.
         let isSpring = facts.latestVotes.ofOthers != nil || facts.latestVotes.ofGroup != nil
         driveControl(.beginTrial(ProductionTrial(requestDue: due + Self.latestRequest, takesBlocks: isSpring)), facts)
@@ -121,7 +122,6 @@ extension NodeosGuard {
     }
 
     mutating func productionTestEnded(isComplete: Bool, _ facts: Facts) {
-        actions.append(.judgeDeferredBlocks)
         guard let result = productionTest.end(isComplete: isComplete, at: facts.now, wallClock: facts.wallClock) else {
             return
         }

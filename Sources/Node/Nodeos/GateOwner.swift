@@ -14,7 +14,7 @@ extension NodeosAttachment: P2PGateOwner {
     var nodeosHeight: UInt32? { status.head?.blockNumber }
 
     func endOfDeferral() -> EventLoopFuture<Void>? {
-        guard nodeosGuard.defersIncomingBlocks(facts), !nodeosGuard.hasStopped else { return nil }
+        guard nodeosGuard.defersIncomingBlocks, !nodeosGuard.hasStopped else { return nil }
         return deferredBlocks.wait(on: group.eventLoop)
     }
 
@@ -47,6 +47,8 @@ extension NodeosAttachment: P2PGateOwner {
     var mayWithholdTransactions: Bool { observer?.queue != nil }
 
     func withholds(_ id: TransactionID) -> Bool { observer?.queue?.given.contains(id) ?? false }
+
+    func announced(_ head: AnnouncedHead) { handle(.p2p(.announced(head))) }
 
     func nodeosLeft() { handle(.p2p(.linksLost)) }
 

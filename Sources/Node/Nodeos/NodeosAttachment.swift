@@ -104,9 +104,8 @@ final class NodeosAttachment {
     }
 
     /// Call this once a second.
-    func passOnHandshakes() {
+    func passOnNodeID() {
         if let id = p2p?.localNode { handle(.p2p(.greeted(as: id))) }
-        if let head = p2p?.announcedHead { handle(.p2p(.announced(head))) }
     }
 
     /// Completes with `NodeosGuard.Action.drained`.

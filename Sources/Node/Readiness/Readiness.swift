@@ -69,7 +69,7 @@ final class Readiness {
                 head: status.isReachable ? status.head?.blockNumber : nil,
                 irreversible: status.irreversible?.blockNumber,
                 vote: attachment.latestVotes.ofOthers.map { UInt64(clamping: $0.nanoseconds) }, at: now)
-            attachment.passOnHandshakes()
+            attachment.passOnNodeID()
             attachment.reviewProductionTests(
                 areOn: live.configuration.nodeos.testsProduction, probe: probes.nodeos)
         }

@@ -159,7 +159,7 @@ public struct Moment: Sendable, CustomStringConvertible {
             plan.duration = (turn + 14).end
         },
         // After a production test, a nodeos asks for each block before its near neighbour has applied it.
-        Moment("last-block-is-missed", on: [.springBeforeSavanna], at: (0..<8).map { milliseconds(10_100 + 500 * $0) })
+        Moment("last-block-is-missed", on: [.springBeforeSavanna], at: (0..<7).map { milliseconds(10_100 + 500 * $0) })
         { plan, end in
             plan.makeSole()
             (plan.group.witnesses, plan.distance, plan.applyTime) = (1, milliseconds(1), milliseconds(20))

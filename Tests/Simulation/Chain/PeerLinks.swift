@@ -43,8 +43,7 @@ extension Peer {
     }
 
     func passIn(_ message: P2PMessage, over port: Port) {
-        let isDeferred =
-            message.block != nil && nodeosGuard.isTestingProduction && nodeosGuard.defersIncomingBlocks(facts)
+        let isDeferred = message.block != nil && nodeosGuard.defersIncomingBlocks
         if isDeferred || links.deferred.contains(where: { $0.port === port }) {
             return links.deferred.append((message, port))
         }

@@ -40,7 +40,7 @@ import Vocabulary
             #expect(try await gate.on { $0.report.announcedHead } == nil)
             try await dialled.send(Frames.handshake(1, asStranger: false))
             try await eventually("the owner knows it") {
-                try await gate.onHandle { $0.announcedHead?.height } == 0x0101_0101
+                gate.owner.state.withLockedValue(\.announcedHeight) == 0x0101_0101
             }
         }
         for fake in [node, listed] { await fake.stop() }

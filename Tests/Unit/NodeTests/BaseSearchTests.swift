@@ -1,12 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Raft
 import Testing
 
 @testable import Guard
 @testable import Node
 @testable import ProducerHA
+@testable import Raft
 
 /// The group's own head is block 100.
 @Suite struct BaseSearchTests {
@@ -170,6 +170,23 @@ import Testing
         activate(isForced: false)
         #expect(search(forSeconds: 4) == ["relink"])
         #expect(search(forSeconds: 1) == ["start at 110"], "it may never have been published")
+    }
+
+    @Test func aFollowerReportsAtOnceABlockThatItsNodeosLacks() {
+        setHeads(110)
+        var raft = peer.facts.replica.raft
+        raft.leader = PeerID(2)
+        peer.groupState.region.activity = .standby
+        peer.facts.replica = Replica(
+            raft: raft, state: peer.groupState, blocks: BlockIndex(), lastSnapshot: 1,
+            options: peer.facts.replica.options)
+        let reports = ([110, 111, 111] as [UInt32]).map { height in
+            peer.value.actions = []
+            return peer.value.step(.p2p(.announced(.init(height: height, by: "10.0.0.9:9876"))), peer.facts).contains {
+                if case .sendReport(PeerID(2)) = $0 { true } else { false }
+            }
+        }
+        #expect(reports == [false, true, false])
     }
 
     @Test func aHigherBlockGetsNewLinksHoweverLongTheSearchWasHeldUp() {

@@ -6,6 +6,7 @@ import Raft
 import Testing
 
 @testable import Guard
+@testable import ProducerHA
 
 private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_000_000_000) }
 
@@ -120,6 +121,21 @@ private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_
             }
             #expect(signs == !isTesting)
         }
+    }
+
+    @Test(arguments: [false, true]) func blocksWaitUntilNodeosIsBackFromATestThatWasGivenUp(isBack: Bool) throws {
+        let rig = try GuardRig()
+        func endsDeferral(after seconds: Int) -> Bool {
+            rig.facts.now = rig.facts.now + .seconds(seconds)
+            rig.value.endDeferralIfDue(rig.facts)
+            return rig.value.actions.contains { if case .judgeDeferredBlocks = $0 { true } else { false } }
+        }
+        rig.groupState.region.activity = .standby
+        rig.value.beginDeferral(rig.facts)
+        rig.value.control.production = .unknown
+        #expect(!endsDeferral(after: 4) && rig.value.defersIncomingBlocks)
+        if isBack { rig.value.control.production = .paused }
+        #expect(endsDeferral(after: isBack ? 0 : 1) && !rig.value.defersIncomingBlocks)
     }
 
     @Test(arguments: 1...6, [1, 2, 21]) func everySpareGetsTheFirstPlaceInTurn(count: Int, producers: Int) {
