@@ -61,7 +61,7 @@ extension NodeosGuard {
         case linksLost
         /// The node id in nodeos's latest handshake.
         case greeted(as: String)
-        /// Repeat this every few seconds, as long as the link lasts.
+        /// Repeat this at least once a second, as long as the link lasts.
         case announced(AnnouncedHead)
     }
 

@@ -130,7 +130,7 @@ extension NodeosGuard {
         let now = facts.now
         let others = otherNodeos(on: chainID)
         let heads = Set(others.compactMap(\.head) + [status.head].compactMap { $0 })
-        baseSearch.progress.observe(heads, at: now)
+        baseSearch.progress.observe(heads, isHeldUp: doesAnyGateDefer, at: now)
         guard isKnownPaused, !awaitsLostBlocks(at: now) else { return nil }
         // A sole producer must start at the very end of the chain. A forced activation cannot wait for that.
         let needsChainAtRest = producers == .all && !baseSearch.isForced

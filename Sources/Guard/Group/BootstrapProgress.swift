@@ -28,11 +28,12 @@ struct BootstrapProgress {
     /// When the leader was first seen behind a quorum, and that quorum's height.
     private var lag: (since: Instant, goal: UInt32)?
 
-    mutating func observe(_ new: Set<BlockID>, at now: Instant) {
+    /// - Parameter isHeldUp: the heads may only stand still because blocks wait in a gate.
+    mutating func observe(_ new: Set<BlockID>, isHeldUp: Bool = false, at now: Instant) {
         since = since ?? now
-        guard new != heads || stableSince == nil else { return }
+        guard new != heads || stableSince == nil || isHeldUp else { return }
         heads = new
-        (stableSince, spreadsSince) = (now, nil)
+        (stableSince, spreadsSince) = (isHeldUp ? nil : now, nil)
     }
 
     /// When the heads will have stood still for long enough; nil if they have.

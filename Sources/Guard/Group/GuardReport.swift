@@ -54,11 +54,14 @@ package struct GuardReport: Hashable, Sendable {
     package var announcedHeight: UInt32?
     /// See `Stalls`.
     package var isStalling = false
+    /// Blocks may wait in its p2p gate, and later ones unread behind them: see `DeferredBlocks.swift`.
+    package var defersBlocks = false
 
     package init(
-        nodeos: Nodeos?, chain: Chain?, record: LeadingRecord, announcedHeight: UInt32?, isStalling: Bool
+        nodeos: Nodeos?, chain: Chain?, record: LeadingRecord, announcedHeight: UInt32?, isStalling: Bool,
+        defersBlocks: Bool
     ) {
-        self.isStalling = isStalling
+        (self.isStalling, self.defersBlocks) = (isStalling, defersBlocks)
         (self.nodeos, self.chain, self.record, self.announcedHeight) = (nodeos, chain, record, announcedHeight)
     }
 
@@ -80,6 +83,7 @@ extension NodeosGuard {
         var report = GuardReport(withoutNodeos: facts.replica)
         report.record = record.forOthers
         report.isStalling = isStalling(at: facts.now)
+        report.defersBlocks = deferralEndsAt != nil
         report.announcedHeight = ownAnnouncedHead(at: facts.now)?.height
         report.nodeos = status.chainID.map {
             // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.

@@ -12,9 +12,14 @@ extension NodeosGuard {
     /// The gate asks for no verdict on a block from outside until `Action.judgeDeferredBlocks`.
     package var defersIncomingBlocks: Bool { deferralEndsAt != nil && production != .paused }
 
+    /// A gate reads nothing behind a block that waits, so the group does not know how far the chain has got.
+    var doesAnyGateDefer: Bool { deferralEndsAt != nil || peers.values.contains(where: \.defersBlocks) }
+
     /// Call this when a production test begins.
     mutating func beginDeferral(_ facts: Facts) {
-        if !facts.isActive { deferralEndsAt = facts.now + Self.longestDeferral }
+        guard !facts.isActive else { return }
+        deferralEndsAt = facts.now + Self.longestDeferral
+        actions.append(.sendReport(to: nil))
     }
 
     /// Call this after each event. A test that is given up ends before nodeos is known to be paused.
@@ -22,6 +27,6 @@ extension NodeosGuard {
         guard let end = deferralEndsAt else { return }
         guard !isTestingProduction && isKnownPaused || facts.isActive || facts.now >= end else { return }
         deferralEndsAt = nil
-        actions.append(.judgeDeferredBlocks)
+        actions += [.judgeDeferredBlocks, .sendReport(to: nil)]
     }
 }

@@ -22,6 +22,9 @@ struct PeerReport {
     var record = LeadingRecord()
     var announcedHeight: UInt32?
     var isStalling = false
+    var defersBlocks = false
+
+    private static let (stallingBit, deferringBit): (UInt8, UInt8) = (1, 2)
 
     typealias Chain = GuardReport.Chain
     typealias Nodeos = GuardReport.Nodeos
@@ -62,12 +65,12 @@ struct PeerReport {
             out.writeBytes(report)
         }
         chain?.write(to: &out)
-        let hasRecord = record != LeadingRecord() || announcedHeight != nil || isStalling
+        let hasRecord = record != LeadingRecord() || announcedHeight != nil || isStalling || defersBlocks
         if chain != nil, !departures.isEmpty || hasRecord { Departures.write(departures, to: &out) }
         if chain != nil, hasRecord {
             // No leader has the term 0.
             out.writeMultipleIntegers(record.failedInTerm ?? 0, record.expectedLoss, endianness: .little)
-            out.writeInteger(UInt8(isStalling ? 1 : 0))
+            out.writeInteger((isStalling ? Self.stallingBit : 0) | (defersBlocks ? Self.deferringBit : 0))
             if let announcedHeight { out.writeInteger(announcedHeight, endianness: .little) }
         }
         return Array(buffer: out)
@@ -108,7 +111,8 @@ extension PeerReport {
         departures = Departures.read(from: &input)
         guard let (term, loss) = input.readMultipleIntegers(endianness: .little, as: (Term, UInt8).self) else { return }
         record = LeadingRecord(failedInTerm: term == 0 ? nil : term, expectedLoss: loss)
-        isStalling = input.readInteger(as: UInt8.self) == 1
+        let bits = input.readInteger(as: UInt8.self) ?? 0
+        (isStalling, defersBlocks) = (bits & Self.stallingBit != 0, bits & Self.deferringBit != 0)
         announcedHeight = input.readInteger(endianness: .little)
     }
 }

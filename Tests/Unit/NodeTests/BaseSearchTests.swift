@@ -189,6 +189,17 @@ import Testing
         #expect(reports == [false, true, false])
     }
 
+    @Test func theChainsRestBeginsWhenNoGateDefersBlocks() throws {
+        setHeads(110, 110, 110)
+        let sent = PeerReport(chain: .init(acceptsOtherProducers: false), defersBlocks: true)
+        peer.value.peers[PeerID(3)]?.defersBlocks = try #require(PeerReport(encoded: sent.encoded())).defersBlocks
+        activate(isForced: false)
+        #expect(search(forSeconds: 5) == [])
+        setHeads(110, 110, 110)
+        #expect(search(forSeconds: 2) == [])
+        #expect(search(forSeconds: 1) == ["start at 110"])
+    }
+
     @Test func aHigherBlockGetsNewLinksHoweverLongTheSearchWasHeldUp() {
         setHeads(110, 111)
         peer.value.control.production = .unknown

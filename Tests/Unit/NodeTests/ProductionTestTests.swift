@@ -134,6 +134,7 @@ private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_
         rig.value.beginDeferral(rig.facts)
         rig.value.control.production = .unknown
         #expect(!endsDeferral(after: 4) && rig.value.defersIncomingBlocks)
+        #expect(rig.value.report(votingKeys: [], rig.facts).defersBlocks)
         if isBack { rig.value.control.production = .paused }
         #expect(endsDeferral(after: isBack ? 0 : 1) && !rig.value.defersIncomingBlocks)
     }
