@@ -66,6 +66,8 @@ public struct ChainPlan: Sendable {
     var interlude: Interlude?
     /// False: all nodes dial in, so no gate believes the head in a handshake.
     var gatesDial = true
+    /// By so much a former producer's last block reaches the leader's nodeos late.
+    var lagOfLastBlock: Time?
     /// Only one of the returning machines hears of a survivor's blocks, and it may not become the leader.
     var oneHearsSurvivor = false
     var handicaps: Handicaps?

@@ -165,6 +165,13 @@ public struct Moment: Sendable, CustomStringConvertible {
             (plan.group.witnesses, plan.distance, plan.applyTime) = (1, milliseconds(1), milliseconds(20))
             (plan.interlude, plan.duration) = (.formerProducer(until: end), (turn + 3).end)
         },
+        // It reaches the leader's nodeos after the heads have rested, and the other nodeos at once.
+        Moment("last-block-is-late", on: [.leap, .springBeforeSavanna], at: [3000, 3500].map(milliseconds)) {
+            plan, lag in
+            plan.makeSole()
+            (plan.group.witnesses, plan.lagOfLastBlock) = (1, lag)
+            (plan.interlude, plan.duration) = (.formerProducer(until: milliseconds(10_100)), (turn + 3).end)
+        },
         // Only its blocks can show the survivor.
         Moment("survivor-is-not-announced", at: [milliseconds(4000)], mostChanges: 2) { plan, absence in
             plan.leaveSurvivor(in: turn, aloneFor: absence)

@@ -48,6 +48,8 @@ extension GuardedRun {
         disturbed = interlude.time.lowerBound..<interlude.time.upperBound + Self.takeOverTime
         timeline.after(interlude.time.upperBound) { spare.production.isPaused = true }
         guard case .survivor(let start, let back, let end) = interlude else {
+            // A nodeos finishes one more block after its pause.
+            if let lag = plan.lagOfLastBlock { lagLeader(from: interlude.time.upperBound, for: lag) }
             return checkers.count("former producers")
         }
         checkers.count("survivors")
@@ -65,6 +67,13 @@ extension GuardedRun {
             for (nodeos, port) in chain.own where others.contains(where: { $0.nodeos === nodeos }) {
                 port.cutUntil = end
             }
+        }
+    }
+
+    private func lagLeader(from start: Time, for length: Time) {
+        timeline.after(start) { [self] in
+            guard let machine = group.leader.flatMap({ machines[$0] }) else { return }
+            inject(.nodeosLags(length: length), into: machine, successors: [])
         }
     }
 
