@@ -50,6 +50,14 @@ struct ChainSamples {
         blocks = []
     }
 
+    /// The head is in the producer's own turn, and the other producers may never have got the blocks that nodeos has shown of it.
+    /// They count only as long as each slot up to the new head has a block.
+    mutating func forgetOpenTurn(unlessContinuedBy new: Block) {
+        guard let head, head != new, !blocks.contains(head) else { return }
+        let isContinued = head.mayPrecede(new) && new.number - head.number == new.slot - head.slot
+        if !isContinued { blocks.removeAll { $0.slot >= TurnRecord.start(of: head.slot) } }
+    }
+
     func finding(at slot: UInt32) -> Finding {
         guard let head, head.slot >= slot else { return .unknown }
         let after = blocks.first { $0.slot >= slot } ?? head

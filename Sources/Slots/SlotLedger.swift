@@ -285,6 +285,7 @@ package struct SlotLedger: Sendable {
         let (block, isPublic) = (ChainSamples.Block(number: head.blockNumber, slot: slot), !isOwn || head == lastBlock)
         // A turn that began on an old block becomes the head only when it has overtaken the previous producer's branch.
         if !isPublic, duty.round.contains(false) { chain.forgetIfGap(before: block) }
+        if duty.round.contains(false) { chain.forgetOpenTurn(unlessContinuedBy: block) }
         chain.saw(head: block, isPublic: isPublic)
     }
 

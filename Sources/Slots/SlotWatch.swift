@@ -16,13 +16,12 @@ package struct SlotWatch {
     package struct Facts {
         let now: Instant
         let slot: UInt32
-        /// See `ClockLead`.
-        let clockLead: Duration?
+        let otherClocks: [ClockLead.Link]
         /// When the last Raft message of each peer arrived.
         let lastContact: [PeerID: Instant]
 
-        package init(now: Instant, slot: UInt32, clockLead: Duration?, lastContact: [PeerID: Instant]) {
-            (self.now, self.slot, self.clockLead, self.lastContact) = (now, slot, clockLead, lastContact)
+        package init(now: Instant, slot: UInt32, otherClocks: [ClockLead.Link], lastContact: [PeerID: Instant]) {
+            (self.now, self.slot, self.otherClocks, self.lastContact) = (now, slot, otherClocks, lastContact)
         }
     }
 
@@ -74,8 +73,8 @@ package struct SlotWatch {
     package mutating func tick(_ replica: Replica, _ nodeos: NodeosGuard, _ facts: Facts) -> [SettledTurn] {
         let newest = nodeos.peers.values.compactMap { $0.chain?.head?.slot.slot }.max() ?? 0
         let isLagging = nodeos.isAmongOthers && Int(newest) - Int(nodeos.status.headTime?.slot ?? 0) > Self.toleratedLag
-        let isClockRight = facts.clockLead.map { max($0, .zero - $0) < Self.toleratedClockLead } ?? true
-        let untilNextTick = Duration.seconds(1) - (facts.clockLead ?? .zero)
+        let isClockRight = ClockLead.isNearMedian(facts.otherClocks, within: Self.toleratedClockLead)
+        let untilNextTick = Duration.seconds(1) - (ClockLead.of(facts.otherClocks) ?? .zero)
         let slots = untilNextTick / .milliseconds(BlockTimestamp.slotMilliseconds)
         slotOfNextTick = UInt32(clamping: Int(facts.slot) + Int(slots.rounded()))
         let isOtherRegionActive = replica.regions.heard.values.contains {

@@ -60,10 +60,8 @@ extension Group {
 
     var linkedPeers: Int { links?.timings.count ?? 0 }
 
-    /// See `ClockLead`.
-    var clockLead: Duration? {
-        ClockLead.of(
-            (links?.timings ?? []).compactMap { link in link.clockOffset.map { ($0, link.roundTrip ?? .zero) } })
+    var otherClocks: [ClockLead.Link] {
+        (links?.timings ?? []).compactMap { link in link.clockOffset.map { ($0, link.roundTrip ?? .zero) } }
     }
 
     // MARK: - The log

@@ -78,7 +78,8 @@ extension RunningPeer {
         return PeerSnapshot(
             now: now, time: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()), settings: node.settings,
             configuration: live.configuration, certificates: live.certificates, replica: node.replica,
-            links: node.links?.links ?? [:], clockLead: node.clockLead, lastContact: reports.lastContact,
+            links: node.links?.links ?? [:], clockLead: ClockLead.of(node.otherClocks),
+            lastContact: reports.lastContact,
             obstacle: visibleObstacle(at: now),
             headAppliedAt: head.appliedAt, missedSlots: slots.ledger, membersInFile: problems.membersInFile,
             otherRegions: regions.documents(at: now), nodeos: attachment.map(snapshot(of:)),

@@ -49,7 +49,7 @@ final class SlotCounter {
         guard let attachment else { return }
         watch.note(handedOver: leaders.departures.handedOver)
         let facts = SlotWatch.Facts(
-            now: now, slot: Self.presentSlot, clockLead: group.clockLead, lastContact: lastContact)
+            now: now, slot: Self.presentSlot, otherClocks: group.otherClocks, lastContact: lastContact)
         let turns = watch.tick(group.replica, attachment.nodeosGuard, facts)
         askNodeos()
         for turn in turns {

@@ -45,9 +45,9 @@ final class Machine {
         return replica
     }
 
-    var clockLead: Duration? {
+    var otherClocks: [ClockLead.Link] {
         let linked = group.hosts.indices.filter { $0 != host && group.isLinked(host, to: $0) }
-        return ClockLead.of(linked.map { (.nanoseconds(group.clockError(of: $0) - clockError), .zero) })
+        return linked.map { (.nanoseconds(group.clockError(of: $0) - clockError), .zero) }
     }
 
     func guardFacts(latestVotes: LatestVotes) -> NodeosGuard.Facts {

@@ -35,7 +35,7 @@ extension Peer {
 
     func judgeSlots(_ facts: NodeosGuard.Facts) {
         let moment = SlotWatch.Facts(
-            now: now, slot: machine.presentSlot, clockLead: machine.clockLead, lastContact: process.lastContact)
+            now: now, slot: machine.presentSlot, otherClocks: machine.otherClocks, lastContact: process.lastContact)
         let turns = slots.watch.tick(machine.replica, nodeosGuard, moment)
         askAboutSlots(facts)
         for turn in turns {

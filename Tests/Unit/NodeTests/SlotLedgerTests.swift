@@ -112,6 +112,16 @@ import Testing
         #expect(rig.announced.map(\.cause) == [nil, .production, .production])
     }
 
+    @Test func anOwnTurnThatTheChainHasLeftIsNotKept() {
+        var rig = Rig()
+        rig.chain = Array(1...10) + Array(12...23)
+        rig.wait(until: 10, .partial)
+        rig.wait(until: 24, .partial, step: 14)
+        rig.chain = Array(1...11) + Array(24...47)
+        rig.wait(until: 47, .partial, step: 23)
+        #expect(rig.counts.values.reduce(0, +) == 12)
+    }
+
     @Test func aFollowerThatIsBehindJudgesNothing() {
         var rig = Rig()
         rig.wait(until: 110, .behind)

@@ -9,6 +9,12 @@ import Testing
 @testable import Slots
 
 @Suite struct SlotWatchTests {
+    @Test func aClockIsNotTrustedIfOnlyHalfOfAllAgreeWithIt() {
+        let offsets = [[], [0, -5], [0, 0, -5], [-5], [0, -5, -5], [5, 0, 5]]
+        let trusted = offsets.map { ClockLead.isNearMedian($0.map { (.seconds($0), .zero) }, within: .seconds(1)) }
+        #expect(trusted == [true, true, true, false, false, false])
+    }
+
     /// The ledger knows no schedule at first. That of nodeos gives the group every second turn.
     @Test(arguments: [false, true]) func theScheduleOfANodeosFarBehindTheLogIsIgnored(isBehind: Bool) throws {
         let (own, other) = (Name(rawValue: 1 << 59), Name(rawValue: 2 << 59))
@@ -25,7 +31,7 @@ import Testing
 
         var watch = SlotWatch(start: start, replica)
         let turns = (start...start + 120).flatMap {
-            watch.tick(replica, rig.value, .init(now: rig.facts.now, slot: $0, clockLead: nil, lastContact: [:]))
+            watch.tick(replica, rig.value, .init(now: rig.facts.now, slot: $0, otherClocks: [], lastContact: [:]))
         }
         #expect(turns.isEmpty == isBehind)
     }
