@@ -27,7 +27,7 @@ SOAK := .build-soak/release/soak
 export PRODHA_ROUNDS = $(ROUNDS)
 export PRODHA_SYSTEM_TESTS = 1
 
-.PHONY: demo demo-sites demo-nodeos test check test-all test-released test-runbooks sanitize-thread sanitize-address simulate soak replay bugs bugs-units fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
+.PHONY: demo demo-sites demo-nodeos test check test-all test-released test-runbooks sanitize-thread sanitize-address simulate soak replay bugs bugs-units bugs-real fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
 
 demo: packages
 	$(SWIFT) build --product prodha
@@ -103,6 +103,10 @@ bugs: packages
 # Those of what stands around the core, by the unit tests.
 bugs-units: test-packages
 	python3 Tests/Simulation/Bugs/find.py --units --swift $(SWIFT)
+
+# Those of the guarantees, by the random tests beside real nodeos. It needs the build of `make test`.
+bugs-real: packages
+	python3 Tests/Simulation/Bugs/find.py --real --swift $(SWIFT)
 
 # Bytes from outside: make fuzz SECONDS=3600 TARGETS="blocks gate-stream"
 fuzz: packages

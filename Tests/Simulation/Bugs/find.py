@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """Plants the deliberate bugs of a list and checks that each is found: those of bugs.txt by the scenarios or the simulator,
-those of units.txt by the unit tests of their layer.
+those of units.txt by the unit tests of their layer. Those of guarantees.txt must be found by what outside nodes and clients
+see: in the simulator's random runs, and with --real in the random tests beside real nodeos.
 
 All of a list go into one copy of the sources, which is built once; PRODHA_BUG says which one a run has. Each is a
 change of the very line that `prodha run` executes: where that line is not there any more, exactly once, this script fails.
 
-usage: find.py [--units] [--in PATH...] [--seeds N] [--swift COMMAND] [NAME...]
+usage: find.py [--units | --real] [--in PATH...] [--seeds N] [--swift COMMAND] [NAME...]
        find.py --check      only whether all lines are there
 """
 import argparse
@@ -14,6 +15,7 @@ import concurrent.futures
 import glob
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -29,6 +31,12 @@ NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.
 LONGEST = 3600
 FIRST_SEEDS = 20
+LISTS = BUGS, UNITS, GUARANTEES = "bugs.txt", "units.txt", "guarantees.txt"
+# The checkers of a run with a survivor that use only what is seen outside. A run on a chain has an option for that.
+SURVIVOR_AUDIENCE = ("confirmed is in the chain", "no rival of a published block")
+# The random tests beside real nodeos, and the bugs that only the second can show.
+REAL_SOLE, REAL_OTHERS = "RandomFaultTests/aSoleProducersChain", "RandomFaultTests/aChainWithOtherProducers"
+NEED_OTHERS = ("chain-height-is-proof", "chain-altered-copy-is-taken")
 MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
 SWITCH = """import Glibc
 
@@ -38,8 +46,11 @@ let plantedBug = getenv("PRODHA_BUG").flatMap { Int(String(cString: $0)) } ?? 0
 
 
 class Bug:
-    def __init__(self, number, name, meaning, file, line):
+    def __init__(self, number, name, meaning, file, line, source):
         self.number, self.name, self.meaning, self.file, self.line = number, name, meaning, file, line
+        self.is_for_outside = source == GUARANTEES
+        # The beginning of a name can ask for another kind of run.
+        self.kind = [f"--{kind}" for kind in ("regions", "survivor", "chain") if name.startswith(f"{kind}-")]
         marks = MARK.findall(line)
         if len(marks) != 1:
             sys.exit(f"{name}: its line must have one <<<right => wrong>>>")
@@ -60,18 +71,19 @@ class Bug:
         return f"{before}{self.value()}{after}"
 
 
-def read_bugs(name):
+def read_bugs(*names):
     bugs = []
-    with open(os.path.join(ROOT, "Tests/Simulation/Bugs", name)) as file:
-        blocks = file.read().split("\n\n")
-    for block in blocks:
-        lines = [line for line in block.split("\n") if line and not line.startswith("#")]
-        if not lines:
-            continue
-        if len(lines) != 3 or ": " not in lines[0]:
-            sys.exit(f"{name}: not a name, a file and a line:\n{block}")
-        title, meaning = lines[0].split(": ", 1)
-        bugs.append(Bug(len(bugs) + 1, title, meaning, lines[1], lines[2]))
+    for name in names:
+        with open(os.path.join(ROOT, "Tests/Simulation/Bugs", name)) as file:
+            blocks = file.read().split("\n\n")
+        for block in blocks:
+            lines = [line for line in block.split("\n") if line and not line.startswith("#")]
+            if not lines:
+                continue
+            if len(lines) != 3 or ": " not in lines[0]:
+                sys.exit(f"{name}: not a name, a file and a line:\n{block}")
+            title, meaning = lines[0].split(": ", 1)
+            bugs.append(Bug(len(bugs) + 1, title, meaning, lines[1], lines[2], name))
     return bugs
 
 
@@ -157,8 +169,8 @@ def build(swift, tree, arguments, environment={}):
         sys.exit("\n".join((errors or [done.stdout]) + ["the planted copy does not build"]))
 
 
-def run(program, number, arguments):
-    environment = dict(os.environ, PRODHA_BUG=str(number), PRODHA_SYSTEM_TESTS="1", SWIFT_BACKTRACE="enable=no")
+def run(program, number, arguments, **more):
+    environment = dict(os.environ, PRODHA_BUG=str(number), PRODHA_SYSTEM_TESTS="1", SWIFT_BACKTRACE="enable=no", **more)
     done = subprocess.run([program] + arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           errors="replace", env=environment, timeout=LONGEST,
                           stdin=subprocess.DEVNULL)
@@ -167,9 +179,9 @@ def run(program, number, arguments):
 
 def hunt(soak, bug, seeds):
     """By what it was found: scenarios, and the first seed with what that broke. None: it was not."""
-    scenarios = []
-    # The beginning of a bug's name can ask for another kind of run. Of those, only a chain has written plans.
-    kind = [f"--{name}" for name in ("regions", "survivor", "chain") if bug.name.startswith(f"{name}-")]
+    scenarios, kind = [], bug.kind
+    if bug.is_for_outside and kind == ["--chain"]:
+        kind = kind + ["--outside"]
     for file in [] if kind else sorted(glob.glob(os.path.join(ROOT, "Tests/Simulation/Scenarios/*.txt"))):
         if run(soak, bug.number, ["play", file])[0] != 0:
             scenarios.append(os.path.basename(file)[:-4])
@@ -178,7 +190,8 @@ def hunt(soak, bug, seeds):
         return run(soak, bug.number, ["run", "--first", str(first), "--seeds", str(last - first + 1), "--threads", "1",
                                       "--quiet"] + kind)
 
-    # Most bugs show in the first few seeds. What a scenario or a moment finds need not be found by chance, too.
+    # Most bugs show in the first few seeds. Only a chain has written plans. What a scenario or a moment finds need not be
+    # found by chance, too.
     code, output = run_seeds(1, min(seeds, FIRST_SEEDS))
     if code == 0 and kind == ["--chain"]:
         scenarios = re.findall(r"^moment ([\w-]+):", run(soak, bug.number, ["moments"])[1], re.M)
@@ -194,6 +207,8 @@ def hunt(soak, bug, seeds):
             seed, broken = int(trapped.group(1)), "an invariant of the core"
         else:
             broken = output.strip().split("\n")[-1]
+    if bug.is_for_outside and kind == ["--survivor"] and broken not in SURVIVOR_AUDIENCE:
+        seed = None
     return bug, scenarios, seed, broken
 
 
@@ -262,21 +277,58 @@ def test(bugs, tree, options):
     return missed
 
 
+def run_beside_nodeos(bugs, tree, options):
+    """The same, by the random tests beside real nodeos, one at a time. Only the peers have the bug."""
+    build(options.swift, tree, ["--product", "prodha"])
+    bundle = os.path.join(ROOT, ".build/debug/prodhaPackageTests.xctest")
+    if not os.path.exists(bundle):
+        sys.exit("build the tests first: make test")
+
+    def test_with(number, name):
+        # The tests pass on only a few variables.
+        program = os.path.join(PLACE, f"prodha-with-bug-{number}")
+        with open(program, "w") as file:
+            file.write(f'#!/bin/sh\nPRODHA_BUG={number} exec {shlex.quote(os.path.join(PLACE, "build/debug/prodha"))} "$@"\n')
+        os.chmod(program, 0o755)
+        return run(bundle, 0, ["--testing-library", "swift-testing", "--no-parallel", "--filter", name], PRODHA_BINARY=program)
+
+    tests = {bug: REAL_OTHERS if bug.name in NEED_OTHERS else REAL_SOLE for bug in bugs}
+    for name in sorted(set(tests.values())):
+        code, output = test_with(0, name)
+        if code != 0 or not re.search(r"Test \w+\(\) passed", output):
+            sys.exit(output + "\nthe planted copy does not pass with no bug switched on")
+    missed = []
+    for bug, name in tests.items():
+        issues = re.findall(r"recorded an issue at \S+ (.*)", test_with(bug.number, name)[1])
+        print(f"{bug.name:38} {issues[0][:200] if issues else 'no test'}", flush=True)
+        if not issues:
+            missed.append(bug)
+    return missed
+
+
 def main():
     parser = argparse.ArgumentParser()
-    parser.add_argument("--units", action="store_true", help="those of units.txt")
-    parser.add_argument("--check", action="store_true", help="only look whether the lines of both lists are there")
+    finder = parser.add_mutually_exclusive_group()
+    finder.add_argument("--units", action="store_true", help="those of units.txt")
+    finder.add_argument("--real", action="store_true", help="those of guarantees.txt, beside real nodeos")
+    parser.add_argument("--check", action="store_true", help="only look whether the lines of all lists are there")
     parser.add_argument("--in", action="append", default=[], dest="paths", metavar="PATH", help="only those below PATH")
     parser.add_argument("--seeds", type=int, default=2000, help="how many the simulator may take for each")
     parser.add_argument("--swift", default=os.environ.get("SWIFT", "swift"))
     parser.add_argument("names", nargs="*", help="only these")
     options = parser.parse_args()
     if options.check:
-        stale = {name: what for file in ("bugs.txt", "units.txt") for name, what in planted_files(read_bugs(file))[1].items()}
+        stale = {name: what for file in LISTS for name, what in planted_files(read_bugs(file))[1].items()}
         for name, what in stale.items():
             print(f"Tests/Simulation/Bugs: {name}: {what}")
         sys.exit(1 if stale else 0)
-    bugs = read_bugs("units.txt" if options.units else "bugs.txt")
+    if options.units:
+        bugs, folder, find = read_bugs(UNITS), "units", test
+    elif options.real:
+        bugs, folder, find = read_bugs(GUARANTEES), "real", run_beside_nodeos
+    else:
+        bugs = [bug for bug in read_bugs(BUGS, GUARANTEES) if bug.kind or not bug.is_for_outside]
+        folder, find = "core", simulate
     # Of the latest change: only what stands in its files, if it has any of them.
     changed = os.environ.get("PRODHA_CHANGED", "").split("\n")
     wanted = [bug for bug in bugs if (not options.names or bug.name in options.names)
@@ -284,13 +336,14 @@ def main():
     wanted = [bug for bug in wanted if bug.file in changed] or wanted
     if not wanted:
         sys.exit("there are no such bugs")
-    tree = os.path.join(PLACE, "units" if options.units else "core")
+    tree = os.path.join(PLACE, folder)
     plant(bugs, tree)
-    missed = (test if options.units else simulate)(wanted, tree, options)
+    missed = find(wanted, tree, options)
     for bug in missed:
         print(f"not found: {bug.name} ({bug.meaning})")
     print(f"{len(wanted) - len(missed)} passed, {len(missed)} failed")
     sys.exit(1 if missed else 0)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -3,9 +3,9 @@
 import Antelope
 import Guard
 import Simulation
-import Transactions
 
-/// What must hold on a chain, besides all that `Checkers` demands of the group.
+/// What must hold on a chain, besides all that `Checkers` demands of the group and `ChainAudience` of the guarantees. These
+/// checks look inside the peers, so they also see a mistake that had no effect outside.
 final class ChainCheckers {
     /// A fault or an operator's act explains changes of leader for so long.
     private static let aftermath = milliseconds(20_000)
@@ -15,10 +15,6 @@ final class ChainCheckers {
     private(set) var broken: (checker: String, facts: String)?
     private(set) var counts: [String: Int] = [:]
 
-    /// The group's blocks that have left a gate.
-    private var publicBySlot: [BlockTimestamp: Block] = [:]
-    private var publicByHeight: [UInt32: Block] = [:]
-    private var answers: [(transaction: Transaction, isCommitted: Bool)] = []
     private var elections: [Time] = []
     private var renewingHost: Int?
     private var lastElected: Int?
@@ -56,11 +52,7 @@ final class ChainCheckers {
     func leaves(_ message: P2PMessage, from host: Int) {
         switch message {
         case .block(let block) where block.isSignedByGate:
-            for other in [publicBySlot[block.slot], publicByHeight[block.number]] {
-                check(other ?? block === block, "one public block", "\(block) is public, and so is \(other ?? block)")
-            }
             check(block.isCommitted, "only committed blocks are public", "\(block) leaves peer \(host + 1)")
-            (publicBySlot[block.slot], publicByHeight[block.number]) = (block, block)
         case .vote(let vote) where vote.block.isSignedByGate:
             check(
                 vote.block.isCommitted, "only committed blocks are public",
@@ -130,42 +122,11 @@ final class ChainCheckers {
             "the reply to transaction \(transaction.number) rests on \(block)")
     }
 
-    func isConfirmed(_ transaction: Transaction) -> Bool { answers.contains { $0 === transaction && $1 } }
-
     func demands(_ holds: Bool, _ state: String, of transaction: Transaction) {
         count("transactions that had to be \(state)")
         check(
             holds, "transactions make progress",
             "transaction \(transaction.number) is not \(state) at \(timeline.time.inSeconds) s")
-    }
-
-    func answered(_ transaction: Transaction, _ answer: TransactionTracker.Answer) {
-        let name: String
-        switch answer {
-        case .committed: name = "committed"
-        case .expired: name = "expired"
-        // nodeos's refusal of a second request says nothing about the first.
-        case .nodeos where transaction.isRepeated: return count("transactions unknown")
-        // Clients wait for the commit, so this is an error of nodeos.
-        case .nodeos: name = "refused"
-        case .unknown, .overloaded, .tooCostly: return count("transactions unknown")
-        }
-        timeline.note { "transaction \(transaction.number) is answered as \(name)" }
-        count("transactions \(name)")
-        answers.append((transaction, name == "committed"))
-    }
-
-    /// Call this at the end of the run.
-    func checkAnswers(against chain: Chain) {
-        for (transaction, isCommitted) in answers {
-            // Among other producers the chain decides, and otherwise the log.
-            let block = chain.blocks(with: transaction).first {
-                plan.isSole ? $0.isCommitted : chain.network.head.descends(from: $0)
-            }
-            check(
-                isCommitted == (block != nil), isCommitted ? "committed stays committed" : "refused is never committed",
-                "transaction \(transaction.number) is in \(block?.description ?? "no block")")
-        }
     }
 
     // MARK: - The comparison with a plain producer

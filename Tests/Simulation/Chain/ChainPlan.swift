@@ -35,6 +35,8 @@ public struct ChainPlan: Sendable {
     public let seed: UInt64
     /// The comparison with a plain producer makes no exception.
     public var isStrict = false
+    /// Only `ChainAudience` can fail the run.
+    var isJudgedFromOutside = false
     var duration = milliseconds(82_500)
     var group: Plan
     var software: Software

@@ -67,11 +67,11 @@ extension ChainReport: CustomStringConvertible {
 
 extension Runner {
     /// Like `run`, for whole peers on a chain.
-    public func runChains(isStrict: Bool = false) -> (ChainReport, Violation?) {
+    public func runChains(isStrict: Bool = false, isJudgedFromOutside: Bool = false) -> (ChainReport, Violation?) {
         let isPrinted = ProcessInfo.processInfo.environment["PRODHA_TRACE"] == "1"
         return runEach(ChainReport(), +) { seed in
             var plan = ChainPlan(seed: seed)
-            plan.isStrict = isStrict
+            (plan.isStrict, plan.isJudgedFromOutside) = (isStrict, isJudgedFromOutside)
             return plan.run(isPrinted: isPrinted)
         }
     }
@@ -84,8 +84,8 @@ extension ChainPlan {
         let run = GuardedRun(self, isPrinted: isPrinted)
         defer { run.end() }
         run.run()
+        if run.broken == nil { run.audience.checkAnswers(networkHead: run.chain.network.head, hasOneBranch: isSole) }
         if run.broken == nil {
-            run.checkers.checkAnswers(against: run.chain)
             run.checkers.checkUnexpectedProducers(in: run.chain, peers: run.machines.compactMap { $0?.peer })
             run.checkers.checkInterlude(in: run.chain)
             run.checkers.compare(

@@ -5,6 +5,7 @@ import Guard
 import ProducerHA
 import Raft
 import Simulation
+import Transactions
 
 /// The run of a seed in which the group is the producer.
 final class GuardedRun: PeerProgram {
@@ -12,6 +13,7 @@ final class GuardedRun: PeerProgram {
     let timeline: Timeline
     let chain: Chain
     let checkers: ChainCheckers
+    var audience = ChainAudience()
     private let isPrinted: Bool
     private(set) lazy var group = SimulatedGroup(plan.group, program: self, on: timeline, isPrinted: isPrinted)
     /// By host; nil for a witness.
@@ -59,7 +61,9 @@ final class GuardedRun: PeerProgram {
         giveOutFinalizerKeys()
     }
 
-    var broken: (checker: String, facts: String)? { group.broken ?? checkers.broken }
+    var broken: (checker: String, facts: String)? {
+        audience.broken ?? (plan.isJudgedFromOutside ? nil : group.broken ?? checkers.broken)
+    }
 
     func run() {
         chain.begin()
@@ -114,6 +118,23 @@ final class GuardedRun: PeerProgram {
         transactions.append(transaction)
         transactionsByBody[transaction.body] = transaction
         return transaction
+    }
+
+    func tellClient(of transaction: Transaction, _ answer: TransactionTracker.Answer) {
+        let name: String
+        let final: ChainAudience.Answer
+        switch answer {
+        case .committed(let found, _): (name, final) = ("committed", .committed(in: found.block.id))
+        case .expired: (name, final) = ("expired", .inNoBlock)
+        // nodeos's refusal of a second request says nothing about the first.
+        case .nodeos where transaction.isRepeated: return checkers.count("transactions unknown")
+        // Clients wait for the commit, so this is an error of nodeos.
+        case .nodeos: (name, final) = ("refused", .inNoBlock)
+        case .unknown, .overloaded, .tooCostly: return checkers.count("transactions unknown")
+        }
+        timeline.note { "transaction \(transaction.number) is answered as \(name)" }
+        checkers.count("transactions \(name)")
+        audience.hear(final, about: transaction)
     }
 
     /// - Parameter peer: nil for all.

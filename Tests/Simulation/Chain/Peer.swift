@@ -182,7 +182,7 @@ final class Peer {
         guard let head = status.head.flatMap(run.chain.block),
             nodeosGuard.mayShow(head.id, madeBy: status.headProducer, at: status.headTime, facts)
         else { return }
-        run.checkers.isShown(head, by: host)
+        show(head)
     }
 
     /// Somebody reads nodeos's highest block through the API.
@@ -194,9 +194,14 @@ final class Peer {
             guard peer.nodeosGuard.mayShowChain(of: info, unappliedProducer: producer, peer.facts) else { return }
             peer.machine.read(\.highestShownBlock) { peer, block in
                 guard let block, peer.nodeosGuard.mayAnswer(read, peer.facts) else { return }
-                peer.run.checkers.isShown(block, by: peer.host)
+                peer.show(block)
             }
         }
+    }
+
+    private func show(_ block: Block) {
+        run.audience.see(block, .shown)
+        run.checkers.isShown(block, by: host)
     }
 
     // MARK: - Actions

@@ -130,7 +130,7 @@ extension Peer {
                 send(transaction, to: leader.value - 1) { $0.track(.outcome(attempt, $1)) }
             case .answer(let ticket, let answer):
                 let transaction = run.transactions[Int(ticket)]
-                run.checkers.answered(transaction, answer)
+                run.tellClient(of: transaction, answer)
                 transaction.onAnswer.take()?(self, answer)
                 if case .committed = answer { run.perhapsRepeat(transaction) }
             case .ended, .resent: break
@@ -179,6 +179,7 @@ extension Peer {
                 peer.release(PendingReply(reply, since: since, revealsTrace: !transaction.isQueued)) {
                     [unowned run = peer.run] in
                     if case .answered = $0, !transaction.isQueued {
+                        run.audience.see(head, .reply)
                         run.checkers.reveals(replyTo: transaction, executedOn: head)
                     }
                     done($0)

@@ -35,7 +35,7 @@ extension GuardedRun {
             checkers.demands(chain.branch(of: chain.network.head, contains: transaction), "in a block", of: transaction)
             guard chain.branch(of: chain.network.root, contains: transaction) else { return }
             timeline.after(Self.stepTime) { [self] in
-                if isOwed() { checkers.demands(checkers.isConfirmed(transaction), "confirmed", of: transaction) }
+                if isOwed() { checkers.demands(audience.isConfirmed(transaction), "confirmed", of: transaction) }
             }
         }
     }

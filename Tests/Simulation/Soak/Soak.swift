@@ -31,6 +31,7 @@ struct Run: ParsableCommand {
     @Flag(help: "A group loses its quorum, one peer goes on alone, and the others return.") var survivor = false
     @Flag(help: "Whole peers on a chain, compared with a plain producer.") var chain = false
     @Flag(help: "With --chain: make no exception in the comparison with a plain producer.") var strict = false
+    @Flag(help: "With --chain: check only what outside nodes and clients see.") var outside = false
     @Flag(help: "Go on after a broken promise, and print one line for each.") var keepGoing = false
 
     private static let batch = 250
@@ -38,7 +39,7 @@ struct Run: ParsableCommand {
     func run() throws {
         if chain {
             try run(ChainReport(), +, \.runs, \.simulatedSeconds, ChainReport.shortfalls) {
-                $0.runChains(isStrict: strict)
+                $0.runChains(isStrict: strict, isJudgedFromOutside: outside)
             }
         } else if survivor {
             try run(SurvivorReport(), +, \.runs, \.simulatedSeconds, SurvivorReport.shortfalls) { $0.runSurvivors() }

@@ -13,6 +13,14 @@ final class Promises: Sendable {
     /// The number of clients for each peer.
     static let clients = 6
 
+    enum Setting {
+        case soleProducer
+        /// Peers lack old blocks, and end their processes in order to rejoin.
+        case survivors
+        /// An answer waits until its block is irreversible, and that block need not be in the log.
+        case otherProducers
+    }
+
     private struct State {
         /// The block of each transaction that was reported as committed, by transaction ID.
         var committed: [String: (number: Int, blockID: String)] = [:]
@@ -28,17 +36,28 @@ final class Promises: Sendable {
     }
 
     private let machines: [Machine]
-    /// Then peers lack old blocks, and end their processes in order to rejoin.
-    private let hasSurvivors: Bool
+    private let setting: Setting
     private let state = Mutex(State())
 
-    init(_ machines: [Machine], hasSurvivors: Bool) { (self.machines, self.hasSurvivors) = (machines, hasSurvivors) }
+    init(_ machines: [Machine], in setting: Setting) { (self.machines, self.setting) = (machines, setting) }
 
-    var kept: Int { state.withLock { $0.committed.count } }
+    private var kept: Int { state.withLock { $0.committed.count } }
 
-    func stop() { state.withLock { $0.stops = true } }
+    /// Runs `test` while the clients submit transactions, and then compares their answers with the blocks of `outside`.
+    func check(against outside: Nodeos, after test: () async throws -> Void) async throws {
+        let bound = setting == .otherProducers ? RivalChain.patience : Bound.outcome
+        try await alongside(run, stop: stop) {
+            try await eventually("transactions are committed", within: bound) { kept > 20 }
+            try await test()
+            let before = kept
+            try await eventually("transactions are committed again", within: bound) { kept > before + 20 }
+        }
+        try await compare(with: outside, upTo: try await endOfLifetimes(at: outside, within: bound))
+    }
 
-    func run() async throws {
+    private func stop() { state.withLock { $0.stops = true } }
+
+    private func run() async throws {
         try await withThrowingTaskGroup { group in
             for machine in machines {
                 for _ in 0..<Self.clients { group.addTask { await self.client(of: machine) } }
@@ -69,11 +88,12 @@ final class Promises: Sendable {
     private func handIn(_ transaction: JSON, at peer: Peer) async throws {
         let id = try NewAccount.id(transaction)
         let start = ContinuousClock.now
-        let timeout = [1000, 4000, 20_000].randomElement() ?? 1000
+        let timeout = [1000, 4000, setting == .otherProducers ? 40_000 : 20_000].randomElement() ?? 1000
         let response: Response
         do {
             response = try await peer.post(
-                "/v1/chain/send_transaction?timeout_ms=\(timeout)", transaction, within: .seconds(25))
+                "/v1/chain/send_transaction?timeout_ms=\(timeout)", transaction,
+                within: .milliseconds(timeout) + Bound.call)
         } catch {
             // The peer may have received the transaction, unless the connection was refused.
             state.withLock { state in
@@ -92,6 +112,7 @@ final class Promises: Sendable {
                 state.committed[id] = (number, block)
                 state.latencies.append(took)
             }
+            guard setting != .otherProducers else { return }
             // The peer reported the block, so its log must have it. The call throws if the peer was killed meanwhile.
             let log = try await peer.get("/v1/prodha/block?id=\(block)")
             if log.status != 200 { violate("\(id): block \(number) is not in peer \(peer.id)'s log: \(log)") }
@@ -115,25 +136,31 @@ final class Promises: Sendable {
 
     /// A peer that ends answers its clients first.
     private func hasJustEnded(_ peer: Peer) -> Bool {
-        hasSurvivors
+        setting == .survivors
             && peer.log.split(separator: "\n").suffix(100).contains { $0.contains("starts again without data") }
     }
 
     private func violate(_ text: String) { state.withLock { $0.violation = Violation(description: text) } }
 
-    /// Compares all answers with the chain. The clients must have stopped.
-    func check(_ chain: GuardedChain) async throws {
-        // Wait until the last transaction has expired.
+    /// Waits for an irreversible block that comes after the last transaction's expiration, and returns its number. The
+    /// clients must have stopped.
+    private func endOfLifetimes(at outside: Nodeos, within bound: Duration) async throws -> Int {
         try await Task.sleep(for: .seconds(Self.lifetime + 1))
-        try await chain.advances()
+        let end = try await outside.head().number + 2
+        try await eventually("block \(end) is irreversible", within: bound) {
+            try await outside.info()["last_irreversible_block_num"]?.int ?? 0 > end + 1
+        }
+        return end
+    }
+
+    private func compare(with outside: Nodeos, upTo head: Int) async throws {
         let (committed, open, refused, violation) = state.withLock {
             ($0.committed, $0.open, $0.refused, $0.violation)
         }
         if let violation { throw violation }
         var places: [String: [Int]] = [:]
-        let head = try await chain.outside.head().number
         for number in 1...head {
-            let block = try await chain.outside.ask("/v1/chain/get_block", ["block_num_or_id": .string("\(number)")])
+            let block = try await outside.ask("/v1/chain/get_block", ["block_num_or_id": .string("\(number)")])
             let blockID = try #require(block["id"]?.string)
             for receipt in block["transactions"]?.array ?? [] {
                 guard let id = receipt["trx.id"]?.string else { continue }
@@ -152,7 +179,7 @@ final class Promises: Sendable {
         for (id, why) in refused where places[id] != nil {
             throw Violation(description: "\(id): refused, and is in \(places[id] ?? []): \(why)")
         }
-        for id in open { try await tell(id, isInChain: places[id] != nil, chain) }
+        for id in open { try await tell(id, place: places[id]?.first) }
         let states = state.withLock { $0.latencies.sorted() }
         print(
             """
@@ -163,15 +190,21 @@ final class Promises: Sendable {
     }
 
     /// Checks what every peer reports about a transaction whose outcome was unknown.
-    private func tell(_ id: String, isInChain: Bool, _ chain: GuardedChain) async throws {
-        for machine in chain.machines where machine.peer.runs {
+    private func tell(_ id: String, place: Int?) async throws {
+        let (isInChain, hasAllBlocks) = (place != nil, setting == .soleProducer)
+        for machine in machines where machine.peer.runs {
             let document = try await machine.peer.get("/v1/prodha/transaction?id=\(id)").document()
             let reportedState = document["state"]?.string
-            let allowed = isInChain ? ["committed"] + (hasSurvivors ? ["unknown"] : []) : ["expired", "unknown"]
+            let allowed = isInChain ? ["committed"] + (hasAllBlocks ? [] : ["unknown"]) : ["expired", "unknown"]
             guard let reportedState, allowed.contains(reportedState) else {
                 throw Violation(description: "peer \(machine.peer.id), in the chain \(isInChain): \(document)")
             }
-            if !isInChain, !hasSurvivors {
+            if let place, let from = document["not_in_blocks.from"]?.int, let to = document["not_in_blocks.to"]?.int,
+                from <= place, place <= to
+            {
+                throw Violation(description: "peer \(machine.peer.id), in block \(place): \(document)")
+            }
+            if !isInChain, hasAllBlocks {
                 // The peer must report that it searched from the start of the chain.
                 guard document["not_in_blocks.from"]?.int ?? 99 <= 2, document["not_in_blocks.to"]?.int ?? 0 > 2 else {
                     throw Violation(description: "peer \(machine.peer.id) does not say where it looked: \(document)")
@@ -183,18 +216,11 @@ final class Promises: Sendable {
 
 /// Runs `test` on a guarded chain while clients submit transactions, and then checks the answers that they got.
 func withPromises(
-    _ settings: GroupSettings = GroupSettings(), hasSurvivors: Bool = false,
+    _ settings: GroupSettings = GroupSettings(), in setting: Promises.Setting = .soleProducer,
     environment: (Peer) -> [String: String] = { _ in [:] }, prepare: (GuardedChain) async throws -> Void = { _ in },
     _ test: (GuardedChain) async throws -> Void
 ) async throws {
     try await withGuardedChain(settings, environment: environment, prepare: prepare) { chain in
-        let promises = Promises(chain.machines, hasSurvivors: hasSurvivors)
-        try await alongside(promises.run, stop: promises.stop) {
-            try await eventually("transactions are committed") { promises.kept > 20 }
-            try await test(chain)
-            let kept = promises.kept
-            try await eventually("transactions are committed again") { promises.kept > kept + 20 }
-        }
-        try await promises.check(chain)
+        try await Promises(chain.machines, in: setting).check(against: chain.outside) { try await test(chain) }
     }
 }

@@ -10,32 +10,114 @@ import struct Raft.SplitMix64
 @testable import Harness
 
 extension Guarded {
-    /// Faults of all kinds at once. Clients wait at every peer, and nodeos answers with errors. In each round the leader's gate
-    /// has a backlog, the leader is cut off with a block, and a stranger sends false copies.
+    /// Faults of all kinds at once. Clients wait at every peer, nodeos answers with errors, and some names of other nodes
+    /// never resolve. The checks use only what outside nodes and clients see.
+    ///
+    /// `PRODHA_SEED` chooses other rounds. It does not repeat the errors or the peers' reactions.
     @Suite struct RandomFaultTests {
-        /// `PRODHA_SEED` chooses other rounds. It does not repeat the errors or the peers' reactions.
-        @Test func outsideNodesAndClientsSeeOneChain() async throws {
-            let seed = ProcessInfo.processInfo.environment["PRODHA_SEED"].flatMap(UInt64.init) ?? 1
-            let (relay, errors) = (try Relay(), ErrorProxies(oneIn: 10))
-            defer {
-                relay.stop()
-                errors.stop()
-            }
-            var network: Network?
-            func prepare(_ chain: GuardedChain) throws {
-                network = try Network(chain.cluster, through: relay)
-                try errors.insert(into: chain)
-            }
-            try await withPromises(.longLease, hasSurvivors: true, prepare: prepare) { chain in
-                var run = RandomFaults(chain: chain, network: try #require(network), random: SplitMix64(seed: seed))
+        private let seed = ProcessInfo.processInfo.environment["PRODHA_SEED"].flatMap(UInt64.init) ?? 1
+
+        /// In each round the leader's gate has a backlog, the leader is cut off with a block, and a stranger sends false
+        /// copies. After some, all peers are flooded.
+        @Test func aSoleProducersChainHasNoRivalAndNoWrongAnswer() async throws {
+            let faults = try LastingFaults()
+            defer { faults.stop() }
+            try await withPromises(
+                .longLease, in: .survivors, environment: DeadNames.environment, prepare: faults.insert
+            ) { chain in
+                var run = RandomFaults(chain: chain, network: try faults.network, random: SplitMix64(seed: seed))
                 for _ in 0..<longRounds {
                     for ending in RandomFaults.Ending.allCases.shuffled(using: &run.random) {
                         try await run.play(ending)
                     }
                 }
-                try await errors.allHaveCome()
+                try await faults.errors.allHaveCome()
+                try await DeadNames.haveHung(in: chain)
             }
         }
+
+        @Test func aChainWithOtherProducersHasNoRivalAndNoWrongAnswer() async throws {
+            let faults = try LastingFaults()
+            defer { faults.stop() }
+            func prepare(_ group: GuardedChain) throws {
+                try faults.insert(into: group)
+                for peer in group.cluster.peers { try peer.edit { $0["leadership_expiry_ms"] = 1400 } }
+            }
+            try await RivalChain.run(environment: DeadNames.environment, prepare: prepare) { chain in
+                try await chain.elect([RivalChain.name, "eosio"])
+                var run = RandomRivalFaults(chain: chain, network: try faults.network, random: SplitMix64(seed: seed))
+                try await Promises(chain.machines, in: .otherProducers).check(against: chain.rival) {
+                    for _ in 0..<longRounds {
+                        for fault in RandomRivalFaults.Fault.allCases.shuffled(using: &run.random) {
+                            try await run.play(fault)
+                        }
+                    }
+                }
+                try await DeadNames.haveHung(in: chain.group)
+            }
+        }
+    }
+}
+
+/// What stands between the peers, their nodeos and the name service for a whole run.
+private final class LastingFaults {
+    let errors = ErrorProxies(oneIn: 10)
+    private let relay: Relay
+    private var inserted: Network?
+
+    init() throws { relay = try Relay() }
+
+    var network: Network { get throws { try #require(inserted) } }
+
+    func insert(into chain: GuardedChain) throws {
+        inserted = try Network(chain.cluster, through: relay)
+        try errors.insert(into: chain)
+        try DeadNames.insert(into: chain)
+    }
+
+    func stop() {
+        relay.stop()
+        errors.stop()
+    }
+}
+
+private struct RandomRivalFaults {
+    enum Fault: CaseIterable {
+        case abandonedBlock
+        /// A stranger is nearer to the rival than one follower is.
+        case alteredCopies
+        case flood
+    }
+
+    let chain: RivalChain
+    let network: Network
+    var random: SplitMix64
+
+    mutating func play(_ fault: Fault) async throws {
+        print("random faults: \(fault)")
+        switch fault {
+        case .abandonedBlock: try await chain.abandonBlockBehindBacklog(by: network)
+        case .alteredCopies: try await sendAlteredCopiesFirst()
+        case .flood: try await Flood.during(at: chain.group.cluster.peers) { try await chain.rivalBuildsOnNewBlock() }
+        }
+        try await chain.groupMakesATurn()
+    }
+
+    private mutating func sendAlteredCopiesFirst() async throws {
+        let machine = chain.group.others(than: try await chain.group.producer()).shuffled(using: &random)[0]
+        var sent: [(Alteration, [String: Int])] = []
+        chain.cutOff([machine])
+        for alteration in Alteration.allCases.shuffled(using: &random) {
+            // The peer reads the group's own blocks from the log.
+            try await eventually("the rival has some slots left", within: RivalChain.patience) {
+                let info = try await chain.rival.info()
+                let slot = try Heights.slot(try #require(info["head_block_time"]?.string))
+                return info["head_block_producer"]?.string == RivalChain.name && slot % 12 < 8
+            }
+            sent.append((alteration, try await chain.sendCopies(alteration, to: machine)))
+        }
+        try chain.relay.restore()
+        for (alteration, found) in sent { try await machine.findsTransactions(found, despite: alteration) }
     }
 }
 
@@ -75,6 +157,8 @@ private struct RandomFaults {
         }
         try await chain.settles()
         try await check(links)
+        guard ending == .leaderReturns || Int.random(in: 0..<4, using: &random) == 0 else { return }
+        try await Flood.during(at: chain.cluster.peers) { [chain] in try await chain.advances(by: 10) }
     }
 
     /// Each gate gets its nodeos's head without the signature, and the chain's head with other contents.

@@ -33,7 +33,8 @@ struct RivalChain {
 
     /// Runs `test` while the group is still the only producer in the schedule, and the rival follows it.
     static func run(
-        isGuardingAll: Bool = false, sharesKey: Bool = false, prepare more: (GuardedChain) throws -> Void = { _ in },
+        isGuardingAll: Bool = false, sharesKey: Bool = false,
+        environment: (Peer) -> [String: String] = { _ in [:] }, prepare more: (GuardedChain) throws -> Void = { _ in },
         _ test: (RivalChain) async throws -> Void
     ) async throws {
         let relay = try Relay()
@@ -49,7 +50,7 @@ struct RivalChain {
         }
         var settings = GroupSettings.calm
         settings.hasGaps = true
-        try await withGuardedChain(settings, mayFork: true, prepare: prepare) { group in
+        try await withGuardedChain(settings, mayFork: true, environment: environment, prepare: prepare) { group in
             defer { rival.killNow() }
             let chain = RivalChain(group: group, rival: rival, relay: relay, sharesKey: sharesKey)
             try await settingUp { try await chain.startRival() }

@@ -1,0 +1,40 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Foundation
+
+@testable import Harness
+
+/// Callers without a token, whose transactions of 2 kB inflate to a megabyte of empty extensions.
+enum Flood {
+    private static let callersForEachPeer = 100
+    private static let pause = Duration.milliseconds(500)
+
+    private static let request: [UInt8] = {
+        let packed =
+            "78daedc1210100000803b097a0bf230bb1d038026c4b8ee90a" + String(repeating: "00", count: 1014) + "3c2c1a730184"
+        let body =
+            #"{"signatures":["none"],"compression":"zlib","packed_context_free_data":"","packed_trx":"\#(packed)"}"#
+        let head = "POST /v1/chain/send_transaction HTTP/1.1\r\nhost: localhost\r\ncontent-length: \(body.utf8.count)"
+        return Array("\(head)\r\n\r\n\(body)".utf8)
+    }()
+
+    /// Sends them to every peer, wave after wave, while `body` runs.
+    static func during(at peers: [Peer], _ body: () async throws -> Void) async throws {
+        let stops = Harness.Guarded(false)
+        let ports = peers.flatMap { repeatElement($0.apiPort, count: callersForEachPeer) }
+        try await alongside {
+            while !stops.withLock({ $0 }) { try await offload { try sendWave(to: ports) } }
+        } stop: {
+            stops.withLock { $0 = true }
+        } _: {
+            try await body()
+        }
+    }
+
+    private static func sendWave(to ports: [Int]) throws {
+        let deadline = ContinuousClock.now + Bound.call
+        let callers = try ports.map { try Socket(port: $0, deadline: deadline) }
+        for caller in callers { try caller.send(request, deadline: deadline) }
+        withExtendedLifetime(callers) { Thread.sleep(forTimeInterval: pause / .seconds(1)) }
+    }
+}
