@@ -44,18 +44,15 @@ struct ChainSamples {
 
     mutating func forget(before slot: UInt32) { blocks.removeFirst(blocks.lastIndex { $0.slot < slot } ?? 0) }
 
-    /// Slots seem empty before this head, but it may be the end of another branch, which has blocks in them.
-    mutating func forgetIfGap(before new: Block) {
-        guard let head, head.mayPrecede(new), new.number - head.number < new.slot - head.slot else { return }
-        blocks = []
-    }
-
-    /// The head is in the producer's own turn, and the other producers may never have got the blocks that nodeos has shown of it.
-    /// They count only as long as each slot up to the new head has a block.
-    mutating func forgetOpenTurn(unlessContinuedBy new: Block) {
-        guard let head, head != new, !blocks.contains(head) else { return }
-        let isContinued = head.mayPrecede(new) && new.number - head.number == new.slot - head.slot
-        if !isContinued { blocks.removeAll { $0.slot >= TurnRecord.start(of: head.slot) } }
+    /// Among other producers, a new head may be the end of another branch, even if the heights and slots fit. Call this
+    /// before `saw`.
+    mutating func forgetOtherBranch(before new: Block, isPublic: Bool) {
+        guard let head, head != new else { return }
+        // The old head is in the producer's own turn, which the other producers may never have got.
+        if !blocks.contains(head) { blocks.removeAll { $0.slot >= TurnRecord.start(of: head.slot) } }
+        // An own turn that began on an old block becomes the head only when it has overtaken the previous producer's branch.
+        // Slots then seem empty in which it has blocks.
+        if !isPublic, head.mayPrecede(new), new.number - head.number < new.slot - head.slot { blocks = [] }
     }
 
     func finding(at slot: UInt32) -> Finding {

@@ -283,9 +283,7 @@ package struct SlotLedger: Sendable {
     mutating func saw(head: BlockID, slot: UInt32, isOwn: Bool) {
         chain.forget(before: next ?? slot)
         let (block, isPublic) = (ChainSamples.Block(number: head.blockNumber, slot: slot), !isOwn || head == lastBlock)
-        // A turn that began on an old block becomes the head only when it has overtaken the previous producer's branch.
-        if !isPublic, duty.round.contains(false) { chain.forgetIfGap(before: block) }
-        if duty.round.contains(false) { chain.forgetOpenTurn(unlessContinuedBy: block) }
+        if duty.round.contains(false) { chain.forgetOtherBranch(before: block, isPublic: isPublic) }
         chain.saw(head: block, isPublic: isPublic)
     }
 

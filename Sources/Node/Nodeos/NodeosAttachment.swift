@@ -26,7 +26,7 @@ final class NodeosAttachment {
     private(set) var signing: SigningServer?
     private(set) var p2p: P2PGateHandle?
     let proofWaiters = ProofWaiters()
-    /// One for each link at most.
+    /// One for each link that has brought a block during this deferral, also if the link has ended since.
     let deferredBlocks = Waiters<Void>()
     let halt: DebugHalt?
 

@@ -122,6 +122,17 @@ import Testing
         #expect(rig.counts.values.reduce(0, +) == 12)
     }
 
+    /// nodeos has missed a whole turn before its own, so the heights and slots of both branches fit together.
+    @Test func aBranchOfEqualLengthDoesNotContinueAnOwnTurn() {
+        var rig = Rig()
+        rig.chain = Array(1...35) + Array(48...59)
+        rig.wait(until: 35, .partial)
+        rig.wait(until: 60, .partial, step: 25)
+        rig.chain = Array(1...47) + Array(60...83)
+        rig.wait(until: 83, .partial, step: 23)
+        #expect(rig.counts.values.reduce(0, +) == 12)
+    }
+
     @Test func aFollowerThatIsBehindJudgesNothing() {
         var rig = Rig()
         rig.wait(until: 110, .behind)
