@@ -19,6 +19,9 @@ from fast_compiler import HUGE_PAGES
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / ".build"
+# A linker takes only those files of a library that something refers to. This module has a file that only a cast at run time
+# needs, and peers cannot accept a link without it. So all of its files become one.
+LINKED_WHOLE = "NIOPosix"
 
 
 def environment(swift):
@@ -35,7 +38,7 @@ def environment(swift):
     sources = {path.name: path for path in BUILD.glob("checkouts/*/Sources/*")}
     objects = {name: sorted(str(path) for path in (debug / f"{name}.build").rglob("*.o")) for name in sorted(sources)}
     objects = {name: paths for name, paths in objects.items() if paths}
-    if "NIOCore" not in objects or not (debug / "Modules/NIOCore.swiftmodule").exists():
+    if LINKED_WHOLE not in objects or not (debug / "Modules/NIOCore.swiftmodule").exists():
         print(f"prebuilt.py: {debug} has another layout than expected, so the packages are compiled again", file=sys.stderr)
         return os.environ
     every = [path for paths in objects.values() for path in paths]
@@ -62,9 +65,12 @@ def make(place, debug, objects, every):
         module = debug / f"Modules/{name}.swiftmodule"
         if module.exists():
             (work / module.name).symlink_to(module)
-    (work / "objects").write_text("\n".join(f'"{path}"' for path in every))
+    whole = work / f"{LINKED_WHOLE}.o"
+    subprocess.run(["ld", "-r", "-o", str(whole)] + objects[LINKED_WHOLE], check=True)
+    members = [whole.name] + [path for path in every if path not in objects[LINKED_WHOLE]]
+    (work / "objects").write_text("\n".join(f'"{path}"' for path in members))
     # Thin: it names the objects and does not copy them.
-    subprocess.run(["ar", "rcsT", str(work / "libprebuilt.a"), f"@{work / 'objects'}"], check=True)
+    subprocess.run(["ar", "rcsT", "libprebuilt.a", "@objects"], cwd=work, check=True)
     try:
         work.rename(place)
     except OSError:
