@@ -1,13 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Foundation
-
 @testable import Harness
 
 /// Callers without a token, whose transactions of 2 kB inflate to a megabyte of empty extensions.
 enum Flood {
     private static let callersForEachPeer = 100
-    private static let pause = Duration.milliseconds(500)
+    private static let requestsOfEachCaller = 10
 
     private static let request: [UInt8] = {
         let packed =
@@ -18,23 +16,15 @@ enum Flood {
         return Array("\(head)\r\n\r\n\(body)".utf8)
     }()
 
-    /// Sends them to every peer, wave after wave, while `body` runs.
+    /// Sends them to every peer. The callers stay connected while `body` runs, because a peer drops the requests of one that
+    /// has left.
     static func during(at peers: [Peer], _ body: () async throws -> Void) async throws {
-        let stops = Harness.Guarded(false)
         let ports = peers.flatMap { repeatElement($0.apiPort, count: callersForEachPeer) }
-        try await alongside {
-            while !stops.withLock({ $0 }) { try await offload { try sendWave(to: ports) } }
-        } stop: {
-            stops.withLock { $0 = true }
-        } _: {
-            try await body()
-        }
-    }
-
-    private static func sendWave(to ports: [Int]) throws {
+        let requests = Array(repeatElement(request, count: requestsOfEachCaller).joined())
         let deadline = ContinuousClock.now + Bound.call
         let callers = try ports.map { try Socket(port: $0, deadline: deadline) }
-        for caller in callers { try caller.send(request, deadline: deadline) }
-        withExtendedLifetime(callers) { Thread.sleep(forTimeInterval: pause / .seconds(1)) }
+        defer { withExtendedLifetime(callers) {} }
+        for caller in callers { try caller.send(requests, deadline: deadline) }
+        try await body()
     }
 }
