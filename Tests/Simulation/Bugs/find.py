@@ -32,11 +32,20 @@ NEVER = "NodeosAcceptance|P2PNodeos"
 LONGEST = 3600
 FIRST_SEEDS = 20
 LISTS = BUGS, UNITS, GUARANTEES = "bugs.txt", "units.txt", "guarantees.txt"
-# The checkers of a run with a survivor that use only what is seen outside. A run on a chain has an option for that.
-SURVIVOR_AUDIENCE = ("confirmed is in the chain", "no rival of a published block")
-# The random tests beside real nodeos, and the bugs that only the second can show.
-REAL_SOLE, REAL_OTHERS = "RandomFaultTests/aSoleProducersChain", "RandomFaultTests/aChainWithOtherProducers"
-NEED_OTHERS = ("chain-height-is-proof", "chain-altered-copy-is-taken")
+# The simulator's checkers that use only what is seen outside.
+AUDIENCE = ("one public block", "refused is never committed", "committed stays committed", "confirmed is in the chain",
+            "no rival of a published block")
+# The random tests beside real nodeos.
+SOLE, AMONG_OTHERS = "RandomFaultTests/aSoleProducersChain", "RandomFaultTests/aChainWithOtherProducers"
+# For each bug of guarantees.txt: its test, and what that must report. Any other failure may be the machine's.
+SYMPTOMS = {
+    "chain-height-is-proof": (AMONG_OTHERS, r"own\.count|own\.isSubset"),
+    "chain-altered-copy-is-taken": (AMONG_OTHERS, r"isRight|refused, and is in"),
+    "chain-busy-is-a-refusal": (SOLE, r"broken promise: (429|503) "),
+    "survivor-confirms-its-abandoned-block": (SOLE, r"lacks a confirmed block|promised in"),
+    "bodies-are-read-on-the-loop": (SOLE, r"broken promise: a flood"),
+    "one-look-up-at-a-time": (SOLE, r"transactions are committed:|set-up timed out"),
+}
 MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
 SWITCH = """import Glibc
 
@@ -207,7 +216,7 @@ def hunt(soak, bug, seeds):
             seed, broken = int(trapped.group(1)), "an invariant of the core"
         else:
             broken = output.strip().split("\n")[-1]
-    if bug.is_for_outside and kind == ["--survivor"] and broken not in SURVIVOR_AUDIENCE:
+    if bug.is_for_outside and broken not in AUDIENCE:
         seed = None
     return bug, scenarios, seed, broken
 
@@ -292,16 +301,17 @@ def run_beside_nodeos(bugs, tree, options):
         os.chmod(program, 0o755)
         return run(bundle, 0, ["--testing-library", "swift-testing", "--no-parallel", "--filter", name], PRODHA_BINARY=program)
 
-    tests = {bug: REAL_OTHERS if bug.name in NEED_OTHERS else REAL_SOLE for bug in bugs}
-    for name in sorted(set(tests.values())):
+    for name in sorted({SYMPTOMS[bug.name][0] for bug in bugs}):
         code, output = test_with(0, name)
         if code != 0 or not re.search(r"Test \w+\(\) passed", output):
             sys.exit(output + "\nthe planted copy does not pass with no bug switched on")
     missed = []
-    for bug, name in tests.items():
+    for bug in bugs:
+        name, symptom = SYMPTOMS[bug.name]
         issues = re.findall(r"recorded an issue at \S+ (.*)", test_with(bug.number, name)[1])
-        print(f"{bug.name:38} {issues[0][:200] if issues else 'no test'}", flush=True)
-        if not issues:
+        expected = [issue for issue in issues if re.search(symptom, issue)]
+        print(f"{bug.name:38} {(expected or issues or ['no test'])[0][:200]}", flush=True)
+        if not expected:
             missed.append(bug)
     return missed
 

@@ -4,7 +4,7 @@ import Foundation
 
 @testable import Harness
 
-/// Gives each peer names of other nodes whose look-ups never end, and lets it reach its nodeos and its peers by name.
+/// Gives each peer names of other nodes whose look-ups never end, and lets it reach its nodeos and the other nodes by name.
 ///
 /// glibc opens the file in `HOSTALIASES` before it asks a name server for a name without a dot (hostname(7)). That file is
 /// a pipe that nobody writes to. `localhost` comes from /etc/hosts, and does not get so far.

@@ -9,7 +9,9 @@ import enum Lab.PlainHTTP
 
 /// Stands between each peer and its nodeos, and answers some transactions with an error, before or after their effect.
 final class ErrorProxies {
-    private static let all = Set(ErrorAnswer.ambiguous.flatMap(Fault.both))
+    /// nodeos raises a refusal only before the effect.
+    private static let all = Set(
+        ErrorAnswer.ambiguous.flatMap(Fault.both) + ErrorAnswer.refusals.map { Fault(error: $0, isAfterEffect: false) })
 
     private let rarity: Int
     private let unused = Harness.Guarded(all)

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Testing
+
 @testable import Harness
 
 /// Callers without a token, whose transactions of 2 kB inflate to a megabyte of empty extensions.
@@ -16,9 +18,25 @@ enum Flood {
         return Array("\(head)\r\n\r\n\(body)".utf8)
     }()
 
+    /// A busy machine can cause an election by itself, but not in each of three floods.
+    /// - Parameter waitForBlocks: how long a flood lasts.
+    static func costsNoElection(in chain: GuardedChain, _ waitForBlocks: () async throws -> Void) async throws {
+        func term() async throws -> Int? { try await chain.producer().peer.status()["raft.term"]?.int }
+        for _ in 0..<3 {
+            let before = try #require(try await term())
+            do {
+                try await during(at: chain.cluster.peers, waitForBlocks)
+                if try await term() == before { return }
+            } catch let error as TimedOut {
+                throw Violation(description: "a flood has stopped the group: \(error)")
+            }
+        }
+        throw Violation(description: "a flood has cost an election, three times in a row")
+    }
+
     /// Sends them to every peer. The callers stay connected while `body` runs, because a peer drops the requests of one that
     /// has left.
-    static func during(at peers: [Peer], _ body: () async throws -> Void) async throws {
+    private static func during(at peers: [Peer], _ body: () async throws -> Void) async throws {
         let ports = peers.flatMap { repeatElement($0.apiPort, count: callersForEachPeer) }
         let requests = Array(repeatElement(request, count: requestsOfEachCaller).joined())
         let deadline = ContinuousClock.now + Bound.call

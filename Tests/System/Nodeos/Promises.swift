@@ -129,7 +129,7 @@ final class Promises: Sendable {
             _ = state.withLock { $0.open.insert(id) }
         // A number in `error.code` would make it a refusal.
         case 503 where response.json?["error.code"]?.int == nil: _ = state.withLock { $0.open.insert(id) }
-        case 500: state.withLock { $0.refused[id] = response.text }
+        case 400, 401, 500: state.withLock { $0.refused[id] = response.text }
         default: violate("\(response)")
         }
     }

@@ -11,14 +11,14 @@ import struct Raft.SplitMix64
 
 extension Guarded {
     /// Faults of all kinds at once. Clients wait at every peer, nodeos answers with errors, and some names of other nodes
-    /// never resolve. The checks use only what outside nodes and clients see.
+    /// never resolve. Rivals and wrong answers are judged by what outside nodes and clients see.
     ///
     /// `PRODHA_SEED` chooses other rounds. It does not repeat the errors or the peers' reactions.
     @Suite struct RandomFaultTests {
         private let seed = ProcessInfo.processInfo.environment["PRODHA_SEED"].flatMap(UInt64.init) ?? 1
 
-        /// In each round the leader's gate has a backlog, the leader is cut off with a block, and a stranger sends false
-        /// copies. After some, all peers are flooded.
+        /// In each round the leader's gate has a backlog, the leader is cut off with a block for which a client waits,
+        /// and a stranger sends false copies. After some, all peers are flooded.
         @Test func aSoleProducersChainHasNoRivalAndNoWrongAnswer() async throws {
             let faults = try LastingFaults()
             defer { faults.stop() }
@@ -98,7 +98,8 @@ private struct RandomRivalFaults {
         switch fault {
         case .abandonedBlock: try await chain.abandonBlockBehindBacklog(by: network)
         case .alteredCopies: try await sendAlteredCopiesFirst()
-        case .flood: try await Flood.during(at: chain.group.cluster.peers) { try await chain.rivalBuildsOnNewBlock() }
+        case .flood:
+            try await Flood.costsNoElection(in: chain.group) { [chain] in try await chain.rivalBuildsOnNewBlock() }
         }
         try await chain.groupMakesATurn()
     }
@@ -137,28 +138,36 @@ private struct RandomFaults {
 
     mutating func play(_ ending: Ending) async throws {
         print("random faults: \(ending)")
-        let leader = try await chain.producer()
-        let others = chain.others(than: leader).shuffled(using: &random)
-        let links = [try await leader.watch(), try await others[0].watch()]
+        let first = try await chain.producer()
+        let links = [try await first.watch(), try await chain.others(than: first).shuffled(using: &random)[0].watch()]
         defer { for link in links { link.stop() } }
         links[0].set(isSlow: true)
-        try await leader.fillLinks()
+        try await first.fillLinks()
         try await chain.advances(by: .random(in: 2...5, using: &random))
-        if ending == .leaderSurvives { for other in others { other.send(SIGSTOP, to: .prodha) } }
-        network.separate([leader.peer], by: .drop)
-        try await eventually("the leader steps down") { try await leader.peer.leaderID() < 0 }
-        // The survivor's nodeos needs two blocks to leave its own: see Documentation/survivor.md.
-        if ending != .leaderSurvives { try await chain.advances(by: .random(in: 3...6, using: &random)) }
+        let stranded = try await chain.strandLeader(by: network)
+        let answer = Harness.Guarded<Response?>(nil)
+        Task { if let response = try? await stranded.client.value { answer.withLock { $0 = response } } }
+        defer { stranded.client.cancel() }
+        let others = chain.others(than: stranded.survivor).shuffled(using: &random)
+        if ending != .leaderSurvives {
+            for other in others { other.send(SIGCONT, to: .prodha) }
+            // The survivor's nodeos needs two blocks to leave its own: see Documentation/survivor.md.
+            try await chain.advances(by: .random(in: 3...6, using: &random))
+        }
         try await sendFalseCopies()
-        switch ending {
-        case .leaderReturns: try network.join()
-        case .leaderSurvives, .replacedLeaderSurvives: try await letSurvive(leader)
-        case .followerSurvives: try await letSurvive(others[0])
+        if ending == .leaderReturns {
+            try network.join()
+        } else {
+            let survivor = ending == .followerSurvives ? others[0] : stranded.survivor
+            try await letSurvive(survivor)
+            try await check(answer.withLock { $0 })
+            try await rebuildGroup(around: survivor)
         }
         try await chain.settles()
+        try await check(answer.withLock { $0 })
         try await check(links)
         guard ending == .leaderReturns || Int.random(in: 0..<4, using: &random) == 0 else { return }
-        try await Flood.during(at: chain.cluster.peers) { [chain] in try await chain.advances(by: 10) }
+        try await Flood.costsNoElection(in: chain) { [chain] in try await chain.advances(by: 10) }
     }
 
     /// Each gate gets its nodeos's head without the signature, and the chain's head with other contents.
@@ -175,8 +184,7 @@ private struct RandomFaults {
     }
 
     private mutating func letSurvive(_ survivor: Machine) async throws {
-        let lost = chain.others(than: survivor).shuffled(using: &random)
-        for machine in lost { try await machine.kill(.prodha) }
+        for machine in chain.others(than: survivor) { try await machine.kill(.prodha) }
         try network.join()
         try await survivor.peer.survive()
         if Int.random(in: 0..<3, using: &random) == 0 {
@@ -184,14 +192,25 @@ private struct RandomFaults {
             try await survivor.restart(.prodha)
         }
         try await sendFalseCopies()
+    }
+
+    private mutating func rebuildGroup(around survivor: Machine) async throws {
         try await chain.activate(at: survivor.peer)
-        for machine in lost {
+        for machine in chain.others(than: survivor).shuffled(using: &random) {
             try await machine.restart(.prodha)
             try await eventually("peer \(machine.peer.id) rejoins") {
                 try await machine.peer.post("/v1/prodha/rejoin", ["id": .int(machine.peer.id)]).status == 200
             }
         }
         try await chain.cluster.allVote()
+    }
+
+    /// If the stranded client has been told a block, the outside node's chain has that block.
+    private func check(_ answer: Response?) async throws {
+        guard let number = answer?.json?["block_num"]?.int else { return }
+        let kept = try await value("the chain has a confirmed block") { try await chain.outside.id(at: number) }
+        guard kept != answer?.json?["block_id"]?.string else { return }
+        throw Violation(description: "the chain lacks a confirmed block of height \(number)")
     }
 
     /// Whatever a link was sent or told of is in the outside node's chain.

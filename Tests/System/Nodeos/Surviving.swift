@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Foundation
+
 @testable import Harness
 
 // The steps of `prodha survive`, one by one, so that a test can act between them.
@@ -22,7 +24,43 @@ extension Peer {
     }
 }
 
+/// A leader that is cut off with an uncommitted block, and a client that waits there for a transaction in that block.
+struct Stranded {
+    var survivor: Machine
+    var block: (number: Int, id: String)
+    var client: Task<Response, any Error>
+}
+
 extension GuardedChain {
+    /// Stops the followers, and repeats that until the leader's uncommitted block has the client's transaction.
+    func strandLeader(by network: Network) async throws -> Stranded {
+        try await value("the leader abandons a block with the client's transaction", within: .seconds(180)) {
+            let leader = try await producer()
+            let transaction = try NewAccount.transaction(try await leader.nodeos.info(), lifetime: 600)
+            for other in others(than: leader) { other.send(SIGSTOP, to: .prodha) }
+            network.separate([leader.peer], by: .drop)
+            let client = Task {
+                try await leader.peer.post(
+                    "/v1/chain/send_transaction?timeout_ms=90000", transaction, within: .seconds(100))
+            }
+            try await eventually("the leader steps down") { try await leader.peer.leaderID() < 0 }
+            let (head, status) = (try await leader.nodeos.head(), try await leader.peer.status())
+            let block = try await leader.nodeos.ask("/v1/chain/get_block", ["block_num_or_id": .string(head.id)])
+            let ids = block["transactions"]?.array?.compactMap { $0["trx.id"]?.string } ?? []
+            let isInLog = status["raft.last_index"]?.int ?? 0 > status["raft.commit_index"]?.int ?? 0
+            if isInLog, head.number > status["production.head.block_num"]?.int ?? 0,
+                ids.contains(try NewAccount.id(transaction))
+            {
+                return Stranded(survivor: leader, block: head, client: client)
+            }
+            client.cancel()
+            try network.join()
+            for other in others(than: leader) { other.send(SIGCONT, to: .prodha) }
+            try await advances()
+            return nil
+        }
+    }
+
     func activate(at peer: Peer) async throws {
         try await eventually("the region is activated", within: .seconds(60)) {
             let arguments = ["activate", "--force", "--yes", "--config", peer.configurationFile.path]

@@ -8,41 +8,6 @@ import Testing
 extension Guarded {
     /// The survivor's last block is uncommitted, and a client waits for a transaction in it.
     @Suite struct SurvivorClientTests {
-        private struct Stranded {
-            var survivor: Machine
-            var block: (number: Int, id: String)
-            var client: Task<Response, any Error>
-        }
-
-        /// Stops the followers, and repeats that until the leader's uncommitted block has the client's transaction.
-        private func strand(_ chain: GuardedChain, _ network: Network) async throws -> Stranded {
-            try await value("the leader abandons a block with the client's transaction", within: .seconds(180)) {
-                let leader = try await chain.producer()
-                let transaction = try NewAccount.transaction(try await leader.nodeos.info(), lifetime: 600)
-                for other in chain.others(than: leader) { other.send(SIGSTOP, to: .prodha) }
-                network.separate([leader.peer], by: .drop)
-                let client = Task {
-                    try await leader.peer.post(
-                        "/v1/chain/send_transaction?timeout_ms=90000", transaction, within: .seconds(100))
-                }
-                try await eventually("the leader steps down") { try await leader.peer.leaderID() < 0 }
-                let (head, status) = (try await leader.nodeos.head(), try await leader.peer.status())
-                let block = try await leader.nodeos.ask("/v1/chain/get_block", ["block_num_or_id": .string(head.id)])
-                let ids = block["transactions"]?.array?.compactMap { $0["trx.id"]?.string } ?? []
-                let isInLog = status["raft.last_index"]?.int ?? 0 > status["raft.commit_index"]?.int ?? 0
-                if isInLog, head.number > status["production.head.block_num"]?.int ?? 0,
-                    ids.contains(try NewAccount.id(transaction))
-                {
-                    return Stranded(survivor: leader, block: head, client: client)
-                }
-                client.cancel()
-                try network.join()
-                for other in chain.others(than: leader) { other.send(SIGCONT, to: .prodha) }
-                try await chain.advances()
-                return nil
-            }
-        }
-
         private func withStrandedClient(
             othersGoOn: Bool, _ test: (GuardedChain, Stranded) async throws -> Void
         ) async throws {
@@ -51,7 +16,7 @@ extension Guarded {
             var network: Network?
             func prepare(_ chain: GuardedChain) throws { network = try Network(chain.cluster, through: relay) }
             try await withGuardedChain(.longLease, mayFork: true, prepare: prepare) { chain in
-                let stranded = try await strand(chain, try #require(network))
+                let stranded = try await chain.strandLeader(by: try #require(network))
                 defer { stranded.client.cancel() }
                 let others = chain.others(than: stranded.survivor)
                 if othersGoOn {
