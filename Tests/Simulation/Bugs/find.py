@@ -44,7 +44,7 @@ SYMPTOMS = {
     "chain-busy-is-a-refusal": (SOLE, r"broken promise: (429|503) "),
     "survivor-confirms-its-abandoned-block": (SOLE, r"lacks a confirmed block|promised in"),
     "bodies-are-read-on-the-loop": (SOLE, r"broken promise: a flood"),
-    "one-look-up-at-a-time": (SOLE, r"transactions are committed:|set-up timed out"),
+    "one-look-up-at-a-time": (SOLE, r"transactions are committed:"),
 }
 MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
 SWITCH = """import Glibc

@@ -28,7 +28,7 @@ final class Promises: Sendable {
         var open: Set<String> = []
         /// The transactions that nodeos refused or that expired, each with the reason.
         var refused: [String: String] = [:]
-        /// An answer that broke a guarantee.
+        /// The first answer that broke a guarantee.
         var violation: Violation?
         var unanswered = 0
         var latencies: [Duration] = []
@@ -64,6 +64,7 @@ final class Promises: Sendable {
             }
             try await group.waitForAll()
         }
+        if let violation = state.withLock({ $0.violation }) { throw violation }
     }
 
     private func client(of machine: Machine) async {
@@ -140,7 +141,9 @@ final class Promises: Sendable {
             && peer.log.split(separator: "\n").suffix(100).contains { $0.contains("starts again without data") }
     }
 
-    private func violate(_ text: String) { state.withLock { $0.violation = Violation(description: text) } }
+    private func violate(_ text: String) {
+        state.withLock { $0.violation = $0.violation ?? Violation(description: text) }
+    }
 
     /// Waits for an irreversible block that comes after the last transaction's expiration, and returns its number. The
     /// clients must have stopped.
@@ -154,10 +157,7 @@ final class Promises: Sendable {
     }
 
     private func compare(with outside: Nodeos, upTo head: Int) async throws {
-        let (committed, open, refused, violation) = state.withLock {
-            ($0.committed, $0.open, $0.refused, $0.violation)
-        }
-        if let violation { throw violation }
+        let (committed, open, refused) = state.withLock { ($0.committed, $0.open, $0.refused) }
         var places: [String: [Int]] = [:]
         for number in 1...head {
             let block = try await outside.ask("/v1/chain/get_block", ["block_num_or_id": .string("\(number)")])

@@ -17,8 +17,9 @@ extension Guarded {
     @Suite struct RandomFaultTests {
         private let seed = ProcessInfo.processInfo.environment["PRODHA_SEED"].flatMap(UInt64.init) ?? 1
 
-        /// In each round the leader's gate has a backlog, the leader is cut off with a block for which a client waits,
-        /// and a stranger sends false copies. After some, all peers are flooded.
+        /// In each round a leader's gate gets a backlog, a leader is cut off with a block for which a client waits, and a
+        /// stranger sends false copies. The two leaders are the same unless the first cut strands no client. After some
+        /// rounds, all peers are flooded.
         @Test func aSoleProducersChainHasNoRivalAndNoWrongAnswer() async throws {
             let faults = try LastingFaults()
             defer { faults.stop() }
