@@ -19,9 +19,6 @@ from fast_compiler import HUGE_PAGES
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / ".build"
-# A linker takes only those files of a library that something refers to. This module has a file that only a cast at run time
-# needs, and peers cannot accept a link without it. So all of its files become one.
-LINKED_WHOLE = "NIOPosix"
 
 
 def environment(swift):
@@ -38,15 +35,15 @@ def environment(swift):
     sources = {path.name: path for path in BUILD.glob("checkouts/*/Sources/*")}
     objects = {name: sorted(str(path) for path in (debug / f"{name}.build").rglob("*.o")) for name in sorted(sources)}
     objects = {name: paths for name, paths in objects.items() if paths}
-    if LINKED_WHOLE not in objects or not (debug / "Modules/NIOCore.swiftmodule").exists():
+    if "NIOCore" not in objects or not (debug / "Modules/NIOCore.swiftmodule").exists():
         print(f"prebuilt.py: {debug} has another layout than expected, so the packages are compiled again", file=sys.stderr)
         return os.environ
     every = [path for paths in objects.values() for path in paths]
-    # Named by what is in it, so that other packages lead to another build.
-    state = hashlib.sha256("".join(f"{path} {os.stat(path).st_mtime_ns}\n" for path in every).encode())
+    # Named by what is in it and by this script, so that a change of either leads to another build.
+    state = hashlib.sha256("".join(f"{path} {os.stat(path).st_mtime_ns}\n" for path in [__file__, *every]).encode())
     place = BUILD / f"prebuilt-{state.hexdigest()[:12]}"
     if not place.exists():
-        make(place, debug, objects, every)
+        make(place, debug, objects)
     flags = [str(place / "libprebuilt.a"), "-I", str(place)]
     for name in objects:
         headers = sources[name] / "include"
@@ -58,16 +55,20 @@ def environment(swift):
     return dict(os.environ, PRODHA_PREBUILT="\n".join(flags), **HUGE_PAGES)
 
 
-def make(place, debug, objects, every):
+def make(place, debug, objects):
     """A library and a folder of modules, complete or not there: several builds may want it at the same time."""
     work = pathlib.Path(tempfile.mkdtemp(prefix="prebuilt-new-", dir=BUILD))
-    for name in objects:
+    members = []
+    for name, paths in objects.items():
         module = debug / f"Modules/{name}.swiftmodule"
-        if module.exists():
-            (work / module.name).symlink_to(module)
-    whole = work / f"{LINKED_WHOLE}.o"
-    subprocess.run(["ld", "-r", "-o", str(whole)] + objects[LINKED_WHOLE], check=True)
-    members = [whole.name] + [path for path in every if path not in objects[LINKED_WHOLE]]
+        if not module.exists():
+            members += paths
+            continue
+        (work / module.name).symlink_to(module)
+        # A linker takes only those files of a library that something refers to, but Swift looks conformances up at run time.
+        # So the files of a Swift module become one.
+        subprocess.run(["ld", "-r", "-o", f"{name}.o", *paths], cwd=work, check=True)
+        members.append(f"{name}.o")
     (work / "objects").write_text("\n".join(f'"{path}"' for path in members))
     # Thin: it names the objects and does not copy them.
     subprocess.run(["ar", "rcsT", "libprebuilt.a", "@objects"], cwd=work, check=True)
