@@ -112,9 +112,9 @@ private final class Stage {
         defer { stage.finish() }
         let silent = try (0..<4).map { _ in try stage.connect() }
         #expect(silent.map(\.isActive) == [true, false, true, true])
-        let trusted = try stage.connect(asking: "/trusted", trusted: true)
         let stranger = try stage.connect(asking: "/stranger")
         #expect(try stage.output(of: stranger).hasPrefix("HTTP/1.1 503 "))
+        let trusted = try stage.connect(asking: "/trusted", trusted: true)
         let oneTooMany = try stage.connect(asking: "/more", trusted: true)
         #expect(try stage.output(of: oneTooMany).hasPrefix("HTTP/1.1 503 "))
         for _ in 0..<4 { _ = try stage.connect() }

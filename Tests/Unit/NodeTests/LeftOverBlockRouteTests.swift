@@ -8,6 +8,7 @@ import Raft
 import Testing
 import Vocabulary
 
+@testable import Guard
 @testable import Node
 @testable import ProducerHA
 
@@ -95,5 +96,7 @@ import Vocabulary
         LogScan(group: rig.group, attachment: attachment, slots: slots).start()
         #expect(attachment.mayShow(rig.base, madeBy: nil, at: nil))
         #expect(attachment.mayShow(rig.last, madeBy: nil, at: nil) == (fate == .released))
+        // Being above the head hides it now, but the id would count once the head has passed that height.
+        #expect((attachment.nodeosGuard.committedIDs[101] == rig.last) == (fate == .released))
     }
 }

@@ -109,6 +109,14 @@ import Vocabulary
         #expect(trio.replicas[1].possibleSurvivors == (isBack ? [] : [PeerID(2)]))
     }
 
+    /// A follower whose process stood still has not found out yet whether its leader is there.
+    @Test func aPeerThatStillKnowsALeaderDoesNotGoOnAlone() throws {
+        let (trio, _) = try deserted()
+        #expect(trio.replicas[1].refusalOfSurvival(at: trio.now) == .hasQuorum)
+        trio.step(1, .tick)
+        #expect(trio.replicas[1].refusalOfSurvival(at: trio.now) == nil)
+    }
+
     /// It has not caught up, so it still counts as away.
     @Test func aPeerThatHasAnsweredALeaderWaitsAnewBeforeItGoesOnAlone() throws {
         let trio = try Trio.returned(listensToChain: false)

@@ -30,7 +30,7 @@ import Testing
             let stranger = try await RawClient(port: port)
             try await stranger.send(Array("GET / HTTP/1.1\r\n\r\n".utf8))
             try await eventually("the stranger is hung up on") { !stranger.isOpen }
-            let peer = try await RawClient(port: port, tls: try TLSIdentity(files(ofFirst: false)))
+            let peer = try await RawClient(port: port, tls: try TLSIdentity(files(ofFirst: false)), isCorked: true)
             let greeting = Greeting(
                 to: PeerID(1), settings: settings(2), softwareVersion: "raw", group: nil, emptyDisk: true,
                 lastIndex: 0, lastTerm: 0, session: 1)

@@ -213,10 +213,30 @@ final class RawClient: Sendable {
         }
     }
 
+    /// Lets the start of a TLS handshake pass, and holds its end back until a long message follows.
+    private final class Cork: ChannelOutboundHandler {
+        typealias OutboundIn = ByteBuffer
+        private static let longerThanAHandshake = 16 << 10
+        private var hasFlushed = false
+        private var written = 0
+
+        func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+            written += unwrapOutboundIn(data).readableBytes
+            context.write(data, promise: promise)
+        }
+
+        func flush(context: ChannelHandlerContext) {
+            guard !hasFlushed || written > Self.longerThanAHandshake else { return }
+            hasFlushed = written > 0
+            context.flush()
+        }
+    }
+
     private let channel: any Channel
     private let bytes: NIOLoopBoundBox<ByteBuffer>
 
-    init(port: Int, reads: Bool = true, tls: TLSIdentity? = nil) async throws {
+    /// - Parameter isCorked: the end of the TLS handshake goes in one write with a message of more than 16 KiB.
+    init(port: Int, reads: Bool = true, tls: TLSIdentity? = nil, isCorked: Bool = false) async throws {
         let eventLoop = MultiThreadedEventLoopGroup.singleton.next()
         let bytes = NIOLoopBoundBox.makeBoxSendingValue(ByteBuffer(), eventLoop: eventLoop)
         self.bytes = bytes
@@ -224,6 +244,7 @@ final class RawClient: Sendable {
             .channelOption(.autoRead, value: reads)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    if isCorked { try channel.pipeline.syncOperations.addHandler(Cork()) }
                     if let tls {
                         try channel.pipeline.syncOperations.addHandler(
                             NIOSSLClientHandler(context: tls.context, serverHostname: nil))
