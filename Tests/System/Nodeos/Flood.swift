@@ -24,14 +24,26 @@ enum Flood {
         func term() async throws -> Int? { try await chain.producer().peer.status()["raft.term"]?.int }
         for _ in 0..<3 {
             let before = try #require(try await term())
+            let overloads = try await overloads(in: chain)
             do {
                 try await during(at: chain.cluster.peers, waitForBlocks)
-                if try await term() == before { return }
+                guard try await term() == before else { continue }
+                let wasTooMuch = zip(try await self.overloads(in: chain), overloads).allSatisfy { $0 > $1 }
+                return #expect(wasTooMuch, "a peer had room for the whole flood, which therefore shows nothing")
             } catch let error as TimedOut {
                 throw Violation(description: "a flood has stopped the group: \(error)")
             }
         }
         throw Violation(description: "a flood has cost an election, three times in a row")
+    }
+
+    /// How many transactions each peer has had no room for.
+    private static func overloads(in chain: GuardedChain) async throws -> [Int] {
+        var counts: [Int] = []
+        for peer in chain.cluster.peers {
+            counts.append(try #require(try await peer.status()["transactions.overloaded"]?.int))
+        }
+        return counts
     }
 
     /// Sends them to every peer. The callers stay connected while `body` runs, because a peer drops the requests of one that

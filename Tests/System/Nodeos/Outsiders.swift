@@ -12,7 +12,7 @@ extension Machine {
     private static let (largeTransactions, largeSize) = (24, 400_000)
 
     /// nodeos relays blocks only to a node whose handshake named its head.
-    func watch() async throws -> LinkWatch {
+    private func watch() async throws -> LinkWatch {
         try await value("a link gets blocks") {
             let opening = try RawLink.handshake(try await self.nodeos.info(), version: 1216)
             let link = LinkWatch(port: self.gatePort, opening: opening)
@@ -24,7 +24,18 @@ extension Machine {
         }
     }
 
-    func fillLinks() async throws {
+    /// Links to this gate and to the other one's. The first reads slowly, and has a backlog.
+    func watchWithBacklog(beside other: Machine) async throws -> (slow: LinkWatch, fast: LinkWatch) {
+        let (slow, fast) = (try await watch(), try await other.watch())
+        slow.set(isSlow: true)
+        do { try await fillLinks() } catch {
+            for link in [slow, fast] { link.stop() }
+            throw error
+        }
+        return (slow, fast)
+    }
+
+    private func fillLinks() async throws {
         let tail = [UInt8](repeating: 0, count: Self.largeSize)
         for _ in 0..<Self.largeTransactions {
             try await eventually("nodeos takes a large transaction") {

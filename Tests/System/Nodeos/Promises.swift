@@ -130,7 +130,7 @@ final class Promises: Sendable {
             _ = state.withLock { $0.open.insert(id) }
         // A number in `error.code` would make it a refusal.
         case 503 where response.json?["error.code"]?.int == nil: _ = state.withLock { $0.open.insert(id) }
-        case 400, 401, 500: state.withLock { $0.refused[id] = response.text }
+        case _ where response.isRefusal: state.withLock { $0.refused[id] = response.text }
         default: violate("\(response)")
         }
     }
@@ -223,4 +223,9 @@ func withPromises(
     try await withGuardedChain(settings, environment: environment, prepare: prepare) { chain in
         try await Promises(chain.machines, in: setting).check(against: chain.outside) { try await test(chain) }
     }
+}
+
+extension Response {
+    /// Whether this answer to a transaction promises that no block has it.
+    var isRefusal: Bool { [400, 401, 500].contains(status) }
 }

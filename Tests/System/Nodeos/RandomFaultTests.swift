@@ -42,7 +42,9 @@ extension Guarded {
             defer { faults.stop() }
             func prepare(_ group: GuardedChain) throws {
                 try faults.insert(into: group)
-                for peer in group.cluster.peers { try peer.edit { $0["leadership_expiry_ms"] = 1400 } }
+                for peer in group.cluster.peers {
+                    try peer.edit { $0["leadership_expiry_ms"] = GroupSettings.longLeaseMilliseconds }
+                }
             }
             try await RivalChain.run(environment: DeadNames.environment, prepare: prepare) { chain in
                 try await chain.elect([RivalChain.name, "eosio"])
@@ -110,7 +112,7 @@ private struct RandomRivalFaults {
         var sent: [(Alteration, [String: Int])] = []
         chain.cutOff([machine])
         for alteration in Alteration.allCases.shuffled(using: &random) {
-            // The peer reads the group's own blocks from the log.
+            // The copies must be of the rival's blocks: the peer has the group's own in its log, and never needs a copy.
             try await eventually("the rival has some slots left", within: RivalChain.patience) {
                 let info = try await chain.rival.info()
                 let slot = try Heights.slot(try #require(info["head_block_time"]?.string))
@@ -140,10 +142,9 @@ private struct RandomFaults {
     mutating func play(_ ending: Ending) async throws {
         print("random faults: \(ending)")
         let first = try await chain.producer()
-        let links = [try await first.watch(), try await chain.others(than: first).shuffled(using: &random)[0].watch()]
-        defer { for link in links { link.stop() } }
-        links[0].set(isSlow: true)
-        try await first.fillLinks()
+        let (slow, fast) = try await first.watchWithBacklog(
+            beside: chain.others(than: first).shuffled(using: &random)[0])
+        defer { for link in [slow, fast] { link.stop() } }
         try await chain.advances(by: .random(in: 2...5, using: &random))
         let stranded = try await chain.strandLeader(by: network)
         let answer = Harness.Guarded<Response?>(nil)
@@ -166,7 +167,7 @@ private struct RandomFaults {
         }
         try await chain.settles()
         try await check(answer.withLock { $0 })
-        try await check(links)
+        try await check([slow, fast])
         guard ending == .leaderReturns || Int.random(in: 0..<4, using: &random) == 0 else { return }
         try await Flood.costsNoElection(in: chain) { [chain] in try await chain.advances(by: 10) }
     }
@@ -206,8 +207,10 @@ private struct RandomFaults {
         try await chain.cluster.allVote()
     }
 
-    /// If the stranded client has been told a block, the outside node's chain has that block.
+    /// The stranded client's transaction is in a signed block and expires much later, so nothing can prove a refusal. If the
+    /// client has been told a block, the outside node's chain has that block.
     private func check(_ answer: Response?) async throws {
+        if let answer, answer.isRefusal { throw Violation(description: "the stranded client is refused: \(answer)") }
         guard let number = answer?.json?["block_num"]?.int else { return }
         let kept = try await value("the chain has a confirmed block") { try await chain.outside.id(at: number) }
         guard kept != answer?.json?["block_id"]?.string else { return }

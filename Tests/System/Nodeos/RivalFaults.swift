@@ -19,10 +19,8 @@ extension RivalChain {
     func abandonBlockBehindBacklog(by network: Network) async throws {
         for _ in 0..<4 {
             let leader = try await group.producer()
-            let (slow, fast) = (try await leader.watch(), try await group.others(than: leader)[0].watch())
+            let (slow, fast) = try await leader.watchWithBacklog(beside: group.others(than: leader)[0])
             defer { for link in [slow, fast] { link.stop() } }
-            slow.set(isSlow: true)
-            try await leader.fillLinks()
             guard let height = try await abandonBlock(of: leader, by: network) else { continue }
             try await eventually("that height is irreversible", within: Self.patience) {
                 try await leader.nodeos.info()["last_irreversible_block_num"]?.int ?? 0 > height + 1

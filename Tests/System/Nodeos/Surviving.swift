@@ -7,12 +7,12 @@ import Foundation
 // The steps of `prodha survive`, one by one, so that a test can act between them.
 
 extension GroupSettings {
-    /// The lease is long enough for the leader to sign a block after it is cut off.
+    /// Long enough for the leader to sign a block after it is cut off.
+    static let longLeaseMilliseconds: JSON = 1400
     static let longLease = GroupSettings(keys: [
-        "leadership_expiry_ms": 1400, "election_timeout_lower_bound_ms": 1000,
+        "leadership_expiry_ms": longLeaseMilliseconds, "election_timeout_lower_bound_ms": 1000,
         "election_timeout_upper_bound_ms": 2000,
     ])
-
 }
 
 extension Peer {
