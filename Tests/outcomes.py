@@ -22,6 +22,8 @@ class Outcome:
     failures: dict[str, list[str]] = dataclasses.field(default_factory=dict)
     # The reason for each skipped test.
     skipped: dict[str, str] = dataclasses.field(default_factory=dict)
+    # How long each passed test took.
+    seconds: dict[str, float] = dataclasses.field(default_factory=dict)
     # None if the process crashed or was killed.
     closing: str | None = None
 
@@ -42,6 +44,7 @@ class Outcome:
                 outcome.skipped[name] = (skipped.text or "").strip() or "no reason was given"
             else:
                 outcome.passed += 1
+                outcome.seconds[name] = float(case.get("time", 0))
         return outcome
 
     @property

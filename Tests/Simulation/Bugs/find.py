@@ -14,38 +14,33 @@ import argparse
 import concurrent.futures
 import glob
 import os
+import pathlib
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 import sys
+import threading
 
 ROOT = os.path.abspath(os.path.join(__file__, "../../../.."))
+sys.path.insert(0, os.path.join(ROOT, "Tests"))
+from outcomes import Outcome  # noqa: E402
+
 PLACE = os.path.join(ROOT, ".build-planted")
 PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
-# Tests of a layer that take a minute with a bug that others find in seconds, and those that need a real nodeos.
-SLOW = {"Gate": "NodeosControl", "Guard": "NodeosControl"}
+# Tests that take longer run only if the quick ones do not find a bug, one at a time and the slowest last.
+QUICK_SECONDS = 0.2
 # Layers that the tests of other layers cover, too.
-TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Gate", "Node"], "Slots": ["Node"], "RegionRules": ["ProducerHA"]}
+TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Gate", "Node"], "Slots": ["Node"], "RegionRules": ["ProducerHA"],
+             "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks"], "Vocabulary": ["Operations"]}
+# Those that need a real nodeos.
 NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.
 LONGEST = 3600
 FIRST_SEEDS = 20
 LISTS = BUGS, UNITS, GUARANTEES = "bugs.txt", "units.txt", "guarantees.txt"
-# The simulator's checkers that use only what is seen outside.
-AUDIENCE = ("one public block", "refused is never committed", "committed stays committed", "confirmed is in the chain",
-            "no rival of a published block")
-# The random tests beside real nodeos.
-SOLE, AMONG_OTHERS = "RandomFaultTests/aSoleProducersChain", "RandomFaultTests/aChainWithOtherProducers"
-# For each bug of guarantees.txt: its test, and what that must report. Any other failure may be the machine's.
-SYMPTOMS = {
-    "chain-height-is-proof": (AMONG_OTHERS, r"own\.count|own\.isSubset"),
-    "chain-altered-copy-is-taken": (AMONG_OTHERS, r"isRight|refused, and is in"),
-    "chain-busy-is-a-refusal": (SOLE, r"broken promise: (429|503) "),
-    "survivor-confirms-its-abandoned-block": (SOLE, r"lacks a confirmed block|promised in"),
-    "bodies-are-read-on-the-loop": (SOLE, r"broken promise: a flood"),
-    "one-look-up-at-a-time": (SOLE, r"transactions are committed:"),
-}
+ISSUE = re.compile(r"Test (.+?) recorded an issue")
 MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
 SWITCH = """import Glibc
 
@@ -55,11 +50,16 @@ let plantedBug = getenv("PRODHA_BUG").flatMap { Int(String(cString: $0)) } ?? 0
 
 
 class Bug:
-    def __init__(self, number, name, meaning, file, line, source):
+    def __init__(self, number, name, meaning, file, line, symptoms):
         self.number, self.name, self.meaning, self.file, self.line = number, name, meaning, file, line
-        self.is_for_outside = source == GUARANTEES
         # The beginning of a name can ask for another kind of run.
         self.kind = [f"--{kind}" for kind in ("regions", "survivor", "chain") if name.startswith(f"{kind}-")]
+        # Only those of guarantees.txt have symptoms, as patterns.
+        self.is_for_outside = bool(symptoms)
+        self.checker = symptoms.pop("simulator", None)
+        if self.is_for_outside and (len(symptoms) != 1 or bool(self.checker) != bool(self.kind)):
+            sys.exit(f"{name}: it must have the symptom of one test, and the simulator's if its name asks for a kind of run")
+        self.test, self.symptom = next(iter(symptoms.items()), (None, None))
         marks = MARK.findall(line)
         if len(marks) != 1:
             sys.exit(f"{name}: its line must have one <<<right => wrong>>>")
@@ -89,10 +89,11 @@ def read_bugs(*names):
             lines = [line for line in block.split("\n") if line and not line.startswith("#")]
             if not lines:
                 continue
-            if len(lines) != 3 or ": " not in lines[0]:
-                sys.exit(f"{name}: not a name, a file and a line:\n{block}")
+            symptoms = lines[3:]
+            if len(lines) < 3 or bool(symptoms) != (name == GUARANTEES) or any(": " not in line for line in lines[:1] + symptoms):
+                sys.exit(f"{name}: not a name, a file and a line, with symptoms in {GUARANTEES} only:\n{block}")
             title, meaning = lines[0].split(": ", 1)
-            bugs.append(Bug(len(bugs) + 1, title, meaning, lines[1], lines[2], name))
+            bugs.append(Bug(len(bugs) + 1, title, meaning, lines[1], lines[2], dict(line.split(": ", 1) for line in symptoms)))
     return bugs
 
 
@@ -178,12 +179,29 @@ def build(swift, tree, arguments, environment={}):
         sys.exit("\n".join((errors or [done.stdout]) + ["the planted copy does not build"]))
 
 
-def run(program, number, arguments, **more):
+def run(program, number, arguments, until=None, **more):
+    """Its exit code and output. A line that matches `until` ends it."""
     environment = dict(os.environ, PRODHA_BUG=str(number), PRODHA_SYSTEM_TESTS="1", SWIFT_BACKTRACE="enable=no", **more)
-    done = subprocess.run([program] + arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          errors="replace", env=environment, timeout=LONGEST,
-                          stdin=subprocess.DEVNULL)
-    return done.returncode, done.stdout
+    lines = []
+    with subprocess.Popen([program] + arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          errors="replace", env=environment, stdin=subprocess.DEVNULL) as process:
+        limit = threading.Timer(LONGEST, process.kill)
+        limit.daemon = True
+        limit.start()
+        for line in process.stdout:
+            lines.append(line)
+            if until and until.search(line):
+                process.kill()
+                break
+    if limit.finished.is_set():
+        raise subprocess.TimeoutExpired(process.args, LONGEST)
+    limit.cancel()
+    return process.returncode, "".join(lines)
+
+
+def ending(code):
+    """A crash prints nothing, because backtraces are off."""
+    return signal.Signals(-code).name if code < 0 else f"exit code {code}"
 
 
 def hunt(soak, bug, seeds):
@@ -216,7 +234,7 @@ def hunt(soak, bug, seeds):
             seed, broken = int(trapped.group(1)), "an invariant of the core"
         else:
             broken = output.strip().split("\n")[-1]
-    if bug.is_for_outside and broken not in AUDIENCE:
+    if bug.is_for_outside and not re.fullmatch(bug.checker, broken):
         seed = None
     return bug, scenarios, seed, broken
 
@@ -235,7 +253,7 @@ def simulate(bugs, tree, options):
     for arguments in seeds, seeds + ["--regions"], seeds + ["--survivor"], seeds + ["--chain"], ["moments"]:
         code, output = run(soak, 0, arguments)
         if code != 0:
-            sys.exit(output + "\nthe planted copy fails with no bug switched on")
+            sys.exit(f"{output}\nthe planted copy fails with no bug switched on, with {ending(code)}")
     missed = []
     for bug, scenarios, seed, broken in each(bugs, lambda bug: hunt(soak, bug, options.seeds)):
         by_seed = f"seed {seed}: {broken}" if seed else "no seed"
@@ -252,35 +270,37 @@ def test(bugs, tree, options):
     build(options.swift, tree, ["--product", "prodhaPackageTests"], {"PRODHA_TEST_TARGETS": ",".join(targets)})
     bundle = os.path.join(PLACE, "build/debug/prodhaPackageTests.xctest")
 
-    def tests(number, names, without=NEVER):
-        return run(bundle, number, ["--testing-library", "swift-testing", "--no-parallel", "--filter", names,
-                                    "--skip", without])
+    def tests(number, names, without=(), more=(), until=None):
+        selection = ["--filter", names] + [word for name in (NEVER, *without) for word in ("--skip", name)]
+        return run(bundle, number, ["--testing-library", "swift-testing", "--no-parallel", *selection, *more], until)
 
-    code, output = tests(0, "^(" + "|".join(targets) + ")[.]")
+    report = pathlib.Path(PLACE, "without-bugs.xml")
+    code, output = tests(0, "^(" + "|".join(targets) + ")[.]", more=["--xunit-output", str(report)])
     if code != 0:
-        sys.exit(output + "\nthe planted copy fails with no bug switched on")
+        sys.exit(f"{output}\nthe planted copy fails with no bug switched on, with {ending(code)}")
+    seconds = Outcome.read(report, output).seconds
 
     def find(bug):
+        """The first test that fails."""
         layer = bug.file.split("/")[1]
         names = f"^({'|'.join(TESTED_IN.get(layer, [layer]))})Tests[.]"
-        attempts = [(names, NEVER)]
-        if layer in SLOW:
-            attempts = [(names, f"{NEVER}|{SLOW[layer]}"), (f"{names}.*{SLOW[layer]}", NEVER)]
-            if "Control" in bug.file:
-                attempts = [(f"{names}.*NodeosDecision", NEVER), *reversed(attempts)]
-        for attempt in attempts:
-            code, output = tests(bug.number, *attempt)
+        own = sorted((name for name in seconds if re.match(names, name)), key=seconds.get)
+        if not own:
+            sys.exit(f"{bug.name}: {layer} has no tests of its own, and no entry in TESTED_IN")
+        slow = [f"^{re.escape(name)}" for name in own if seconds[name] > QUICK_SECONDS]
+        for attempt in [(names, slow)] * (len(slow) < len(own)) + [(name,) for name in slow]:
+            code, output = tests(bug.number, *attempt, until=ISSUE)
+            if issue := ISSUE.search(output):
+                return bug, issue.group(1)
+            if code < 0:
+                return bug, f"{ending(code)} after: {output.strip().splitlines()[-1]}"
             if code != 0:
-                break
-        failed = re.findall(r"^\S+ Test (\w+)\(.*\).* failed after", output, re.M)
-        if code != 0 and not failed:
-            # It trapped.
-            failed = [(output.strip().split("\n") or ["?"])[-1]]
-        return bug, failed
+                sys.exit(f"{output}\n{bug.name}: the tests end with {ending(code)}, and name no issue")
+        return bug, None
 
     missed = []
     for bug, failed in each(bugs, find):
-        print(f"{bug.name:34} {', '.join(failed) or 'no test'}", flush=True)
+        print(f"{bug.name:34} {failed or 'no test'}", flush=True)
         if not failed:
             missed.append(bug)
     return missed
@@ -301,15 +321,14 @@ def run_beside_nodeos(bugs, tree, options):
         os.chmod(program, 0o755)
         return run(bundle, 0, ["--testing-library", "swift-testing", "--no-parallel", "--filter", name], PRODHA_BINARY=program)
 
-    for name in sorted({SYMPTOMS[bug.name][0] for bug in bugs}):
+    for name in sorted({bug.test for bug in bugs}):
         code, output = test_with(0, name)
         if code != 0 or not re.search(r"Test \w+\(\) passed", output):
             sys.exit(output + "\nthe planted copy does not pass with no bug switched on")
     missed = []
     for bug in bugs:
-        name, symptom = SYMPTOMS[bug.name]
-        issues = re.findall(r"recorded an issue at \S+ (.*)", test_with(bug.number, name)[1])
-        expected = [issue for issue in issues if re.search(symptom, issue)]
+        issues = re.findall(r"recorded an issue at \S+ (.*)", test_with(bug.number, bug.test)[1])
+        expected = [issue for issue in issues if re.search(bug.symptom, issue)]
         print(f"{bug.name:38} {(expected or issues or ['no test'])[0][:200]}", flush=True)
         if not expected:
             missed.append(bug)
