@@ -40,7 +40,8 @@ NEVER = "NodeosAcceptance|P2PNodeos"
 LONGEST = 3600
 FIRST_SEEDS = 20
 LISTS = BUGS, UNITS, GUARANTEES = "bugs.txt", "units.txt", "guarantees.txt"
-ISSUE = re.compile(r"Test (.+?) recorded an issue")
+ISSUE = re.compile(" recorded an issue")
+STARTED = re.compile(r"Test (?!case |run )(.+) started[.]$", re.M)
 MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
 SWITCH = """import Glibc
 
@@ -290,10 +291,9 @@ def test(bugs, tree, options):
         slow = [f"^{re.escape(name)}" for name in own if seconds[name] > QUICK_SECONDS]
         for attempt in [(names, slow)] * (len(slow) < len(own)) + [(name,) for name in slow]:
             code, output = tests(bug.number, *attempt, until=ISSUE)
-            if issue := ISSUE.search(output):
-                return bug, issue.group(1)
-            if code < 0:
-                return bug, f"{ending(code)} after: {output.strip().splitlines()[-1]}"
+            # An issue from another thread does not name its test.
+            if (code < 0 or ISSUE.search(output)) and (started := STARTED.findall(output)):
+                return bug, started[-1] + ("" if ISSUE.search(output) else f", with {ending(code)}")
             if code != 0:
                 sys.exit(f"{output}\n{bug.name}: the tests end with {ending(code)}, and name no issue")
         return bug, None

@@ -33,6 +33,14 @@ private func bash(_ script: String) throws -> String {
     @Test(arguments: ["/etc/nodeos/config.ini", "east-1.tar", "prodha@2", "10.0.0.1:9876", "a,b", "/home/josé/a_b"])
     func ordinaryValuesGetNoQuotes(_ value: String) { #expect(shell("ls \(value)") == "ls " + value) }
 
+    @Test func pastedLinesStopAtTheFirstFailure() throws {
+        func output(_ commands: ShellCommand...) throws -> String {
+            try bash(ShellCommand.lines(commands).joined(separator: "\n"))
+        }
+        #expect(try output("echo a", "true", "echo b") == "a\nb\n")
+        #expect(try output("echo a", "false", "echo b") == "a\n")
+    }
+
     @Test func aValueWithALeadingDashIsNoOption() {
         let value = "-R x"
         #expect(shell("chmod 600 \(value)") == "chmod 600 './-R x'")
