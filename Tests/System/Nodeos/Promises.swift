@@ -118,7 +118,7 @@ final class Promises: Sendable {
             let log = try await peer.get("/v1/prodha/block?id=\(block)")
             if log.status != 200 { violate("\(id): block \(number) is not in peer \(peer.id)'s log: \(log)") }
         case 408:
-            guard response.reason == "transaction_unknown",
+            guard response.leavesOutcomeOpen,
                 response.json?["error.details.transaction_id"]?.string == id
             else { return violate("\(response)") }
             // Only a general error that has come twice ends the wait early, and the response then has it.
@@ -128,9 +128,8 @@ final class Promises: Sendable {
                 violate("408 after \(took), not \(timeout) ms: \(response)")
             }
             _ = state.withLock { $0.open.insert(id) }
-        // A number in `error.code` would make it a refusal.
-        case 503 where response.json?["error.code"]?.int == nil: _ = state.withLock { $0.open.insert(id) }
-        case _ where response.isRefusal: state.withLock { $0.refused[id] = response.text }
+        case 503 where response.leavesOutcomeOpen: _ = state.withLock { $0.open.insert(id) }
+        case 400, 401, 500: state.withLock { $0.refused[id] = response.text }
         default: violate("\(response)")
         }
     }
@@ -226,6 +225,8 @@ func withPromises(
 }
 
 extension Response {
-    /// Whether this answer to a transaction promises that no block has it.
-    var isRefusal: Bool { [400, 401, 500].contains(status) }
+    /// Whether this answer promises nothing about its transaction. A number in `error.code` would make a 503 a refusal.
+    var leavesOutcomeOpen: Bool {
+        status == 408 && reason == "transaction_unknown" || status == 503 && json?["error.code"]?.int == nil
+    }
 }

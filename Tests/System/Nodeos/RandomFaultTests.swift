@@ -210,10 +210,12 @@ private struct RandomFaults {
     /// The stranded client's transaction is in a signed block and expires much later, so nothing can prove a refusal. If the
     /// client has been told a block, the outside node's chain has that block.
     private func check(_ answer: Response?) async throws {
-        if let answer, answer.isRefusal { throw Violation(description: "the stranded client is refused: \(answer)") }
-        guard let number = answer?.json?["block_num"]?.int else { return }
+        guard let answer, !answer.leavesOutcomeOpen else { return }
+        guard answer.status == 202, let number = answer.json?["block_num"]?.int else {
+            throw Violation(description: "the stranded client is refused: \(answer)")
+        }
         let kept = try await value("the chain has a confirmed block") { try await chain.outside.id(at: number) }
-        guard kept != answer?.json?["block_id"]?.string else { return }
+        guard kept != answer.json?["block_id"]?.string else { return }
         throw Violation(description: "the chain lacks a confirmed block of height \(number)")
     }
 

@@ -213,7 +213,8 @@ final class RawClient: Sendable {
         }
     }
 
-    /// Lets the start of a TLS handshake pass, and holds its end back until a long message follows.
+    /// Lets the start of a TLS handshake pass, and holds its end back until a long message follows. This needs TLS 1.3, in which
+    /// the client does not wait for an answer to that end.
     private final class Cork: ChannelOutboundHandler {
         typealias OutboundIn = ByteBuffer
         private static let longerThanAHandshake = 16 << 10
