@@ -42,8 +42,12 @@ def environment(swift):
     # Named by what is in it and by this script, so that a change of either leads to another build.
     state = hashlib.sha256("".join(f"{path} {os.stat(path).st_mtime_ns}\n" for path in [__file__, *every]).encode())
     place = BUILD / f"prebuilt-{state.hexdigest()[:12]}"
-    if not place.exists():
-        make(place, debug, objects)
+    try:
+        if not place.exists():
+            make(place, debug, objects)
+    except subprocess.CalledProcessError:
+        print(f"prebuilt.py: {debug} may have objects of former packages, so the packages are compiled again", file=sys.stderr)
+        return os.environ
     flags = [str(place / "libprebuilt.a"), "-I", str(place)]
     for name in objects:
         headers = sources[name] / "include"

@@ -12,6 +12,7 @@ usage: find.py [--units | --real] [--in PATH...] [--seeds N] [--swift COMMAND] [
 """
 import argparse
 import concurrent.futures
+import functools
 import glob
 import os
 import pathlib
@@ -40,7 +41,9 @@ NEVER = "NodeosAcceptance|P2PNodeos"
 LONGEST = 3600
 FIRST_SEEDS = 20
 LISTS = BUGS, UNITS, GUARANTEES = "bugs.txt", "units.txt", "guarantees.txt"
-ISSUE = re.compile(" recorded an issue")
+# How a program ends by its own fault. Other signals come from outside, such as from a lack of memory.
+CRASHES = signal.SIGILL, signal.SIGTRAP, signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS
+ISSUE = re.compile(r"✘.* recorded an issue")
 STARTED = re.compile(r"Test (?!case |run )(.+) started[.]$", re.M)
 MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
 SWITCH = """import Glibc
@@ -56,6 +59,8 @@ class Bug:
         # The beginning of a name can ask for another kind of run.
         self.kind = [f"--{kind}" for kind in ("regions", "survivor", "chain") if name.startswith(f"{kind}-")]
         # Only those of guarantees.txt have symptoms, as patterns.
+        if any(re.search(pattern, "") for pattern in symptoms.values()):
+            sys.exit(f"{name}: one of its symptoms matches every failure")
         self.is_for_outside = bool(symptoms)
         self.checker = symptoms.pop("simulator", None)
         if self.is_for_outside and (len(symptoms) != 1 or bool(self.checker) != bool(self.kind)):
@@ -202,7 +207,7 @@ def run(program, number, arguments, until=None, **more):
 
 def ending(code):
     """A crash prints nothing, because backtraces are off."""
-    return signal.Signals(-code).name if code < 0 else f"exit code {code}"
+    return f"signal {-code} ({signal.strsignal(-code)})" if code < 0 else f"exit code {code}"
 
 
 def hunt(soak, bug, seeds):
@@ -281,6 +286,10 @@ def test(bugs, tree, options):
         sys.exit(f"{output}\nthe planted copy fails with no bug switched on, with {ending(code)}")
     seconds = Outcome.read(report, output).seconds
 
+    @functools.cache
+    def passes_without_bug(attempt):
+        return tests(0, *attempt)[0] == 0
+
     def find(bug):
         """The first test that fails."""
         layer = bug.file.split("/")[1]
@@ -288,14 +297,18 @@ def test(bugs, tree, options):
         own = sorted((name for name in seconds if re.match(names, name)), key=seconds.get)
         if not own:
             sys.exit(f"{bug.name}: {layer} has no tests of its own, and no entry in TESTED_IN")
-        slow = [f"^{re.escape(name)}" for name in own if seconds[name] > QUICK_SECONDS]
+        slow = tuple(f"^{re.escape(name)}" for name in own if seconds[name] > QUICK_SECONDS)
         for attempt in [(names, slow)] * (len(slow) < len(own)) + [(name,) for name in slow]:
             code, output = tests(bug.number, *attempt, until=ISSUE)
+            if code == 0:
+                continue
             # An issue from another thread does not name its test.
-            if (code < 0 or ISSUE.search(output)) and (started := STARTED.findall(output)):
-                return bug, started[-1] + ("" if ISSUE.search(output) else f", with {ending(code)}")
-            if code != 0:
+            started, has_issue = STARTED.findall(output), ISSUE.search(output)
+            if not started or not has_issue and -code not in CRASHES:
                 sys.exit(f"{output}\n{bug.name}: the tests end with {ending(code)}, and name no issue")
+            if not passes_without_bug(attempt):
+                sys.exit(f"{output}\n{bug.name}: the same choice of tests fails with no bug switched on")
+            return bug, started[-1] + ("" if has_issue else f", with {ending(code)}")
         return bug, None
 
     missed = []
