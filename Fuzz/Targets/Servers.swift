@@ -132,7 +132,7 @@ private func call(_ choice: UInt8, _ pieces: [ArraySlice<UInt8>]) -> Outcome {
     let url = ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: 8080), path: "/v1/prodha/status")
     let method: HTTPMethod = [.GET, .POST, .HEAD][Int(choice) % 3]
     let exchange = Exchange(
-        HTTPCall(method, url, timeout: .hours(1), maxAnswerBytes: bodyLimit), eventLoop: loop)
+        HTTPCall(method, url, timeout: .hours(1), maxAnswerBytes: bodyLimit), lateCalls: nil, eventLoop: loop)
     var outcome: Outcome?
     exchange.promise.futureResult.assumeIsolated().whenComplete { result in
         check(outcome == nil, "an outcome after the outcome")

@@ -16,32 +16,54 @@ final class Exchange {
     private(set) var isOver = false
     /// The connection that carries the call.
     weak var connection: ClientConnection?
+    /// It waits for the answer to an earlier call.
+    var isHeld = false
     private var timer: Scheduled<Void>?
+    /// Nil once it need not hear of this call any more.
+    private var lateCalls: LateCalls?
 
-    init(_ call: HTTPCall, eventLoop: any EventLoop) {
+    init(_ call: HTTPCall, lateCalls: LateCalls?, eventLoop: any EventLoop) {
         self.call = call
+        self.lateCalls = lateCalls
         deadline = .now() + call.timeout
         promise = eventLoop.makePromise()
-        timer = eventLoop.assumeIsolated().scheduleTask(deadline: deadline) { [self] in
-            if isSent {
-                fail(.noAnswer(after: call.timeout))
-            } else {
-                let within = "\(call.timeout.nanoseconds / 1_000_000) ms"
-                fail(.cannotConnect(.init(call.url.place, "no connection within \(within)", kind: .timedOut)))
-            }
-        }
+        timer = eventLoop.assumeIsolated().scheduleTask(deadline: deadline) { [self] in timeOut() }
     }
 
-    func succeed(_ answer: HTTPAnswer) { end(.success(answer)) }
+    private func timeOut() {
+        if isSent, connection != nil, let lateCalls {
+            lateCalls.becameLate(self)
+            return end(.failure(HTTPClientError.noAnswer(after: call.timeout)))
+        }
+        lateCalls = nil
+        guard !isSent, !isHeld else { return fail(.noAnswer(after: call.timeout)) }
+        let within = "\(call.timeout.nanoseconds / 1_000_000) ms"
+        fail(.cannotConnect(.init(call.url.place, "no connection within \(within)", kind: .timedOut)))
+    }
 
-    func fail(_ error: HTTPClientError) { end(.failure(error)) }
+    func succeed(_ answer: HTTPAnswer) {
+        lateCalls.take()?.settled(self)
+        end(.success(answer))
+    }
 
-    private func end(_ result: Result<HTTPAnswer, any Error>) {
+    func fail(_ error: HTTPClientError) {
+        guard !isOver || lateCalls != nil else { return }
+        lateCalls.take()?.settled(self)
+        end(.failure(error), closing: connection)
+    }
+
+    /// Closes the connection of a late call.
+    func abandon() {
+        lateCalls = nil
+        connection?.close()
+    }
+
+    private func end(_ result: Result<HTTPAnswer, any Error>, closing connection: ClientConnection? = nil) {
         guard !isOver else { return }
         isOver = true
         timer.take()?.cancel()
         connectAgain = nil
-        if case .failure = result { connection?.close() }
+        connection?.close()
         promise.completeWith(result)
     }
 }

@@ -24,6 +24,8 @@ public struct HTTPCall: Sendable {
     /// Largest body of the response, in bytes.
     public var maxAnswerBytes: Int
     public var repetition: Repetition
+    /// The server keeps a connection until it has answered, so a stall must not bring it ever more. See `LateCalls`.
+    public var waitsForStalledServer = false
 
     /// - Parameter repetition: nil means harmless for GET and HEAD, and harmful for all other methods.
     public init(

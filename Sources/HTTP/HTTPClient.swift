@@ -83,15 +83,20 @@ public final class HTTPClient: Sendable {
         guard call.body.readableBytes == 0 || call.method == .POST || call.method == .GET else {
             return eventLoop.makeFailedFuture(HTTPClientError.badURL("\(call.url): only POST and GET may have a body"))
         }
-        let exchange = Exchange(call, eventLoop: eventLoop)
+        let lateCalls = call.waitsForStalledServer ? pool.value.lateCalls : nil
+        let exchange = Exchange(call, lateCalls: lateCalls, eventLoop: eventLoop)
         exchange.connectAgain = { self.connect(for: exchange) }
         cancellation?.assumeIsolated().whenComplete { _ in exchange.fail(.cancelled) }
-        if call.repetition != .harmful, let connection = pool.value.take(call.url) {
+        if let lateCalls { lateCalls.admit(exchange) { self.start(exchange) } } else { start(exchange) }
+        return exchange.promise.futureResult
+    }
+
+    private func start(_ exchange: Exchange) {
+        if exchange.call.repetition != .harmful, let connection = pool.value.take(exchange.call.url) {
             connection.start(exchange, isReused: true)
         } else {
             connect(for: exchange)
         }
-        return exchange.promise.futureResult
     }
 
     private func connect(for exchange: Exchange) {
@@ -126,8 +131,9 @@ public final class HTTPClient: Sendable {
     }
 }
 
-/// A client's idle connections.
+/// A client's connections that no caller waits on.
 final class ConnectionPool {
+    let lateCalls = LateCalls()
     private let maxIdle: Int
     private var idle: [ClientConnection] = []
 
@@ -145,6 +151,7 @@ final class ConnectionPool {
     func remove(_ connection: ClientConnection) { idle.removeAll { $0 === connection } }
 
     func closeAll() {
+        lateCalls.closeAll()
         while let connection = idle.popLast() { connection.close() }
     }
 }

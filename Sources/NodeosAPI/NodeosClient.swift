@@ -39,9 +39,10 @@ public struct NodeosClient: Sendable {
     /// The response, whatever its status, before it is parsed. Fails only with `NodeosFailure`.
     public func response<Answer>(to call: NodeosCall<Answer>) -> EventLoopFuture<NodeosResponse<Answer>> {
         let server = call.api == .chain || call.isBesideChainAPI ? url : producerURL
-        let request = HTTPCall(
+        var request = HTTPCall(
             .POST, server.appending(call.path), headers: Self.headers, body: ByteBuffer(string: call.body),
             timeout: call.timeout, maxAnswerBytes: call.maxAnswerBytes, repetition: .harmless)
+        request.waitsForStalledServer = true
         return http.send(request).flatMapErrorThrowing { throw Self.failure($0) }.map {
             NodeosResponse(call: call, server: server, status: Int($0.status.code), body: $0.body)
         }
