@@ -92,17 +92,25 @@ final class KeptLoss {
     // MARK: - Reading the log
 
     private func read() -> EventLoopFuture<Void> {
-        group.eventLoop.repeating { [self] in
-            guard let index = unread, !isDiscarded else { return nil }
-            return logged(at: index).flatMap { [loop = group.eventLoop] bytes in
-                Workers.forLosses(on: loop) { bytes.flatMap { LossRecord.Block(packed: $0, entry: index) } }
-            }.assumeIsolated().map { [self] block in
-                let wantsMore = block.map { record.add($0) } ?? true
-                let base = group.replica.raft.baseIndex
-                unread = wantsMore && index > base + 1 ? index - 1 : nil
-                if wantsMore, unread == nil, base == 0 { record.reachedFirstEntry() }
-            }.nonisolated()
-        }
+        let last = head.flatMap { $0.index == unread ? [($0.index, $0.bytes)] : nil } ?? []
+        return add(last).assumeIsolated().flatMap { [self] _ in
+            group.readLog(LogCursor(LogCursor.range(1, unread ?? 0), .newestFirst), .whole) { [self] page in
+                add(page.compactMap { outline in outline.entry.block.map { (outline.entry.index, $0) } })
+            }
+        }.map { [self] in
+            if unread.take() != nil, !isDiscarded, group.replica.raft.baseIndex == 0 { record.reachedFirstEntry() }
+        }.nonisolated()
+    }
+
+    /// - Parameter blocks: oldest first.
+    /// - Returns: whether the record needs older ones.
+    private func add(_ blocks: [(entry: LogIndex, bytes: [UInt8])]) -> EventLoopFuture<Bool> {
+        Workers.forLosses(on: group.eventLoop) {
+            blocks.compactMap { LossRecord.Block(packed: $0.bytes, entry: $0.entry) }
+        }.assumeIsolated().map { [self] parsed in
+            for block in parsed.reversed() where unread != nil { unread = record.add(block) ? block.entry - 1 : nil }
+            return unread != nil && !isDiscarded
+        }.nonisolated()
     }
 
     /// The block of an entry, if it has one and the log still has it.

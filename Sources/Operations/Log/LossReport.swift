@@ -119,7 +119,7 @@ extension Report<RegionLoss> {
     private func summary(_ loss: RegionLoss) -> String {
         if let givenUp = loss.givenUp { return givenUp.text }
         guard let document = loss.document else { return loss.note ?? "no peer answered" }
-        guard let superseded = document.superseded else { return "no other region went on without it" }
+        guard let superseded = document.superseded else { return "it has no record of a loss" }
         let base = superseded.base.map { " from block \($0.blockNum)" } ?? ""
         let before = "\(printable(superseded.by, limit: 64)) went on\(base), epoch \(superseded.epoch)"
         if document.records != nil { return "\(before); no peer that answers has a record of what was lost" }

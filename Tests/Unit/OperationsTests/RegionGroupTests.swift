@@ -263,7 +263,7 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
         #expect(Report<RegionLoss>(format: .table, width: 100).text(found).contains("peer 1 leads"))
         let none = try await losses(LossDocument(region: "east").json(), Array("no".utf8))
         #expect(
-            Report<RegionLoss>(format: .table, width: 100).text(none) == "east: no other region went on without it\n")
+            Report<RegionLoss>(format: .table, width: 100).text(none) == "east: it has no record of a loss\n")
     }
 }
 
