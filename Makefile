@@ -89,15 +89,16 @@ simulate: $(SOAK)
 	$(SOAK) --seeds $(SEEDS) --survivor
 	$(SOAK) --seeds $(CHAIN_SEEDS) --chain
 	$(SOAK) --seeds $(CHAIN_SEEDS) --chain --regions
+	$(SOAK) --seeds $(CHAIN_SEEDS) --chain --lasting
 
 soak: $(SOAK)
 	$(SOAK) --first $$(date +%s)000
 
 # One seed again, with everything that happens in it: make replay SEED=169, or, of two regions, SEED=169 REGIONS=1
-# With CHAIN=1, the peers are whole ones on a chain.
+# With CHAIN=1, the peers are whole ones on a chain, and with LASTING=1 too, nobody repairs their faults.
 replay: $(SOAK)
 	PRODHA_TRACE=1 $(SOAK) --first $(SEED) --seeds 1 $(if $(REGIONS),--regions) $(if $(MEMBERS),--members) \
-	    $(if $(SURVIVOR),--survivor) $(if $(CHAIN),--chain)
+	    $(if $(SURVIVOR),--survivor) $(if $(CHAIN),--chain) $(if $(LASTING),--lasting)
 
 .PHONY: $(SOAK)
 $(SOAK): packages

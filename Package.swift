@@ -229,13 +229,33 @@ let tests: [Target] = [
             "ChainSimulation", "Scenarios", "Simulation", product("ArgumentParser", "swift-argument-parser"),
         ],
         path: "Tests/Simulation/Soak"),
+    .target(
+        name: "ReplicaFixtures", dependencies: ["Antelope", "ProducerHA", "Raft", "Vocabulary"],
+        path: "Tests/Support/ReplicaFixtures"),
     .testTarget(
         name: "ProducerHATests",
-        dependencies: ["API", "Antelope", "Guard", "ProducerHA", "Raft", "RegionRules", "Vocabulary"]),
+        dependencies: [
+            "API", "Antelope", "Guard", "ProducerHA", "Raft", "RegionRules", "ReplicaFixtures", "Vocabulary",
+        ]),
+    .testTarget(
+        name: "RegionRulesTests",
+        dependencies: [
+            "API", "Antelope", "Guard", "ProducerHA", "Raft", "RegionRules", "ReplicaFixtures", "Vocabulary",
+        ]),
+    .testTarget(
+        name: "GuardTests",
+        dependencies: [
+            "API", "Antelope", "Guard", "Keys", "Leadership", "ProducerHA", "Raft", "ReplicaFixtures", "Vocabulary",
+        ]),
+    .testTarget(
+        name: "SlotsTests",
+        dependencies: ["API", "Antelope", "Guard", "ProducerHA", "Raft", "ReplicaFixtures", "Slots"]),
     .testTarget(
         name: "NodeosAPITests",
         dependencies: ["Antelope", "Keys", "NodeosAPI", "Vocabulary", product("NIOCore", "swift-nio")]),
-    .testTarget(name: "LeadershipTests", dependencies: ["Leadership", "ProducerHA", "Raft", "Vocabulary"]),
+    .testTarget(
+        name: "LeadershipTests",
+        dependencies: ["Antelope", "Leadership", "ProducerHA", "Raft", "ReplicaFixtures", "Vocabulary"]),
     .testTarget(
         name: "GateTests",
         dependencies: [
@@ -257,7 +277,7 @@ let tests: [Target] = [
             "API", "Antelope", "Configuration", "Guard", "HTTP", "Leadership", "Node", "NodeosAPI", "Pacing",
             "ProducerHA",
             "Raft",
-            "Repository", "Slots", "StatusFixtures", "Storage", "Transactions",
+            "ReplicaFixtures", "Repository", "Slots", "StatusFixtures", "Storage", "Transactions",
             "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"),
             product("NIOEmbedded", "swift-nio"),

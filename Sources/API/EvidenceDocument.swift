@@ -32,8 +32,26 @@ extension StatusDocument {
         @Nullable public var files: Files?
         /// Null when no nodeos is attached.
         @Nullable public var chain: Chain?
+        /// Null unless this peer leads although its nodeos fails, and from peers up to version 0.3.0.
+        @Nullable public var stay: Stay?
 
         public init(service: String) { self.service = service }
+    }
+
+    /// Why a leader does not hand over.
+    public struct Stay: Codable, Hashable, Sendable {
+        /// `no_successor`, `none_is_better`, `all_are_slow`, `awaits_results`, `awaits_own_nodeos`, `others_were_tried`,
+        /// `no_peer_gets_votes` or `backs_off`.
+        public var reason: String
+        /// The rest of a sentence about the peer.
+        public var text: String
+        public var remedy: String
+
+        public init(reason: String, text: String, remedy: String) {
+            self.reason = reason
+            self.text = text
+            self.remedy = remedy
+        }
     }
 
     /// What a peer has seen on the peers' port of one other peer.

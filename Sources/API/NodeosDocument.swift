@@ -34,8 +34,8 @@ extension StatusDocument {
         /// A block of the last ten minutes that has the producer's signature and is part of the chain, although the
         /// group did not commit it.
         @Nullable public var signedElsewhere: BlockReference?
-        /// The highest head that a node of `nodeos.p2p.peers` has announced lately, if nodeos is below it. Null among other
-        /// producers, and from peers up to version 0.3.0.
+        /// The highest head that a node of `nodeos.p2p.peers` has announced lately, if nodeos is below it; among other
+        /// producers, by more than three blocks. Null from peers up to version 0.3.0.
         @Nullable public var announcedHead: AnnouncedBlock?
 
         public init(http: String, reachable: Bool, condition: NodeosCondition = .well, production: String = "unknown") {

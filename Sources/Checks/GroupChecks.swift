@@ -62,7 +62,8 @@ extension Check {
         Check(
             "abandoned_block", .fault, label: "abandoned block",
             promise: "a running nodeos can go on from the committed block",
-            remedy: "bring back the peer that made the committed block, or restore this nodeos from a snapshot",
+            remedy:
+                "bring back the peer that made the committed block; only if it is lost, restore this nodeos from a snapshot",
             alert: nil
         ) { $0.withSurvey(\.abandonedBlock) },
         regionSwitch,
@@ -255,6 +256,17 @@ extension Check {
     ]
 
     private static let redundancy: [Check] = [
+        // It has no causes, so that it is shown beside the leader's fault, and not as one of its effects.
+        Check(
+            "hand_over", .warning, label: "leader stays", promise: "a leader that fails hands over",
+            remedy: "prodha transfer{region}", alert: nil
+        ) { facts in
+            guard let leader = facts.status(of: facts.status.raft.leaderID), let stay = leader.evidence?.stay else {
+                return .passed
+            }
+            let text = "peer \(leader.peer.id) \(printable(stay.text, limit: 600))"
+            return .failed(Symptom(text, remedy: printable(stay.remedy, limit: 300), relation: .unrelated))
+        },
         Check(
             "successor", .fault, label: "no successor", promise: "a peer besides the leader is ready to take over",
             remedy: "mend the findings of the followers: prodha doctor", alert: Alert("ProdhaNoSuccessor", "critical"),

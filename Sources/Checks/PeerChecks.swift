@@ -124,10 +124,14 @@ extension Check {
 
     // MARK: - nodeos
 
+    /// nodeos answers no call while it writes a snapshot, for minutes on a large chain. Killing it leaves a dirty database.
+    private static let restartUnlessBusy =
+        "restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory)"
+
     public static let nodeosAnswers = Check(
         "nodeos_answers", .fault, label: "nodeos down", promise: "nodeos answers",
         remedy:
-            "on {host}, start nodeos, or restart it if it hangs; if it runs, correct nodeos.http in {file}, then: systemctl restart {service}. "
+            "on {host}, start nodeos; if it hangs, \(restartUnlessBusy); if it runs, correct nodeos.http in {file}, then: systemctl restart {service}. "
             + "If nodeos does not start, its log says why: for example a full disk, a full state database, or a dirty database, which "
             + "needs a snapshot or --replay-blockchain", alert: Alert("ProdhaNodeosDown"),
         explainedBy: [.own("disk_space", "state_space")]
@@ -197,13 +201,15 @@ extension Check {
                 guard nodeos.condition == .diverged, !chain.steady else { return .passed }
                 // Its last block may only be waiting for a commit.
                 if facts.status.evidence?.inQuorum == false { return .skipped("the peer has no quorum") }
-                return .its("nodeos is on another branch")
+                // It may only hold the group's next block, and its data may be the last copy of the chain.
+                let keep = "keep its data, because no other nodeos of the group works; repair another one first"
+                return .its("nodeos is on another branch", remedy: facts.hasOtherWorkingNodeos ? nil : keep)
             }
         },
         Check(
             "nodeos_head", .fault, label: "nodeos behind", promise: "nodeos is at the chain's head",
             remedy:
-                "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still, restart nodeos on {host}",
+                "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still, on {host} \(restartUnlessBusy). pause_at_block has that effect and is not supported: use prodha pause",
             alert: Alert("ProdhaNodeosBehind"),
             explainedBy: [
                 .split,
@@ -322,7 +328,8 @@ extension Check {
         },
         Check(
             "nodeos_obeys", .fault, label: "nodeos stuck", promise: "nodeos pauses and produces on request",
-            remedy: "on {host}, read nodeos's log, and restart it if it hangs", alert: Alert("ProdhaNodeosUnwell"),
+            remedy: "on {host}, read nodeos's log; if it hangs, \(restartUnlessBusy)",
+            alert: Alert("ProdhaNodeosUnwell"),
             explainedBy: [
                 .own(
                     "nodeos_fits", "clock", "signer", "producer_key", "disk_writes", "p2p_node", "finalizer_votes",
@@ -405,6 +412,11 @@ extension StatusDocument {
 }
 
 extension Facts {
+    fileprivate var hasOtherWorkingNodeos: Bool {
+        // A standby follows the active region, whose nodeos work.
+        !status.production.regionActive || others.contains { $0.nodeos?.condition == .well }
+    }
+
     /// Leadership then goes round, so the lost turns follow from no single peer's finding for long.
     fileprivate var losesTurnsForLackOfSigner: Bool {
         isInService && status.nodeos?.scheduled != false && all.count == members.count

@@ -62,10 +62,13 @@ extension RegionSwitch {
         if to.activity != .standby { return .turnBack("\(to.sentence), not standby") }
         if hasOtherSwitch(to) { return .turnBack("another switch runs in \(to.name): \(to.openSwitch?.id ?? "")") }
         // The new region would refuse such a base, but only after the old one has stopped.
-        if let theirs = to.head, let ours = from.head, theirs != ours, theirs.blockNum >= ours.blockNum {
+        if let theirs = to.head, let ours = from.head, theirs != ours,
+            theirs.blockNum >= max(ours.blockNum, to.isSuperseded ? from.chainHeight ?? 0 : 0)
+        {
+            let remedy = from.isPaused ? shell("prodha resume --region \(from.name)") + ", and " : ""
             return .turnBack(
-                "\(to.name) has block \(theirs.blockNum), which \(from.name) lacks: wait until \(from.name) has made a "
-                    + "higher one than that")
+                "\(to.name) has block \(theirs.blockNum), which \(from.name) lacks: \(remedy)wait until \(from.name) has "
+                    + "made a higher one than that")
         }
         switch progress(of: from) {
         case .running:

@@ -80,6 +80,8 @@ public struct RegionFacts: Hashable, Sendable {
     /// The epoch of the last activation, or 0 if there was none.
     public var activatedEpoch: Epoch
     public var head: BlockReference?
+    /// How far the chain has come, if other producers continue it above `head`.
+    public var chainHeight: UInt32?
     /// False if a stopped region may have a provisional block above `head`, which it may even have shown before.
     public var isHeadFinal = true
     /// It is active, but another region may have taken over while it was away.

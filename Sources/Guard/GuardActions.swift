@@ -32,6 +32,8 @@ extension NodeosGuard {
         case release(BlockRef, [UInt8], isFirstSender: Bool)
         /// End all links, so that nodeos asks for blocks again.
         case relink
+        /// Connect again to the listed nodes whose links are silent or down. See `HeadInquiry`.
+        case askForHeads
         /// `defersIncomingBlocks` has ended.
         case judgeDeferredBlocks
         /// Votes with these keys are the group's, although they come from other nodes.
@@ -68,6 +70,8 @@ extension NodeosGuard {
         case queueOrderWasJudged
         case ownBlockCommitted
         case productionTested(ProductionTest.Result)
+        /// Somebody else has paused the producing nodeos. It is resumed.
+        case foundPaused
         case unusedSignature(Checksum256)
         case unreadableBlock(height: UInt32)
         case stampedAhead(height: UInt32, seconds: Int64)
@@ -75,7 +79,7 @@ extension NodeosGuard {
         case signedElsewhere(BlockID)
         case syncStalled(behindBy: Int64)
         case startsAt(height: UInt32)
-        /// A forced switch could not get the blocks up to this one.
+        /// A forced switch, or a group that has returned, could not get the blocks up to this one.
         case startsWithoutBlocks(AnnouncedHead)
         case cannotStartAt(height: UInt32, NodeosFailure)
         case finalizerIsActive

@@ -65,6 +65,8 @@ extension NodeosGuard {
         case greeted(as: String)
         /// Repeat this at least once a second, as long as the link lasts.
         case announced(AnnouncedHead)
+        /// See `HeadInquiry.awaitsHandshake`. Send the heads of the complete ones first.
+        case handshakes(arePending: Bool)
     }
 
     /// What other parts of the peer ask for.
@@ -73,8 +75,8 @@ extension NodeosGuard {
         case drain(Drain.Purpose)
         /// The change for which `Drain.Purpose.regionChange` waited is made, or has failed.
         case endDrain
-        /// `HandOverPolicy` has decided on this.
-        case handOver(to: PeerID, HandOverPolicy.Reason)
+        /// `HandOverPolicy` has decided on this, because of the local nodeos.
+        case handOver(to: PeerID, after: Diagnosis)
         case activate(Activation)
         /// The configuration files no longer ask for the activation, or must not be followed now.
         case withdrawActivationByFiles
@@ -95,6 +97,7 @@ extension NodeosGuard {
         case .loaded(let height, let bytes): driveControl(.loaded(height, bytes.flatMap { try? FeedBlock($0) }), facts)
         case .notCommitted(let id, let reason): proposalWasRefused(id, reason, facts)
         case .performed(.renewTerm): endDrain(facts)
+        case .performed(.listenedToChain): survivorSearch.isEnding = false
         case .performed: break
         case .heard(let report, let peer):
             if report == nil { keepHeads(ofLost: peer, at: facts.now) }
@@ -144,6 +147,7 @@ extension NodeosGuard {
             proposeHeld(bytes, facts)
         case .greeted(let id): nodeosGreeted(as: id)
         case .announced(let head): noteAnnouncement(head, facts)
+        case .handshakes(let arePending): headInquiry.awaitsHandshake = arePending
         case .linksLost: driveControl(.linksLost, facts)
         }
     }
@@ -152,7 +156,7 @@ extension NodeosGuard {
         switch request {
         case .drain(let purpose): beginDrain(for: purpose, facts)
         case .endDrain: endDrain(facts)
-        case .handOver(let successor, let reason): handOver(to: successor, reason, facts)
+        case .handOver(let successor, let diagnosis): handOver(to: successor, after: diagnosis, facts)
         case .activate(let activation): begin(activation, facts)
         case .hinderTests(let hindrance): hinderTests(hindrance)
         case .withdrawActivationByFiles: if baseSearch.activation?.isByFiles == true { endActivation(.refused(.busy)) }

@@ -72,8 +72,8 @@ package struct NodeosGuard {
     /// The height of nodeos's highest block after its first pause, by which it has finished any block that was signed
     /// before. An earlier process may have signed the blocks up to there, with any time stamp.
     var firstHeight: UInt32?
-    /// nodeos's block that was not proposed because of its time stamp.
-    package internal(set) var stampedAhead: BlockID?
+    /// nodeos's head, if it was not proposed because of its time stamp. See `isHeadStampedAhead`.
+    var stampedAhead: BlockRef?
     /// The block that the group refused last. It is reported only once, however often it is proposed.
     var lastRefused: BlockID?
 
@@ -103,9 +103,7 @@ package struct NodeosGuard {
     package internal(set) var record = ProductionRecord()
     package internal(set) var productionTest = ProductionTest()
     var stalledSync = StalledSync()
-    var commonLateness = CommonLateness()
-    /// Since when nodeos has had a fault beside a healthy peer, while all stall.
-    var worseThanOthersSince: Instant?
+    var blockRun = BlockRun()
 
     // The group.
     /// What the linked peers reported last.
@@ -113,6 +111,7 @@ package struct NodeosGuard {
     var reported = ReportedState()
     package internal(set) var baseSearch = BaseSearch()
     var survivorSearch = SurvivorSearch()
+    var headInquiry = HeadInquiry()
 
     /// No event announces the end of a lease.
     var leaseEndsAt: Instant?
@@ -149,7 +148,7 @@ package struct NodeosGuard {
         wake = earlier(wake, earlier(signer?.nextWake, drain.nextWake))
         wake = earlier(wake, earlier(proofs.nextWake, survivorSearch.secondRequestAt))
         wake = earlier(wake, earlier(baseSearch.activation?.deadline, baseSearch.resumesAt))
-        wake = earlier(wake, deferralEndsAt)
+        wake = earlier(wake, earlier(deferralEndsAt, headInquiry.nextWake))
         switch phase {
         case .running: return wake
         case .stopping(let until): return earlier(wake, until)
@@ -169,6 +168,8 @@ package struct NodeosGuard {
         case .request(let request): handle(request, facts)
         }
         endDeferralIfDue(facts)
+        if followHeadInquiry(facts) { searchForBase(facts) }
+        endReturnCheckIfClear(facts)
         if case .stopping(let until) = phase, isKnownPaused || !status.isReachable || facts.now >= until {
             endActivation(.refused(.notLeader))
             phase = .stopped

@@ -42,7 +42,14 @@ extension NodeosGuard {
     }
 
     /// A wrong clock, this machine's or nodeos's, would give blocks a wrong time.
-    private func hasClockTrouble(_ facts: Facts) -> Bool { facts.isClockOff || stampedAhead != nil }
+    private func hasClockTrouble(_ facts: Facts) -> Bool { facts.isClockOff || isHeadStampedAhead(facts) }
+
+    /// This must follow from the present time. Say all clocks are corrected by 20 s, and the leader's nodeos makes block 18 at
+    /// once. That block is too early only until `AgreedClock` trusts the new time. A stored mark would forbid block 19 for good.
+    package func isHeadStampedAhead(_ facts: Facts) -> Bool {
+        guard let block = stampedAhead, block.id != facts.state.head?.block.id else { return false }
+        return secondsAhead(block.slot, facts) != nil
+    }
 
     /// nodeos could produce or follow at once.
     package func isHealthy(_ facts: Facts) -> Bool {
@@ -56,7 +63,22 @@ extension NodeosGuard {
         !status.isReachable && !overdue.hasStarted && facts.groupObstacle == nil
     }
 
-    /// What the other peers are told. A short outage is no reason to hand over, but no successor should have one.
+    /// What the other peers are told.
+    func fitness(_ facts: Facts) -> NodeosFitness {
+        guard status.isReachable, !owesPause(facts), !facts.replica.isForbidden() else { return .unusable }
+        if couldTakeOver(facts) { return .healthy }
+        guard control.hungSince == nil else { return .unusable }
+        let isNearHead =
+            switch status.condition {
+            case .well, .behind: !isFarBehind
+            case .diverged: control.proposableHead(facts.now) != nil
+            case .unreachable, .wrongChain, .unsupported: false
+            }
+        let isBroken = hasClockTrouble(facts) || isSignerFailing(at: facts.now) || isOrphaned(facts)
+        return isNearHead && !isBroken ? .degraded : .faulty
+    }
+
+    /// A short outage is no reason to hand over, but no successor should have one.
     func couldTakeOver(_ facts: Facts) -> Bool {
         isHealthy(facts) && status.isReachable && !owesPause(facts) && !isFarBehind
     }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Raft
 
 /// How a peer's nodeos has fared as the producer. Peers report it, and a successor is chosen by it.
@@ -13,6 +14,5 @@ public struct LeadingRecord: Hashable, Sendable {
         (self.failedInTerm, self.expectedLoss) = (failedInTerm, expectedLoss)
     }
 
-    /// Higher is better. Of two that have failed alike, the earlier one comes first, so all peers get a try in turn.
-    var rank: (Int, Term) { (-Int(expectedLoss), .max - (failedInTerm ?? 0)) }
+    public var makesNoBlocks: Bool { expectedLoss >= ProducerSchedule.turn }
 }

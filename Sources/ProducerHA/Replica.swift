@@ -51,8 +51,8 @@ public struct Replica: Sendable {
     /// entry of its own term.
     var proposed: GroupState?
     public internal(set) var flags: FileFlags
-    /// The peers that report a healthy nodeos. They are preferred as successors.
-    public var peersWithHealthyNodeos: Set<PeerID> = []
+    /// What the linked peers report of their nodeos.
+    public var nodeosFitness: [PeerID: NodeosFitness] = [:]
     /// What the linked peers report of their results.
     public var leadingRecords: [PeerID: LeadingRecord] = [:]
     /// New members that must not get their vote yet, because they lack links.
@@ -153,7 +153,7 @@ public struct Replica: Sendable {
             return isSilent ? .noQuorum : .leaseExpired
         }
         guard state.term == raft.term && proposed != nil else { return .termNotApplied }
-        return checksReturn(at: now) ? .askingMembers : nil
+        return checksReturn(at: now) || mustCheckChain ? .askingMembers : nil
     }
 
     public func canProduce(at now: Instant) -> Bool { obstacle(at: now) == nil }
@@ -256,26 +256,6 @@ public struct Replica: Sendable {
             isOfFollower: raft.role != .leader, survivedAt: state.groupID?.survivedAt)
     }
 
-    /// The best successor. A recent answer counts most, since a peer that hangs may keep its link; then a healthy
-    /// nodeos; then its record; then the length of the log.
-    public func bestSuccessor(among peers: Set<PeerID>? = nil, at now: Instant) -> PeerID? {
-        bestSuccessor(at: now) { !hasLowPriority($0) && peers?.contains($0) ?? true }
-    }
-
-    private func bestSuccessor(at now: Instant, _ isIncluded: (PeerID) -> Bool) -> PeerID? {
-        let recent = raft.settings.heartbeatInterval * 3 + raft.electionTook
-        func merits(_ peer: PeerID, _ follower: Progress) -> (Int, Int, Int, Term, LogIndex, Int) {
-            let (byLoss, byFailure) = (leadingRecords[peer] ?? LeadingRecord()).rank
-            return (
-                follower.hasAnswered(within: recent, at: now) ? 1 : 0, peersWithHealthyNodeos.contains(peer) ? 1 : 0,
-                byLoss, byFailure, follower.match, -peer.value
-            )
-        }
-        return raft.progress.filter { peer, follower in
-            follower.isLinked && follower.isVoter && raft.members.voters.contains(peer) && isIncluded(peer)
-        }.max { merits($0.key, $0.value) < merits($1.key, $1.value) }?.key
-    }
-
     // MARK: - What happens
 
     public mutating func step(_ event: Event, at now: Instant) -> [Action] {
@@ -283,8 +263,6 @@ public struct Replica: Sendable {
         if exchange(&mustResign, with: false) { drive(.resign, at: now) }
         switch event {
         case .received where supersededBy != nil: break
-        case .transfer(let peer) where isInMaintenance(peer):
-            actions.append(.notice(.transferEnded(to: peer, .targetInMaintenance)))
         case .transfer(let peer) where groupMembers.isWitness(peer):
             actions.append(.notice(.transferEnded(to: peer, .targetIsWitness)))
         case .received(.transferRequest, let peer) where hasLowPriority(peer): break
@@ -317,8 +295,7 @@ public struct Replica: Sendable {
         let quorumHasAllEntries = raft.commitIndex == raft.lastIndex
         guard quorumHasAllEntries, raft.transfer == nil else { return }
         let hasNodeos = { [groupMembers] (peer: PeerID) in !groupMembers.isWitness(peer) }
-        // A peer in maintenance leads when nobody else can.
-        if let successor = bestSuccessor(among: nil, at: now) ?? bestSuccessor(at: now, hasNodeos) {
+        if let successor = bestSuccessor(at: now) {
             drive(.transfer(to: successor), at: now)
         } else if raft.progress.contains(where: {
             hasNodeos($0.key) && $0.value.isLinked && $0.value.voterSince == raft.term + 1

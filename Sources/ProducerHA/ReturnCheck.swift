@@ -3,7 +3,8 @@
 import Raft
 
 /// After a time without a quorum, one of the members that are still absent may have gone on alone. So the group does
-/// not produce until it has tried to reach each of them and, beside nodeos, has listened to the chain.
+/// not produce until it has tried to reach each of them. Beside nodeos it also listens to the chain, even if all members are
+/// back: a plain nodeos may have made blocks meanwhile.
 ///
 /// Both waits are bounded: a survivor that cannot be heard cannot be told from a dead machine.
 public struct ReturnCheck: Sendable {
@@ -85,7 +86,7 @@ public struct ReturnCheck: Sendable {
         !unasked.isEmpty && latest.map { now - $0.at < Self.longestWait } ?? false
     }
 
-    fileprivate var mustListen: Bool { !hasListened }
+    fileprivate var mustListen: Bool { activation != nil && !hasListened }
 }
 
 extension Message {
@@ -128,14 +129,19 @@ extension Replica {
         keepsSwitchWaiting(at: now) && (!hasNoticedReturn(at: now) || possibleSurvivors.contains(peer))
     }
 
-    /// The absent members cannot be reached, and only the chain can still show that one of them has gone on.
+    /// This peer has returned, and does not know yet that nobody has continued the chain without the group.
+    public var mustCheckChain: Bool {
+        options.listensToChain && returnCheck.mustListen && state.region.activity == .active && !hasProducedSinceReturn
+    }
+
+    /// Absent members, if any, cannot be reached. Only the chain can still show that somebody has continued it.
     public func listensToChain(at now: Instant) -> Bool {
-        options.listensToChain && mayHaveSurvivor && returnCheck.mustListen && !returnCheck.isAsking(at: now)
+        mustCheckChain && !(mayHaveSurvivor && returnCheck.isAsking(at: now))
     }
 
     func checksReturn(at now: Instant) -> Bool {
         if options.checksReturn, !hasNoticedReturn(at: now) { return true }
-        return mayHaveSurvivor && (returnCheck.isAsking(at: now) || options.listensToChain && returnCheck.mustListen)
+        return mayHaveSurvivor && (returnCheck.isAsking(at: now) || mustCheckChain)
     }
 
     /// A planned switch would end the check, and continue from the log's head. A paused region makes no check.
@@ -143,9 +149,8 @@ extension Replica {
         checksReturn(at: now) && !state.region.isPaused
     }
 
-    /// A block since the return shows that a leader has made the check.
-    public var mayHaveSurvivor: Bool {
-        let isProducing = producesSince != nil && returnCheck.hasNewBlock
-        return !isProducing && !possibleSurvivors.isEmpty
-    }
+    public var mayHaveSurvivor: Bool { !hasProducedSinceReturn && !possibleSurvivors.isEmpty }
+
+    /// That shows that a leader has made the check.
+    private var hasProducedSinceReturn: Bool { producesSince != nil && returnCheck.hasNewBlock }
 }

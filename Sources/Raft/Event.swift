@@ -101,7 +101,6 @@ public enum TransferOutcome: Hashable, Sendable {
     case targetUnreachable
     /// The target started without data, and has not caught up or not been through an election since.
     case targetHasNoVote
-    case targetInMaintenance
     /// The target has no nodeos.
     case targetIsWitness
     /// Another transfer is under way.

@@ -64,8 +64,9 @@ public struct CanProduceReason: Word {
         "regions_in_conflict", .trouble, clause: "but two regions are active with the same epoch",
         "Two regions are active; if this lasts, choose one with failover --region NAME --accept-loss.")
     public static let askingMembers = Self(
-        "asking_members", .passing, clause: "and checks that no absent peer has gone on alone",
-        "The group is back without some peers, and checks for a few seconds that none of them has gone on alone.")
+        "asking_members", .passing, clause: "and checks that nobody has continued the chain",
+        "The group is back, and checks for a few seconds that neither an absent peer nor another nodeos has continued the chain."
+    )
     public static let groupSuperseded = Self(
         "group_superseded", .trouble, clause: "but a survivor has continued the group",
         "A survivor has continued the group without this peer; run prodha rejoin on this machine.")
@@ -77,7 +78,7 @@ public struct CanProduceReason: Word {
         "The local nodeos is catching up; for many blocks it needs p2p links.")
     public static let nodeosDiverged = Self(
         "nodeos_diverged", .trouble, clause: "but its nodeos is on another branch",
-        "The local nodeos is on another branch; if this lasts, restore it from a snapshot.")
+        "The local nodeos is on another branch; if this lasts and another nodeos works, restore it from a snapshot.")
     public static let nodeosWrongChain = Self(
         "nodeos_wrong_chain", .trouble, clause: "but its nodeos is on another chain",
         "The local nodeos is on another chain; check nodeos.http.")

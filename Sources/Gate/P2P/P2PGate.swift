@@ -233,7 +233,10 @@ final class P2PGate {
 
     func established(_ link: P2PLink) {
         logger.info("p2p link \(link.number) (\(link.direction.rawValue)) to \(link.outsideAddress) is established")
-        peer(of: link)?.lastFailure = nil
+        guard let peer = peer(of: link) else { return }
+        peer.lastFailure = nil
+        // An activation may be waiting for the node's head.
+        sendReport()
     }
 
     /// `cause` is the side that ended the link; nil if the gate did.
@@ -308,7 +311,7 @@ final class P2PGate {
         }
     }
 
-    private func sendReport() {
+    func sendReport() {
         guard !isReporting else { return }
         isReporting = true
         callOwner { [report, latest = votes.latest] calls, _ in calls.take(report, latestVotes: latest) }

@@ -26,6 +26,8 @@ final class P2PGatePeer {
     let traffic: P2PEndpoint.Traffic
     var state = State.idle
     var pause: Duration
+    /// Only the latest attempt to connect counts.
+    var attempts: UInt64 = 0
     var failures = 0
     var lastFailure: String?
     /// The last attempt failed for that reason.
@@ -38,6 +40,15 @@ final class P2PGatePeer {
     }
 
     var link: P2PLink? { if case .linked(let link) = state { link } else { nil } }
+
+    /// The node has accepted a connection, or has not been dialled yet because nodeos is not ready.
+    var awaitsHandshake: Bool {
+        switch state {
+        case .idle, .waitingForNodeos: true
+        case .dialling, .pausing: false
+        case .linked(let link): !link.isUp
+        }
+    }
 
     var status: StatusDocument.P2P.Peer {
         var status = StatusDocument.P2P.Peer(address: address.description)
@@ -72,9 +83,13 @@ extension P2PGate {
 
     private func dial(_ peer: P2PGatePeer) {
         peer.state = .dialling
-        connect(to: peer.address, side: .outside) { result in
+        peer.attempts += 1
+        connect(to: peer.address, side: .outside) { [attempt = peer.attempts] result in
             // The peer may have been taken off the list meanwhile.
-            guard self.peers.contains(where: { $0 === peer }) else { return (try? result.get())?.close() ?? () }
+            guard self.peers.contains(where: { $0 === peer }), peer.attempts == attempt, case .dialling = peer.state
+            else {
+                return (try? result.get())?.close() ?? ()
+            }
             switch result {
             case .success(let end): self.joinLocal(self.add(.dialedOut, peer, end, traffic: peer.traffic))
             case .failure(let error): self.redial(peer, reason: "cannot be dialled: \(plainReason(error))")

@@ -70,6 +70,9 @@ public final class P2PGateHandle {
     /// also for those that the gate has dropped.
     public func relink() { command { $0.relink() } }
 
+    /// Connects again at once to the listed nodes whose links are silent or down, so that their handshakes name their heads.
+    public func askForHeads() { command { $0.askForHeads() } }
+
     /// Connects to new peers, and ends the links that the gate has made to former ones. All other links continue.
     public func setPeers(_ endpoints: [P2PEndpoint], memberHosts: [String]) {
         command { $0.setPeers(endpoints, memberHosts: memberHosts) }

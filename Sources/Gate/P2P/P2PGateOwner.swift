@@ -47,6 +47,9 @@ package protocol P2PGateOwner: AnyObject {
     /// The highest head that a dialled node has announced or sent, if its link lasts or has ended a short time ago. Called
     /// with each of the gate's reports.
     func announced(_ head: AnnouncedHead)
+    /// Whether a listed node has accepted a connection, or is about to be dialled, and has not sent its handshake. Called when
+    /// that changes, after `announced`.
+    func handshakes(arePending: Bool)
     /// The local nodeos has closed an established link, and there is none left. A stranger can cause that, so it is
     /// only a reason to look whether nodeos still runs.
     func nodeosLeft()

@@ -30,9 +30,29 @@ extension P2PGate {
 
     func relink() {
         for link in links { end(link, reason: "nodeos is to ask for blocks again", by: nil) }
+        dialAtOnce()
+    }
+
+    /// A listed node that has dialled in is dialled, too, so its link must end first. Strangers keep theirs: no head of theirs
+    /// counts, and they might not connect again for 30 s.
+    func askForHeads() {
+        for link in links where !link.isStranger && link.outside?.isSilent(for: limits.currentFor) == true {
+            // An orderly end would wait behind what TCP has not delivered, and the node would call the new link a duplicate.
+            link.outside?.reset()
+            end(link, reason: "it is silent, and the node's head is needed", by: nil)
+        }
+        dialAtOnce()
+        sendReport()
+    }
+
+    /// An attempt that began while the network was down may not try again for a second.
+    private func dialAtOnce() {
         for peer in peers {
-            guard case .pausing(let timer) = peer.state else { continue }
-            timer.cancel()
+            switch peer.state {
+            case .pausing(let timer): timer.cancel()
+            case .dialling: break
+            case .idle, .waitingForNodeos, .linked: continue
+            }
             (peer.state, peer.pause) = (.idle, limits.redialPause.lowerBound)
         }
         dialPeers()

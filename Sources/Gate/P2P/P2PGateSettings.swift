@@ -73,6 +73,8 @@ public struct P2PLimits: Sendable {
     var silenceTimeout: Duration = .seconds(120)
     /// After this silence, the checks no longer count a link as working.
     var doubtAfter: Duration = .seconds(15)
+    /// A link that has brought something within this time has brought all earlier blocks, too.
+    var currentFor: Duration = .seconds(1)
     /// How long a closing link waits until earlier bytes are sent.
     var lingerTimeout: Duration = .seconds(1)
     /// The pause before the next connection to a peer: from the first to the last value, doubling.

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import DequeModule
+import Glibc
 import HTTP
 import NIOCore
 import Pacing
@@ -198,6 +199,8 @@ final class P2PLinkEnd: ChannelInboundHandler {
         return retransmissions >= 3
     }
 
+    func isSilent(for time: Duration) -> Bool { NIODeadline.now() - lastRead > TimeAmount(time) }
+
     /// Describes the time limit that this side has exceeded, if any.
     func overdue(at now: NIODeadline) -> String? {
         let queued = queuedBytes
@@ -229,6 +232,12 @@ final class P2PLinkEnd: ChannelInboundHandler {
     func close() {
         leaveLink()
         context?.close(promise: nil)
+    }
+
+    /// Like `close`, but the kernel drops its bytes, too, and tells the other side at once.
+    func reset() {
+        _ = (context?.channel as? any SocketOptionProvider)?.setSoLinger(linger(l_onoff: 1, l_linger: 0))
+        close()
     }
 
     /// Closes the connection when everything is sent, or after `P2PLimits.lingerTimeout`.

@@ -18,6 +18,7 @@ struct P2PReport: Sendable {
     var finalizers: [StatusDocument.Finalizer] = []
     var ownFinalizerKeys: [FinalizerKey] = []
     var announcedHead: AnnouncedHead?
+    var awaitsHandshake = false
 }
 
 /// What the checks need to know about the gate's links.
@@ -46,7 +47,8 @@ extension P2PGate {
                 peersOfOtherChains: peers.filter(\.isOfAnotherChain).map(\.address.description),
                 reachesNodeos: nodeos.isFirstWait || nodeos.wait.isPortOpen),
             finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),
-            announcedHead: heads.compactMap(\.self).max())
+            announcedHead: heads.compactMap(\.self).max(),
+            awaitsHandshake: settings.node != nil && peers.contains(where: \.awaitsHandshake))
     }
 }
 

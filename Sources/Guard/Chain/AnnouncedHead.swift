@@ -19,28 +19,28 @@ package struct AnnouncedHead: Hashable, Comparable, Sendable {
     package static func < (a: Self, b: Self) -> Bool { (a.height, a.source) < (b.height, b.source) }
 
     /// The head of a guarded nodeos can be one block that was never committed.
-    fileprivate func showsBlocks(above other: UInt32) -> Bool { height > Provenance.highestOwnHeight(above: other) }
+    func showsBlocks(above other: UInt32) -> Bool { height > Provenance.highestOwnHeight(above: other) }
 }
 
 extension NodeosGuard {
-    /// Among other producers, the chain grows without the group, and a height says nothing about its blocks.
-    package func ownAnnouncedHead(at now: Instant) -> AnnouncedHead? {
-        producers == .all ? announced.value(at: now) : nil
+    package func ownAnnouncedHead(at now: Instant) -> AnnouncedHead? { announced.value(at: now) }
+
+    /// Whether the blocks up to an announced head are missing. Among other producers, the latest ones are always on their way.
+    package func isAhead(_ head: AnnouncedHead, of height: UInt32) -> Bool {
+        Int64(head.height) - Int64(height) > (producers == .all ? 0 : HeadLag.toleratedSlots)
     }
 
     /// The leader may be about to start below a block that this peer's nodeos has not taken yet, so it hears of that at once.
     mutating func noteAnnouncement(_ head: AnnouncedHead, _ facts: Facts) {
         let known = max(announced.value(at: facts.now)?.height ?? 0, status.head?.blockNumber ?? 0)
         announced.note(head, at: facts.now)
-        guard producers == .all, !facts.isActive, head.height > known, let leader = facts.replica.raft.leader,
-            leader != facts.id
-        else { return }
+        let isAwaited = headInquiry.occasion != nil || producers == .all && !facts.isActive
+        guard isAwaited, head.height > known, let leader = facts.replica.raft.leader, leader != facts.id else { return }
         actions.append(.sendReport(to: leader))
     }
 
     /// What the gates of all peers have heard.
     func announcedHeads(at now: Instant) -> [AnnouncedHead] {
-        guard producers == .all else { return [] }
         let reported = peers.sorted { $0.key < $1.key }.map { announcedHead(reportedBy: $0.key) }
         return ([ownAnnouncedHead(at: now)] + reported + [announcedToLostPeers.value(at: now)]).compactMap(\.self)
     }
@@ -52,7 +52,6 @@ extension NodeosGuard {
 
     /// A nodeos of the group that has public blocks above this height.
     func headInGroup(above height: UInt32, at now: Instant) -> AnnouncedHead? {
-        guard producers == .all else { return nil }
         let own = status.head.map { AnnouncedHead(height: $0.blockNumber, by: "the leader's nodeos") }
         let all = [own] + peers.keys.sorted().map(nodeosHead(reportedBy:)) + [headsOfLostPeers.value(at: now)]
         return all.compactMap(\.self).first { $0.showsBlocks(above: height) }

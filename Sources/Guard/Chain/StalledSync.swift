@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Leadership
 import Raft
 
 /// Notices a paused nodeos that has stopped catching up. Leap drops the blocks that arrive while it produces, as it may have

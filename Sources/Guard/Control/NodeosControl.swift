@@ -59,6 +59,8 @@ public struct NodeosControl: Sendable {
         case statusChanged(NodeosStatus)
         /// nodeos has confirmed the trial's `resume`.
         case trialResumed
+        /// nodeos has paused although it was resumed, and does not lack votes.
+        case foundPaused
         /// - isComplete: nodeos has answered every call, and is paused again.
         case trialEnded(isComplete: Bool)
     }
@@ -109,8 +111,6 @@ public struct NodeosControl: Sendable {
     var unreachable: String?
     /// When the first call since the last response was sent that failed, and whether the port was closed.
     var silentSince: (at: Instant, isDead: Bool)?
-    /// When the group's head changed, or nodeos was resumed.
-    var progressAt: Instant
     /// The latest signature, until the group's head changes.
     var signedAt: Instant?
     /// nodeos's last own block reached the p2p gate, and did not have to be read over HTTP.
@@ -140,8 +140,10 @@ public struct NodeosControl: Sendable {
     var isWithoutVotes = false
     /// When nodeos last confirmed a `resume`.
     var resumedAt: Instant?
-    /// nodeos's own block that was proposed, and when it may be proposed again; nil: never.
-    var proposed: (id: BlockID, again: Instant?)?
+    /// nodeos's own block that was proposed, and when it may be proposed again.
+    var proposed: (id: BlockID, again: Instant)?
+    /// nodeos's own block that did not fit or could not be read. Until that time, nodeos gets the group's blocks instead.
+    var unusable: (id: BlockID, until: Instant)?
 
     // The lane of `get_info`.
     var infoCall: (id: CallID, sentAt: Instant)?
@@ -167,7 +169,6 @@ public struct NodeosControl: Sendable {
         checkDue = now
         infoDue = now
         confirmDue = now
-        progressAt = now
         unhealthySince = now
     }
 
@@ -177,17 +178,9 @@ public struct NodeosControl: Sendable {
 
     /// False if nodeos has been down, hung, behind or on another chain for so long that another peer should lead.
     package func isHealthy(at now: Instant) -> Bool {
-        // nodeos should produce all blocks of the chain, but there is no new one, whatever the reason.
-        if producers == .all, production == .resumed, orders.mayProduce, isIdle(at: now) { return false }
         if let hungSince, now - hungSince > NodeosTiming.unhealthyTime { return false }
         if silentSince?.isDead == true { return false }
         return unhealthySince.map { now - $0 <= NodeosTiming.unhealthyTime } ?? true
-    }
-
-    /// After a turn that a backlog has ended early, nodeos waits up to 6 s for the time of the next one.
-    private func isIdle(at now: Instant) -> Bool {
-        let isNextBlockLate = wallClock - orders.committedSlot.unixMilliseconds > 2 * BlockTimestamp.slotMilliseconds
-        return isNextBlockLate && now - progressAt > NodeosTiming.idleTime
     }
 
     package mutating func step(_ event: Event, at now: Instant) -> [Action] {
@@ -206,7 +199,7 @@ public struct NodeosControl: Sendable {
             signedAt = nil
             sendsBlocksOverP2P = true
         case .notCommitted(let id):
-            if let proposed, proposed.id == id, proposed.again != nil {
+            if let proposed, proposed.id == id {
                 self.proposed?.again = now + NodeosTiming.proposePause
                 signedAt = signedAt ?? now
                 // nodeos sends a block only once.

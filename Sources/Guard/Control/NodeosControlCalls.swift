@@ -74,9 +74,9 @@ extension NodeosControl {
                 refreshInfo(now)
                 return nil
             }
-            if let head = ownHead {
+            if let head = proposableHead(now) {
                 guard let proposed, proposed.id == head else { return .call(.rawBlock(head)) }
-                if let again = proposed.again { return isDue(again, now) ? .call(.rawBlock(head)) : nil }
+                return isDue(proposed.again, now) ? .call(.rawBlock(head)) : nil
             }
         }
         switch production {
@@ -95,13 +95,16 @@ extension NodeosControl {
         }
     }
 
+    func proposableHead(_ now: Instant) -> BlockID? {
+        ownHead.flatMap { head in unusable.map { $0.id == head && now < $0.until } == true ? nil : head }
+    }
+
     /// Reads a signed block over HTTP if it has not arrived over p2p in time: there may be no link.
     private mutating func fetchOwnBlock(_ now: Instant) -> PendingCall? {
         guard let signedAt else { return nil }
         let due = signedAt + (sendsBlocksOverP2P ? NodeosTiming.ownBlockTimeWithLink : NodeosTiming.ownBlockTime)
         guard isDue(due, now) else { return nil }
-        guard let head = ownHead, proposed.map({ $0.id != head || $0.again.map { now >= $0 } ?? false }) ?? true
-        else {
+        guard let head = proposableHead(now), proposed.map({ $0.id != head || now >= $0.again }) ?? true else {
             if headAskedAt < due || now - headAskedAt >= NodeosTiming.confirmInterval, infoCall == nil {
                 infoCall = (call(.info), now)
             }

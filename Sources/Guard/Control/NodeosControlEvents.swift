@@ -10,13 +10,12 @@ extension NodeosControl {
         let old = orders
         orders = new
         if new.mayProduce != old.mayProduce {
-            proposed = nil
+            (proposed, unusable) = (nil, nil)
             stuckSince = nil
         }
-        if old.isAloneAtBase, !new.isAloneAtBase, proposed?.again == nil { proposed = nil }
+        if old.isAloneAtBase, !new.isAloneAtBase { unusable = nil }
         if new.committed != old.committed {
             signedAt = nil
-            progressAt = now
             committedChanged()
             noteProgress(headChanged: false, now)
         }
@@ -67,7 +66,7 @@ extension NodeosControl {
         // Its production stays unknown, so a pause follows.
         case (.resume, .done) where trial != nil: actions.append(.trialResumed)
         case (.resume, .done):
-            if production != .resumed { (progressAt, stuckSince) = (now, nil) }
+            if production != .resumed { stuckSince = nil }
             production = .resumed
             resumedAt = now
             (isWithoutVotes, feedProblem) = (false, nil)
@@ -80,7 +79,7 @@ extension NodeosControl {
             let needsParent = producers == .all || orders.isAloneAtBase && signedAt == nil
             let fits = needsParent ? block.previous == orders.committed : ownHead == block.id
             guard fits, orders.mayProduce else {
-                proposed = (block.id, nil)
+                setAside(block.id, now)
                 break
             }
             proposed = (block.id, now + NodeosTiming.stuckTime)
@@ -157,7 +156,7 @@ extension NodeosControl {
             }
         case .rawBlock(let id):
             switch failure {
-            case .refused, .garbage: proposed = (id, nil)
+            case .refused, .garbage: setAside(id, now)
             case .unreachable, .late, .noAnswer: break
             }
         case .push(let block):
@@ -172,6 +171,10 @@ extension NodeosControl {
             lostContact()
         case .info, .header, .headerAt: break
         }
+    }
+
+    private mutating func setAside(_ id: BlockID, _ now: Instant) {
+        (proposed, unusable) = (nil, (id, now + NodeosTiming.unusableTime))
     }
 
     /// Handles the response to `isPaused`, which was sent at `since`.
@@ -190,7 +193,10 @@ extension NodeosControl {
             // It may have made one more block since the last report.
             pausedBy = id
             infoDue = now
-        case (.resumed, true), (.settling, false), (.unchecked, false), (.paused, false): becomeUnknown()
+        case (.resumed, true):
+            actions.append(.foundPaused)
+            becomeUnknown()
+        case (.settling, false), (.unchecked, false), (.paused, false): becomeUnknown()
         case (.paused, true), (.resumed, false), (.unknown, _): break
         }
     }

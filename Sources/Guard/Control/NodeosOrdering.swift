@@ -67,6 +67,7 @@ extension NodeosGuard {
         case .confirmed(let question, let head):
             signer?.answered(question, head: head, committed: facts.state.head?.block.id, at: facts.now)
         case .propose(let block): proposeFetched(block, facts)
+        case .foundPaused: tell(.foundPaused)
         case .trialResumed: productionTest.nodeosWasResumed(at: facts.now)
         case .trialEnded(let isComplete): productionTestEnded(isComplete: isComplete, facts)
         case .statusChanged(let status):
@@ -87,8 +88,7 @@ extension NodeosGuard {
             recentBlocks.insert(head)
             let highest = max(head.blockNumber, control.info?.unapplied?.blockNumber ?? 0)
             if control.hasHeadOfPause { firstHeight = firstHeight ?? highest }
-            // The block was replaced, or the clock was set.
-            if head != stampedAhead { stampedAhead = nil }
+            if head != stampedAhead?.id { stampedAhead = nil }
         }
         if let irreversible = status.irreversible {
             recentBlocks.insert(irreversible)

@@ -19,6 +19,8 @@ public enum NodeosTiming {
     static let freshHead = Duration.milliseconds(500)
     /// How long nodeos's head may differ from the group's while it produces, or while its own block is proposed.
     static let stuckTime = Duration.seconds(1)
+    /// The delay before an own block is read again that did not fit, or that nodeos did not give.
+    static let unusableTime = Duration.seconds(5)
     /// The delay before a refused block is proposed again.
     static let proposePause = Duration.milliseconds(100)
     /// The delay before a late clock is trusted again.
@@ -31,8 +33,6 @@ public enum NodeosTiming {
     static let maxBackoff = Duration.seconds(1)
     /// How long nodeos may have a problem before this peer should hand over leadership. A closed port counts at once.
     static let unhealthyTime = Duration.seconds(2)
-    /// The same for a nodeos that reports no problem but produces no block: six slots.
-    static let idleTime = Duration.seconds(3)
     /// A killed nodeos closes its HTTP port up to 100 ms after its links. So after the links are lost, it is polled at
     /// `dyingInterval` for `dyingTime`.
     static let dyingInterval = Duration.milliseconds(10)

@@ -139,7 +139,11 @@ extension Replica {
             // unless another region has taken over, or the rival has come from outside.
             guard let own = state.head?.block.id, base.discards(own) else { return nil }
             let isReplaced = wasOvertaken || base.isFromOutside && base.id.blockNumber == own.blockNumber
-            return mode == .forced && isReplaced ? nil : .discardsOwnBlock(own)
+            if mode == .forced, isReplaced { return nil }
+            // A failback among other producers. Say this region's block 57 was lost, and west has had no turn since it started
+            // at 55. The chain is at 300, so the next block is far above both.
+            let hasChainPassed = chain.map { $0.isAmongOthers && $0.head?.blockNumber ?? 0 > own.blockNumber } ?? false
+            return mode == .plannedSwitch && wasOvertaken && hasChainPassed ? nil : .discardsOwnBlock(own)
         case .provisionalBlock:
             guard let last = state.provisional?.block, base.discards(last.id) else { return nil }
             return .rivalsProvisionalBlock(height: last.number)
@@ -203,6 +207,8 @@ extension NodeosGuard {
     package func chainEvidence(_ facts: Facts) -> ChainEvidence {
         ChainEvidence(head: status.head, recentBlocks: recentBlocks.latestFirst, isAmongOthers: isAmongOthers) {
             [now = facts.now] height in
+            // Among other producers, the chain grows without the group, and a height says nothing about its blocks.
+            guard producers == .all else { return nil }
             if let head = announcedHead(above: height, at: now) { return .chainIsLonger(head) }
             return headInGroup(above: height, at: now).map { .nodeosIsAhead($0) }
         }

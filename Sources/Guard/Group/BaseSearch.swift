@@ -79,6 +79,7 @@ extension NodeosGuard {
         endActivation(.refused(.busy))
         baseSearch.activation = activation
         baseSearch.progress.forgetLag()
+        headInquiry.forgetOldAnswers(at: facts.now)
         searchForBase(facts)
     }
 
@@ -228,7 +229,7 @@ extension NodeosGuard {
 
     private mutating func start(at base: BlockID, _ bytes: [UInt8], chainID: Checksum256, _ facts: Facts) {
         tell(.startsAt(height: base.blockNumber))
-        if baseSearch.isForced, let head = announcedHeads(at: facts.now).max(), head.height > base.blockNumber {
+        if baseSearch.isForced, let head = announcedHeads(at: facts.now).max(), isAhead(head, of: base.blockNumber) {
             tell(.startsWithoutBlocks(head))
         }
         if facts.replica.need == .base {

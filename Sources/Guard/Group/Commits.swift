@@ -40,8 +40,8 @@ extension NodeosGuard {
 
     mutating func propose(_ block: BlockRef, _ bytes: [UInt8], _ facts: Facts) {
         guard let ahead = secondsAhead(block.slot, facts) else { return actions.append(.propose(block, bytes)) }
-        if stampedAhead != block.id { tell(.stampedAhead(height: block.number, seconds: ahead)) }
-        stampedAhead = block.id
+        if stampedAhead?.id != block.id { tell(.stampedAhead(height: block.number, seconds: ahead)) }
+        stampedAhead = block
     }
 
     mutating func proposalWasRefused(_ id: BlockID, _ reason: CommitBlockReason, _ facts: Facts) {
@@ -79,7 +79,7 @@ extension NodeosGuard {
         soleCheck.ownNames.insert(block.producer)
         // A leader is resumed only after it has applied all blocks of earlier leaders.
         record.blockWasCommitted(isOwn: overdue.hasStarted)
-        commonLateness.blockWasCommitted(in: block.slot)
+        blockRun.blockWasCommitted(in: block.slot, term: facts.state.term)
         publish(block, bytes, facts)
     }
 

@@ -65,9 +65,7 @@ extension NodeosGuard {
 
     mutating func findHighestBlock(_ facts: Facts) -> BaseCandidate? {
         guard let head = status.head, observe(Set(usableNodeos(facts).map(\.head) + [head]), facts) else { return nil }
-        // A leader that has just started has not heard yet what the other nodeos have.
-        let haveAllReported = facts.links.allSatisfy { peers[$0.peer] != nil }
-        guard haveAllReported || baseSearch.progress.isReportWaitOver(facts.now) else { return nil }
+        guard !awaitsHeads(facts) else { return nil }
         return awaitsBlocks(beyond: head, facts) ? nil : candidate(head, facts)
     }
 
@@ -84,10 +82,8 @@ extension NodeosGuard {
             AnnouncedHead(height: best.blockNumber, by: "the nodeos of peer \($0.peer)")
         }
         // Among other producers, too, the missing blocks may be the lost region's: west would continue east's turn at block 56,
-        // which the node that has announced 57 already has. There only the leader's own gate counts, because no peer reports one.
-        let heard =
-            producers == .all ? announcedHeads(at: facts.now) : [self.announced.value(at: facts.now)].compactMap(\.self)
-        let announced = heard.filter { $0.height > base.blockNumber }
+        // which the node that has announced 57 already has.
+        let announced = announcedHeads(at: facts.now).filter { $0.height > base.blockNumber }
         guard let goal = (announced + [inGroup].compactMap(\.self)).max(by: { $0.height < $1.height }),
             fetchBlocks(upTo: goal.height, having: max(base.blockNumber, best.blockNumber), facts)
         else { return false }
@@ -99,9 +95,9 @@ extension NodeosGuard {
     /// - Returns: whether its nodeos lacks any.
     mutating func fetchAnnouncedBlocksForLeader(_ facts: Facts) -> Bool {
         guard !facts.isLeader, facts.switchToThisRegion?.kind == .forced, isKnownPaused,
-            let height = status.head?.blockNumber, let goal = ownAnnouncedHead(at: facts.now)?.height, goal > height
+            let height = status.head?.blockNumber, let goal = ownAnnouncedHead(at: facts.now), isAhead(goal, of: height)
         else { return false }
-        _ = fetchBlocks(upTo: goal, having: height, facts)
+        _ = fetchBlocks(upTo: goal.height, having: height, facts)
         return true
     }
 
@@ -143,7 +139,7 @@ extension NodeosGuard {
 
 extension NodeosGuard.Facts {
     /// The open switch, while it has neither activated this region nor fenced it.
-    fileprivate var switchToThisRegion: SwitchRecord? {
+    var switchToThisRegion: SwitchRecord? {
         let region = state.region
         guard let record = region.openSwitch?.record, region.activity == .standby, region.epoch == record.toExpects,
             !replica.regions.others.contains(record.to)

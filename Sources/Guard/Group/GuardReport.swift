@@ -10,8 +10,7 @@ package struct GuardReport: Hashable, Sendable {
     package struct Nodeos: Hashable, Sendable {
         package static let mostBlocks = 16
 
-        /// The nodeos could take over at once.
-        package var isHealthy: Bool
+        package var fitness: NodeosFitness
         package var chainID: Checksum256
         /// The number of its last irreversible block.
         package var irreversible: UInt32
@@ -19,9 +18,10 @@ package struct GuardReport: Hashable, Sendable {
         package var recentBlocks: [BlockID]
 
         var head: BlockID? { recentBlocks.first }
+        package var isHealthy: Bool { fitness == .healthy }
 
-        package init(isHealthy: Bool, chainID: Checksum256, irreversible: UInt32, recentBlocks: [BlockID]) {
-            (self.isHealthy, self.chainID) = (isHealthy, chainID)
+        package init(fitness: NodeosFitness, chainID: Checksum256, irreversible: UInt32, recentBlocks: [BlockID]) {
+            (self.fitness, self.chainID) = (fitness, chainID)
             (self.irreversible, self.recentBlocks) = (irreversible, recentBlocks)
         }
     }
@@ -56,13 +56,16 @@ package struct GuardReport: Hashable, Sendable {
     package var isStalling = false
     /// Blocks may wait in its p2p gate, and later ones unread behind them: see `DeferredBlocks.swift`.
     package var defersBlocks = false
+    /// See `HeadInquiry`. Versions up to 0.3.0 never ask.
+    package var isAskingForHeads = false
     /// See `Replica.confirmedActivation`. Versions up to 0.3.0 report none.
     package var confirmedActivation: Epoch?
 
     package init(
         nodeos: Nodeos?, chain: Chain?, record: LeadingRecord, announcedHeight: UInt32?, isStalling: Bool,
-        defersBlocks: Bool, confirmedActivation: Epoch?
+        defersBlocks: Bool, isAskingForHeads: Bool, confirmedActivation: Epoch?
     ) {
+        self.isAskingForHeads = isAskingForHeads
         (self.isStalling, self.defersBlocks, self.confirmedActivation) = (isStalling, defersBlocks, confirmedActivation)
         (self.nodeos, self.chain, self.record, self.announcedHeight) = (nodeos, chain, record, announcedHeight)
     }
@@ -75,7 +78,7 @@ package struct GuardReport: Hashable, Sendable {
 
 /// What the other peers have been told of the things that cannot wait for the next report.
 struct ReportedState {
-    fileprivate var couldTakeOver = false
+    fileprivate var fitness = NodeosFitness.unusable
     fileprivate var isStalling = false
     fileprivate var head: BlockID?
 }
@@ -87,6 +90,7 @@ extension NodeosGuard {
         report.record = record.forOthers
         report.isStalling = isStalling(at: facts.now)
         report.defersBlocks = deferralEndsAt != nil
+        report.isAskingForHeads = headInquiry.isOpen
         report.announcedHeight = ownAnnouncedHead(at: facts.now)?.height
         report.nodeos = ownNodeosReport(facts)
         guard status.isReachable else { return report }
@@ -97,9 +101,8 @@ extension NodeosGuard {
 
     func ownNodeosReport(_ facts: Facts) -> GuardReport.Nodeos? {
         status.chainID.map {
-            // A peer with `is_active_raft_cluster: false` must not be chosen as a successor.
             GuardReport.Nodeos(
-                isHealthy: couldTakeOver(facts) && !facts.replica.isForbidden(), chainID: $0,
+                fitness: fitness(facts), chainID: $0,
                 irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: blocksUpToHead)
         }
     }
@@ -112,7 +115,7 @@ extension NodeosGuard {
     }
 
     mutating func noteReportToAll(_ facts: Facts) {
-        (reported.couldTakeOver, reported.isStalling) = (couldTakeOver(facts), isStalling(at: facts.now))
+        (reported.fitness, reported.isStalling) = (fitness(facts), isStalling(at: facts.now))
     }
 
     /// No status of nodeos shows that a call is late.
@@ -122,7 +125,7 @@ extension NodeosGuard {
 
     mutating func reportWhatCannotWait(_ facts: Facts) {
         // Otherwise, for up to a second, leadership could go to a peer whose nodeos has just ended.
-        if couldTakeOver(facts) != reported.couldTakeOver { actions.append(.sendReport(to: nil)) }
+        if fitness(facts) != reported.fitness { actions.append(.sendReport(to: nil)) }
         guard let leader = facts.replica.raft.leader, leader != facts.id, status.head != reported.head else { return }
         // An activation needs the heads of a quorum, and each second that it waits costs a sole producer two blocks.
         guard facts.state.region.activity == .standby || isHeadUrgent(facts) else { return }
@@ -145,7 +148,6 @@ extension Replica {
     package mutating func keep(_ report: GuardReport?, of peer: PeerID, at now: Instant) {
         hear(confirmedActivation: report?.confirmedActivation, from: peer, at: now)
         leadingRecords[peer] = report?.record
-        peersWithHealthyNodeos.remove(peer)
-        if report?.nodeos?.isHealthy == true { peersWithHealthyNodeos.insert(peer) }
+        nodeosFitness[peer] = report?.nodeos?.fitness
     }
 }

@@ -9,27 +9,6 @@ import Vocabulary
 /// The results of the local nodeos as the producer. Checks cannot see every cause of lost blocks, so results decide who
 /// leads: a peer that loses blocks hands over to one that is not known to lose as many.
 package struct ProductionRecord {
-    package enum Shortfall: Hashable, Sendable {
-        case emptySlots
-        case failedTest
-        /// The chain has dropped at least so many blocks of two recent turns.
-        case droppedBlocks(Int)
-        /// This machine's clock is so far from the other peers'.
-        case clock(Duration)
-
-        /// In blocks of a turn.
-        fileprivate var loss: Int {
-            let (turn, gain) = (Int(ProducerSchedule.turn), HandOverPolicy.worthwhileGain)
-            return switch self {
-            case .emptySlots, .failedTest: turn
-            case .droppedBlocks(let count): count
-            // Always worth a hand-over, and always better than no blocks.
-            case .clock(let offset):
-                min(max(Int(offset.inMilliseconds) / Int(BlockTimestamp.slotMilliseconds), gain), turn - gain)
-            }
-        }
-    }
-
     private struct Setback {
         let shortfall: Shortfall
         let term: Term
@@ -39,9 +18,6 @@ package struct ProductionRecord {
         var isTestable: Bool
     }
 
-    private static let retryInterval = Duration.seconds(60)
-    /// It grows, so that leadership comes to rest if all peers go on losing some blocks.
-    private static let firstRetryAfterDrops = RetryPause(length: .seconds(600), longest: .seconds(6 * 3600))
     /// A loss repeats one that lies at most so many turns back.
     private static let turnsRemembered = 3
     /// One measurement can be wrong, and a clock may be stepped back at once.
@@ -54,12 +30,10 @@ package struct ProductionRecord {
     /// Earlier slots may have belonged to another schedule, or were not nodeos's to fill.
     fileprivate var owesSlotsAfter = BlockTimestamp(slot: 0)
     private var failure: Setback?
-    private var restsSince: Instant?
     /// How many blocks the chain has dropped of each of this peer's latest turns.
     private var recentDrops: [Int] = []
     /// How many turns in a row the chain has kept, whichever peer made them.
     private var goodTurns = 0
-    private var retryAfterDrops = firstRetryAfterDrops
     private var clockOffSince: Instant?
     private var clockShortfall: Shortfall?
 
@@ -135,21 +109,7 @@ package struct ProductionRecord {
             failure = Setback(shortfall: .droppedBlocks(repeated), term: term, isTestable: false)
         }
         guard goodTurns == Self.turnsRemembered, case .droppedBlocks = failure?.shortfall else { return }
-        retryAfterDrops = Self.firstRetryAfterDrops
         if term != nil { failure = nil } else { failure?.stillApplies = false }
-    }
-
-    /// Call this once a second. A cause can end unseen, for example when a machine is no longer overloaded. So while no peer makes blocks,
-    /// a follower offers another try now and then: there is nothing to lose. After dropped blocks, it waits longer.
-    mutating func offerRetry(isLeader: Bool, isLeaderFailing: Bool = false, at now: Instant) {
-        let makesNone = failure?.shortfall == .emptySlots || failure?.shortfall == .failedTest && isLeaderFailing
-        let losesSome = if case .droppedBlocks = failure?.shortfall { true } else { false }
-        let rests = !isLeader && (makesNone || losesSome) && failure?.stillApplies == true
-        restsSince = rests ? restsSince ?? now : nil
-        guard now - (restsSince ?? now) >= (losesSome ? retryAfterDrops.length : Self.retryInterval) else { return }
-        failure?.stillApplies = false
-        restsSince = nil
-        if losesSome { retryAfterDrops.extend() }
     }
 
     /// Call this once a second.
@@ -186,9 +146,6 @@ extension NodeosGuard {
 
     /// Call this once a second.
     mutating func reviewRecord(_ facts: Facts) {
-        let leadersLoss = facts.replica.raft.leader.flatMap { peers[$0]?.record.expectedLoss } ?? 0
-        record.offerRetry(
-            isLeader: facts.isLeader, isLeaderFailing: leadersLoss >= ProducerSchedule.turn, at: facts.now)
         record.sawClock(lead: facts.clockLead(isKnownOff: record.isClockOff), at: facts.now)
     }
 

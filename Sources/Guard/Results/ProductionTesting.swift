@@ -48,7 +48,6 @@ extension NodeosGuard {
 
     mutating func nodeosEnded() {
         record.nodeosEnded()
-        commonLateness = CommonLateness()
         productionTest.nodeosEnded()
         publicBlocks.nodeosEnded()
     }

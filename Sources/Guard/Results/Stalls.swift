@@ -49,20 +49,8 @@ struct Stalls: Sendable {
 }
 
 extension NodeosGuard {
-    /// Longer than a peer needs to report that its nodeos does not answer either.
-    private static let patienceWithStall = Duration.seconds(2)
-
     func isStalling(at now: Instant) -> Bool {
         control.stalls.areGoingOn(waitingSince: control.infoCall?.sentAt, at: now)
-    }
-
-    /// The local nodeos stalls like that of every successor, so a hand-over would only cost a further block.
-    func awaitsRecovery(_ facts: Facts) -> Bool {
-        guard doSuccessorsStallToo(facts) else { return false }
-        // A nodeos that has begun its turn on an old block does not recover from that.
-        let isOnOldBranch =
-            isOwnSlot(facts) && chainHead(facts)?.slot == facts.state.head?.block.slot && lag(facts) != nil
-        return !isOnOldBranch && facts.now - (worseThanOthersSince ?? facts.now) < Self.patienceWithStall
     }
 
     /// Call this several times a second.
@@ -70,29 +58,5 @@ extension NodeosGuard {
         let others = peers.values.lazy.filter { $0.nodeos != nil }
         let doOthersStall = !others.isEmpty && others.allSatisfy(\.isStalling)
         control.stalls.note(isStalling: isStalling(at: facts.now), doOthersStall: doOthersStall, at: facts.now)
-        let isWorse =
-            doSuccessorsStallToo(facts) && !facts.replica.peersWithHealthyNodeos.isEmpty && isFailingNow(facts)
-        worseThanOthersSince = isWorse ? worseThanOthersSince ?? facts.now : nil
-    }
-
-    private func doSuccessorsStallToo(_ facts: Facts) -> Bool {
-        guard facts.isLeader, !status.isPortClosed else { return false }
-        let isNoneBetter =
-            isStalling(at: facts.now)
-            && facts.replica.peersWithHealthyNodeos.allSatisfy { peers[$0]?.isStalling == true }
-        // A block can be overdue before the spares' own stalls have begun, or have been noticed.
-        return isNoneBetter || control.stalls.tendToBeCommon(at: facts.now)
-    }
-
-    /// Between two turns, no block can show that empty slots are over.
-    private func isFailingNow(_ facts: Facts) -> Bool {
-        fault(facts) != nil || record.emptySlots != nil && isOwnSlot(facts)
-    }
-
-    private func isOwnSlot(_ facts: Facts) -> Bool {
-        guard producers != .all, let last = BlockTimestamp(containingUnixMilliseconds: facts.wallClock) else {
-            return true
-        }
-        return turns.schedule?.nextSlot(of: producers.contains, after: last)?.slot == last.slot &+ 1
     }
 }

@@ -2,6 +2,7 @@
 
 import API
 import HTTP
+import Leadership
 import NIOCore
 import NIOHTTP1
 import ProducerHA
@@ -44,8 +45,10 @@ struct OperatorAPI: APISection {
         if let item = earlier(act) { return answer(done(at: item.index)) }
         if group.replica.isInMaintenance(peer) == body.on { return answer(done(at: nil)) }
         let others = voters.filter { $0 != peer && !group.replica.isInMaintenance($0) }
-        guard !body.on || others.contains(where: { transfers.obstacleToLeading($0) == nil }) else {
-            let why = others.isEmpty ? "all others are in maintenance" : transfers.obstaclesToLeading(others)
+        guard !body.on || others.contains(where: { transfers.obstacleToLeading($0, need: .readiness) == nil }) else {
+            let why =
+                others.isEmpty
+                ? "all others are in maintenance" : transfers.obstaclesToLeading(others, need: .readiness)
             throw rejection(.maintenanceRefused, "no other peer could lead: \(why)")
         }
         return group.change(.record(.maintenance(peer, isOn: body.on, act))).assumeIsolated().flatMap { result in
@@ -73,12 +76,13 @@ struct OperatorAPI: APISection {
             }
             return answer(.document(TransferDocument(leaderID: target.value, term: ending.term)))
         }
-        let target = try transferTarget(body)
+        let need = transfers.facts.need
+        let target = try transferTarget(body, need: need)
         func done() -> APIReply<TransferDocument> {
             .document(TransferDocument(leaderID: target.value, term: group.replica.raft.term))
         }
         if target == group.id { return answer(done()) }
-        if let obstacle = transfers.obstacleToLeading(target) {
+        if let obstacle = transfers.obstacleToLeading(target, need: need) {
             throw rejection(.transferRefused, "peer \(target) could not take over: \(obstacle)")
         }
         return transfers.transfer(to: target, act).assumeIsolated().map { recorded, outcome in
@@ -106,16 +110,18 @@ struct OperatorAPI: APISection {
     }
 
     /// The peer that the request names, or else the best one in the requested site or in the group.
-    private func transferTarget(_ body: TransferRequest) throws -> PeerID {
+    private func transferTarget(_ body: TransferRequest, need: SuccessionNeed) throws -> PeerID {
         let raft = group.replica.raft
         let peers = membership.peers.filter { body.site == nil || $0.site == body.site }.map { PeerID($0.id) }
         guard !peers.isEmpty else {
             throw rejection(.unknownPeer, "no peer of this group stands in site \(body.site ?? "")")
         }
         let isInSite = body.site != nil && peers.contains(raft.id)
-        guard let target = body.to.map({ PeerID($0) }) ?? (isInSite ? raft.id : transfers.successor(among: peers))
+        guard
+            let target = body.to.map({ PeerID($0) })
+                ?? (isInSite ? raft.id : transfers.successor(among: peers, need: need))
         else {
-            let why = transfers.obstaclesToLeading(peers.filter { $0 != raft.id })
+            let why = transfers.obstaclesToLeading(peers.filter { $0 != raft.id }, need: need)
             throw rejection(.transferRefused, "no peer could take over: \(why)")
         }
         guard raft.members.voters.contains(target) else {

@@ -29,19 +29,21 @@ final class Transfers {
 
     // MARK: - Choosing a successor
 
-    /// Why the peer could not take over at once, or nil if it could.
-    func obstacleToLeading(_ peer: PeerID) -> String? {
-        group.replica.obstacleToLeading(peer, hasNodeos: attachment != nil)?.description
+    /// Why the peer is no successor, or nil if it is one.
+    func obstacleToLeading(_ peer: PeerID, need: SuccessionNeed) -> String? {
+        group.replica.obstacleToLeading(peer, hasNodeos: attachment != nil, need: need)?.description
     }
 
     /// Lists the obstacle of each peer that has one.
-    func obstaclesToLeading(_ peers: [PeerID]) -> String {
-        peers.compactMap { peer in obstacleToLeading(peer).map { "peer \(peer): \($0)" } }.joined(separator: "; ")
+    func obstaclesToLeading(_ peers: [PeerID], need: SuccessionNeed) -> String {
+        peers.compactMap { peer in obstacleToLeading(peer, need: need).map { "peer \(peer): \($0)" } }.joined(
+            separator: "; ")
     }
 
-    /// The best of these peers that could take over now.
-    func successor(among peers: [PeerID]) -> PeerID? {
-        group.replica.readySuccessor(among: peers, hasNodeos: attachment != nil, at: Clock.now())
+    /// The best successor among these peers.
+    func successor(among peers: [PeerID], need: SuccessionNeed) -> PeerID? {
+        let possible = group.replica.possibleSuccessors(hasNodeos: attachment != nil, need: need)
+        return group.replica.bestSuccessor(among: possible.intersection(peers), at: Clock.now())
     }
 
     // MARK: - Handing over
@@ -107,7 +109,7 @@ final class Transfers {
             return refused("the request is not understood")
         }
         guard group.isLeader else { return refused("it does not lead") }
-        if let obstacle = obstacleToLeading(peer) { return refused(obstacle) }
+        if let obstacle = obstacleToLeading(peer, need: facts.need) { return refused(obstacle) }
         return transfer(to: peer, act).map { recorded, outcome in
             switch (recorded, outcome) {
             case (.applied, .leaderIs(peer)?): .done

@@ -78,7 +78,7 @@ extension NodeosAttachment {
                 "\(superseder.name) went on without what is irreversible here, and nodeos never undoes that: stop it, remove "
                 + "its data, and start it from a snapshot of the chain or from the genesis"
         }
-        if nodeosGuard.stampedAhead != nil {
+        if nodeosGuard.isHeadStampedAhead(facts) {
             document.problem =
                 "its last block is stamped ahead of this machine's clock by 7 s or more: set nodeos's clock"
         } else if facts.isClockOff {

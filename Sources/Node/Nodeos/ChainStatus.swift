@@ -14,7 +14,9 @@ extension NodeosAttachment {
         if let id = nodeosGuard.signedElsewhere.finding(at: now) {
             document.signedElsewhere = BlockReference(blockNum: id.blockNumber, blockID: id.hex)
         }
-        if let head = nodeosGuard.ownAnnouncedHead(at: now), head.height > status.head?.blockNumber ?? 0 {
+        if let head = nodeosGuard.ownAnnouncedHead(at: now),
+            nodeosGuard.isAhead(head, of: status.head?.blockNumber ?? 0)
+        {
             document.announcedHead = .init(blockNum: head.height, by: head.source)
         }
         if let lag = nodeosGuard.lag(facts) {

@@ -50,6 +50,8 @@ extension NodeosAttachment: P2PGateOwner {
 
     func announced(_ head: AnnouncedHead) { handle(.p2p(.announced(head))) }
 
+    func handshakes(arePending: Bool) { handle(.p2p(.handshakes(arePending: arePending))) }
+
     func nodeosLeft() { handle(.p2p(.linksLost)) }
 
     func held(block: SignedBlockView) {

@@ -19,6 +19,13 @@ extension NodeosAttachment {
         case .productionTested(.passed): logger.info("nodeos has passed its production test")
         // The check `production_test` reports it.
         case .productionTested(.failed): break
+        case .foundPaused:
+            group.problems.log(
+                .pausedByOthers, at: Clock.now(),
+                """
+                nodeos has paused without prodha's order, and is resumed. Unless it was restarted, somebody has called its pause \
+                or pause_at_block, which are not supported beside prodha: stop production with prodha pause
+                """)
         case .unusedSignature(let digest):
             signing?.port.countUnusedSignature()
             logger.warning(

@@ -155,6 +155,7 @@ final class NodeosAttachment {
         case .verdict(let verdict): proofWaiters.resume(with: verdict)
         case .release(let block, let bytes, let isFirstSender): release(block, bytes, isFirstSender: isFirstSender)
         case .relink: p2p?.relink()
+        case .askForHeads: p2p?.askForHeads()
         case .judgeDeferredBlocks: deferredBlocks.resume(with: ())
         case .setPeerFinalizerKeys(let keys): p2p?.setPeerFinalizerKeys(keys)
         case .propose(let block, let bytes): propose(block, bytes)

@@ -53,7 +53,7 @@ extension RunningPeer: PeerLinksOwner {
         guard let report = PeerReport(encoded: report) else { return }
         let ofGuard = GuardReport(
             nodeos: report.nodeos, chain: report.chain, record: report.record, announcedHeight: report.announcedHeight,
-            isStalling: report.isStalling, defersBlocks: report.defersBlocks,
+            isStalling: report.isStalling, defersBlocks: report.defersBlocks, isAskingForHeads: report.isAskingForHeads,
             confirmedActivation: report.confirmedActivation)
         node.keep(ofGuard, of: peer)
         for departure in report.departures { leaders.add(departure) }

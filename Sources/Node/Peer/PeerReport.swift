@@ -23,10 +23,13 @@ struct PeerReport {
     var announcedHeight: UInt32?
     var isStalling = false
     var defersBlocks = false
+    var isAskingForHeads = false
     /// It follows `announcedHeight`.
     var confirmedActivation: Epoch?
 
-    private static let (stallingBit, deferringBit): (UInt8, UInt8) = (1, 2)
+    private static let (stallingBit, deferringBit, askingBit): (UInt8, UInt8, UInt8) = (1, 2, 4)
+    /// The two bits from here on have the fitness of a nodeos that is not healthy.
+    private static let fitnessShift: UInt8 = 3
 
     typealias Chain = GuardReport.Chain
     typealias Nodeos = GuardReport.Nodeos
@@ -67,14 +70,17 @@ struct PeerReport {
             out.writeBytes(report)
         }
         chain?.write(to: &out)
-        let hasRecord =
-            record != LeadingRecord() || announcedHeight != nil || isStalling || defersBlocks
-            || confirmedActivation != nil
+        let fitness = nodeos.flatMap { $0.isHealthy ? nil : $0.fitness.rawValue } ?? 0
+        let flags = [
+            (isStalling, Self.stallingBit), (defersBlocks, Self.deferringBit), (isAskingForHeads, Self.askingBit),
+        ]
+        let bits = flags.reduce(fitness << Self.fitnessShift) { $1.0 ? $0 | $1.1 : $0 }
+        let hasRecord = record != LeadingRecord() || announcedHeight != nil || bits != 0 || confirmedActivation != nil
         if chain != nil, !departures.isEmpty || hasRecord { Departures.write(departures, to: &out) }
         if chain != nil, hasRecord {
             // No leader has the term 0.
             out.writeMultipleIntegers(record.failedInTerm ?? 0, record.expectedLoss, endianness: .little)
-            out.writeInteger((isStalling ? Self.stallingBit : 0) | (defersBlocks ? Self.deferringBit : 0))
+            out.writeInteger(bits)
             // No block has the number 0, and no version takes that for a sign of later blocks.
             if announcedHeight != nil || confirmedActivation != nil {
                 out.writeInteger(announcedHeight ?? 0, endianness: .little)
@@ -104,7 +110,8 @@ extension PeerReport {
             let recentBlocks = (0..<count).compactMap { _ in checksum().map { BlockID($0) } }
             guard recentBlocks.count == count else { return nil }
             nodeos = Nodeos(
-                isHealthy: health == Marker.isTrue.rawValue, chainID: chain, irreversible: irreversible,
+                fitness: health == Marker.isTrue.rawValue ? .healthy : .unusable, chainID: chain,
+                irreversible: irreversible,
                 recentBlocks: recentBlocks)
         }
         for _ in 0..<min(Int(input.readInteger(as: UInt8.self) ?? 0), Self.mostRegions) {
@@ -121,6 +128,10 @@ extension PeerReport {
         record = LeadingRecord(failedInTerm: term == 0 ? nil : term, expectedLoss: loss)
         let bits = input.readInteger(as: UInt8.self) ?? 0
         (isStalling, defersBlocks) = (bits & Self.stallingBit != 0, bits & Self.deferringBit != 0)
+        isAskingForHeads = bits & Self.askingBit != 0
+        if nodeos?.isHealthy == false, let fitness = NodeosFitness(rawValue: bits >> Self.fitnessShift & 3) {
+            nodeos?.fitness = min(fitness, .degraded)
+        }
         announcedHeight = input.readInteger(endianness: .little, as: UInt32.self).flatMap { $0 == 0 ? nil : $0 }
         confirmedActivation = input.readInteger(endianness: .little, as: UInt64.self).map { Epoch($0) }
     }

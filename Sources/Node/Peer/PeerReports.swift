@@ -45,7 +45,7 @@ final class PeerReports {
             regions: beacon?.watch.heard.values.map { PeerReport.SecondHandReport($0, at: beginning) } ?? [],
             chain: ofGuard.chain, departures: leaders.departures.latest, record: ofGuard.record,
             announcedHeight: ofGuard.announcedHeight, isStalling: ofGuard.isStalling,
-            defersBlocks: ofGuard.defersBlocks,
+            defersBlocks: ofGuard.defersBlocks, isAskingForHeads: ofGuard.isAskingForHeads,
             confirmedActivation: ofGuard.confirmedActivation)
     }
 

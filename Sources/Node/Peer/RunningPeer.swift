@@ -134,6 +134,7 @@ final class RunningPeer {
         readiness.runPeriodicTasks(now)
         messages.runPeriodicTasks(now)
         handOvers.watchPreferredSite(among: membership.peers, at: now)
+        handOvers.logStay(at: now)
         problems.logHindrancesOfGuard(at: now)
         problems.logUnhealthyNodeos()
         transactions.follow()

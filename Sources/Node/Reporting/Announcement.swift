@@ -159,7 +159,6 @@ extension TransferOutcome {
         case .notAMember: "no such peer in this group"
         case .targetUnreachable: "it cannot be reached; leadership stays"
         case .targetHasNoVote: "it has no vote yet, because it started without data; leadership stays"
-        case .targetInMaintenance: "it is in maintenance; leadership stays"
         case .targetIsWitness: "it is a witness, which has no nodeos; leadership stays"
         case .busy: "another transfer is under way"
         case .unknown: "the lease was given up, and no other leader is known yet"

@@ -39,6 +39,7 @@ extension PeerSnapshot {
         evidence.authorities = probes.files.authorities
         evidence.files = probes.files.files
         evidence.chain = nodeos?.evidence
+        evidence.stay = nodeos?.stay
         return evidence
     }
 }

@@ -20,6 +20,7 @@ struct PeerSnapshot {
         var status: NodeosStatus
         var document: StatusDocument.Nodeos
         var evidence: StatusDocument.Chain
+        var stay: StatusDocument.Stay?
         var isHealthy: Bool
         /// See `NodeosAttachment.turnEndsIn`.
         var turnEndsIn: Duration?
@@ -100,7 +101,8 @@ extension RunningPeer {
             status: attachment.status,
             document: document,
             evidence: attachment.chainEvidence(readiness, turns: slots.ledger.lastTurns),
-            isHealthy: attachment.isHealthy, turnEndsIn: attachment.turnEndsIn,
+            stay: handOvers.explanationOfStay(at: Clock.now()), isHealthy: attachment.isHealthy,
+            turnEndsIn: attachment.turnEndsIn,
             blocksSignedElsewhere: attachment.nodeosGuard.signedElsewhere.count,
             signingTime: attachment.signing?.signingTime,
             withheldTransactions: attachment.p2p?.withheldTransactions, turnedAway: attachment.p2p?.turnedAway)

@@ -8,7 +8,9 @@ import Raft
 final class ProblemLog {
     enum Problem: Hashable {
         case standstill, distantPeers, outdatedFile, diskBacklog, forbiddenByFile, waitsForGroup, superseded
-        case startHindered, unexpectedProducers
+        case startHindered, unexpectedProducers, pausedByOthers
+        /// By `StatusDocument.Stay.reason`.
+        case leaderStays(String)
         case certificate(OwnCertificates.Use)
 
         /// How long it must have lasted before its first line.

@@ -146,7 +146,9 @@ public struct Preflight: Sendable {
                 .oldPaused, old, "\(old.label) is paused \(pause.attribution())",
                 "\(target) will produce nevertheless")
         }
-        if let theirs = new.head?.blockNum, let ours = old.head?.blockNum, theirs > ours {
+        // Among other producers, the chain passes a lost region's last blocks by itself.
+        let ofChain = new.leaderStatus?.production.superseded == nil ? nil : old.leaderStatus?.chainHeight
+        if let theirs = new.head?.blockNum, let ours = ofChain ?? old.head?.blockNum, theirs > ours {
             add(
                 .headAhead, new, "\(new.label) holds block \(theirs) and \(old.label) has come to block \(ours) only",
                 "wait until \(old.label) has passed block \(theirs)")

@@ -74,6 +74,7 @@ struct SwitchReader {
             name: status.peer.region, epoch: production.epoch, activity: activity, isPaused: production.paused,
             activatedEpoch: production.activatedEpoch ?? .unset, head: production.head?.reference,
             openSwitch: production.switch)
+        facts.chainHeight = status.chainHeight
         facts.looksForSurvivor = production.reason == .askingMembers
         facts.isInTurn = waitsForTurn && TurnWait(status) != nil
         let isTurnFar = status.liveChain?.nextTurnInMS.map { $0.value > Self.longestWaitForTurnMS } ?? false

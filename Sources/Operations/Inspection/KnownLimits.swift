@@ -16,7 +16,7 @@ extension RegionView {
         }
     }
 
-    /// Leap leaves its own block for another one of that height only when the other's child arrives. If every nodeos
+    /// nodeos may leave its own block for another one of that height only when the other's child arrives. If every nodeos
     /// that runs is in that position, nobody can make the child.
     var stopOnAbandonedBlock: Symptom? {
         let attached = answers.filter { $0.status.nodeos?.reachable == true }
@@ -32,9 +32,10 @@ extension RegionView {
         else { return nil }
         let names = peerNames(attached.map(\.id))
         return Symptom(
-            "the nodeos of \(names) holds an abandoned block \(block), and Leap leaves it only for block \(UInt64(block) + 1), "
+            "the nodeos of \(names) holds an abandoned block \(block), and leaves it only for block \(UInt64(block) + 1), "
                 + "which no running nodeos can make",
-            remedy: "bring back the peer that made the committed block \(block), or restore this nodeos from a snapshot"
+            remedy:
+                "bring back the peer that made the committed block \(block); only if it is lost, restore this nodeos from a snapshot, and keep its old data until the chain continues"
         )
     }
 }

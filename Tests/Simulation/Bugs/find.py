@@ -33,8 +33,9 @@ PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
 # Tests that take longer run only if the quick ones do not find a bug, one at a time and the slowest last.
 QUICK_SECONDS = 0.2
 # Layers that the tests of other layers cover, too.
-TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Gate", "Node", "ProducerHA"], "Slots": ["Node"],
-             "RegionRules": ["ProducerHA"], "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks"],
+TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Guard", "Gate", "Node", "ProducerHA", "RegionRules"],
+             "ProducerHA": ["ProducerHA", "RegionRules", "Leadership"], "RegionRules": ["RegionRules", "ProducerHA"],
+             "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks"],
              "Vocabulary": ["Operations", "Failover"]}
 # Those that need a real nodeos.
 NEVER = "NodeosAcceptance|P2PNodeos"
@@ -42,8 +43,8 @@ NEVER = "NodeosAcceptance|P2PNodeos"
 LONGEST = 3600
 FIRST_SEEDS = 20
 # The beginning of a bug's name can ask for another kind of run. The first that fits counts.
-KINDS = {"chain-regions-": ["--chain", "--regions"], "chain-": ["--chain"], "regions-": ["--regions"],
-         "survivor-": ["--survivor"]}
+KINDS = {"chain-regions-": ["--chain", "--regions"], "chain-lasting-": ["--chain", "--lasting"], "chain-": ["--chain"],
+         "regions-": ["--regions"], "survivor-": ["--survivor"]}
 LISTS = BUGS, UNITS, GUARANTEES = "bugs.txt", "units.txt", "guarantees.txt"
 # How a program ends by its own fault. Other signals come from outside, such as from a lack of memory.
 CRASHES = signal.SIGILL, signal.SIGTRAP, signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS

@@ -29,6 +29,7 @@ final class Chain {
     var lastBlockOfPlainNodeos: Block?
     private(set) var absentTurns: Set<Turn> = []
     private(set) var backlogTurns: Set<Turn> = []
+    private(set) var overloadedUntil: Time = 0
 
     init(_ plan: ChainPlan, on timeline: Timeline) {
         self.plan = plan
@@ -184,6 +185,7 @@ final class Chain {
         case .allLag(let length): for (_, port) in own { port.far?.stalledUntil = now + length }
         case .allNodeosStall(let length):
             for (nodeos, _) in own { nodeos.hang(for: length + random.milliseconds(0...20), isFrozen: true) }
+        case .overload(let length): overloadedUntil = now + length
         case .allNodeosRestart(let fromSnapshot):
             for (nodeos, _) in own where nodeos.isRunning {
                 nodeos.stop()

@@ -78,6 +78,8 @@ public struct ChainPlan: Sendable {
     /// Whichever nodeos produces stalls for a slot in each turn. The plain producer would, too, but is spared.
     var stallsCostABlock = false
     var faults: [PlannedFault] = []
+    /// If there are any, the run is judged by `runLastingFaults`.
+    var lastingFaults: [LastingFault] = []
     /// Its time counts from the beginning of the first production test.
     var faultInTest: PlannedFault?
     /// All faults of a `World` hit the group during this time.

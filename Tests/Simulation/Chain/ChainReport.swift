@@ -54,6 +54,10 @@ public struct ChainReport: Sendable {
     /// The counts that are below their minimum.
     public func shortfalls() -> [String] { shortfalls(of: Self.minima) }
 
+    public func shortfallsOfLastingFaults() -> [String] {
+        shortfalls(of: [(LastingFault.allCases.map { "\($0)" }, 0.2), (["last resorts"], 0.03)])
+    }
+
     func shortfalls(of minima: Minima) -> [String] {
         minima.flatMap { names, perRun in
             let needed = Int(perRun * Double(runs))
@@ -79,6 +83,16 @@ extension Runner {
             return plan.run(isPrinted: isPrinted)
         }
     }
+
+    /// Like `runChains`, with faults that nobody repairs.
+    public func runChainsWithLastingFaults() -> (ChainReport, Violation?) {
+        let isPrinted = ProcessInfo.processInfo.environment["PRODHA_TRACE"] == "1"
+        return runEach(ChainReport(), +) { seed in
+            var plan = ChainPlan(seed: seed)
+            plan.drawLastingFaults()
+            return plan.run(isPrinted: isPrinted)
+        }
+    }
 }
 
 extension ChainPlan {
@@ -87,9 +101,9 @@ extension ChainPlan {
         if isPrinted { print(self) }
         let run = GuardedRun(self, isPrinted: isPrinted)
         defer { run.end() }
-        run.run()
-        if run.broken == nil { run.audience.checkAnswers(on: run.chain, hasOneBranch: isSole) }
-        if run.broken == nil {
+        if lastingFaults.isEmpty { run.run() } else { run.runLastingFaults() }
+        if run.broken == nil, lastingFaults.isEmpty { run.audience.checkAnswers(on: run.chain, hasOneBranch: isSole) }
+        if run.broken == nil, lastingFaults.isEmpty {
             run.checkers.checkUnexpectedProducers(in: run.chain, peers: run.machines.compactMap { $0?.peer })
             run.checkers.checkInterlude(in: run.chain)
             run.checkers.compare(
@@ -104,6 +118,7 @@ extension ChainPlan {
         }
         var violation = run.broken.map { Violation(seed: seed, checker: $0.checker, facts: "\($0.facts) (\(self))") }
         violation?.isOfChain = true
+        violation?.hasLastingFaults = !lastingFaults.isEmpty
         return (report(of: run), violation)
     }
 

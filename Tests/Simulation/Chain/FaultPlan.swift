@@ -17,6 +17,8 @@ enum ChainFault: Sendable {
     case allLag(length: Time)
     case allNodeosRestart(fromSnapshot: Bool)
     case allNodeosStall(length: Time)
+    /// A load under which whichever nodeos produces stalls for a second in every fourth slot.
+    case overload(length: Time)
     /// Strangers send forged blocks and votes, and old blocks, and close their links.
     case strangers(length: Time, atLeaderOnly: Bool)
 }
@@ -87,7 +89,8 @@ struct PlannedFault: Sendable, CustomStringConvertible {
     var mayMoveLeadership: Bool {
         switch kind {
         case .chain(.absentProducer), .chain(.backlog), .chain(.strangers), .chain(.lateBlocks): false
-        case .chain(.cutOff), .chain(.allLag), .chain(.allNodeosRestart), .chain(.allNodeosStall), .machine, .group:
+        case .chain(.cutOff), .chain(.allLag), .chain(.allNodeosRestart), .chain(.allNodeosStall), .chain(.overload),
+            .machine, .group:
             true
         }
     }
@@ -182,6 +185,9 @@ extension ChainPlan {
             let time = turn.start + random.milliseconds(0...300)
             let slowCommit = PlannedFault(at: time, kind: .group(.slowCommit(length: random.milliseconds(250...400))))
             return [PlannedFault(at: turn.start - Turn.length, kind: .chain(.backlog(turn))), slowCommit]
+        // More hand-overs without a whole turn would make the leader bear a later hang for longer.
+        case 1 where turn == ownTurns.last:
+            return [PlannedFault(at: turn.start, kind: .chain(.overload(length: Turn.length)))]
         case 2: return [PlannedFault(at: turn.start - milliseconds(3000), kind: .group(.turnByHand(turn)))]
         default:
             let restart = GroupFault.rollingRestart(withSnapshots: random.chance(1, in: 2))

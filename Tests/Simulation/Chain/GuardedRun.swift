@@ -205,6 +205,7 @@ final class GuardedRun: PeerProgram {
         switch action {
         case .applied(let entry, .accepted, _):
             if let block = entry.blockID.flatMap(chain.block), !block.isCommitted { block.committedAt = timeline.time }
+            if entry.kind == .noop { peer?.after(0) { $0.recordLeadership(of: entry.term) } }
             if entry.kind == .region { region?.appliedChange(on: host) }
         case .notice(.becameLeader):
             checkers.noteElection(of: host) { machines[$0]?.nodeos.skipsOwnTurnAsStale == true }

@@ -156,7 +156,7 @@ public struct Moment: Sendable, CustomStringConvertible {
         Moment("lag-in-overload", on: [.savanna], at: [1250, 1750].map(milliseconds), mostChanges: 5) { plan, offset in
             for round in 0..<4 { plan.stallLeader(for: milliseconds(1100), afterBlock: 3, of: turn + 3 * round) }
             plan.hitLeader(.nodeosLags(length: offset + Turn.length), at: (turn + 12).start - offset)
-            plan.duration = (turn + 14).end
+            (plan.duration, plan.stallsCostABlock) = ((turn + 14).end, true)
         },
         // After a production test, a nodeos asks for each block before its near neighbour has applied it.
         Moment("last-block-is-missed", on: [.springBeforeSavanna], at: (0..<7).map { milliseconds(10_100 + 500 * $0) })
@@ -181,6 +181,14 @@ public struct Moment: Sendable, CustomStringConvertible {
         { plan, absence in
             plan.leaveSurvivor(in: turn, aloneFor: absence)
             plan.oneHearsSurvivor = true
+        },
+        Moment("whole-group-returns", at: (0..<4).map { milliseconds(6000 + 50 * $0) }, mostChanges: 2) {
+            plan, absence in
+            plan.leaveSurvivor(in: turn, aloneFor: absence, isStoppedFirst: true)
+            plan.oneHearsSurvivor = absence > milliseconds(6000)
+        },
+        Moment("load-slows-all", at: [-300, 700, 1700].map(milliseconds), mostChanges: 2) { plan, offset in
+            plan.faults = [PlannedFault(at: turn.start + offset, kind: .chain(.overload(length: Turn.length)))]
         },
         Moment("failed-spare-is-passed-over", at: [milliseconds(2000)]) { plan, offset in
             (plan.hasSilentSpare, plan.duration) = (true, (turn + 8).end)
@@ -218,10 +226,11 @@ extension ChainPlan {
         (group.producers, producesOnStaleHead, hasBlockLog) = (.sole, true, true)
     }
 
-    fileprivate mutating func leaveSurvivor(in turn: Turn, aloneFor absence: Time) {
+    fileprivate mutating func leaveSurvivor(in turn: Turn, aloneFor absence: Time, isStoppedFirst: Bool = false) {
         makeSole()
         let start = turn.start + signingTime(ofBlock: 3) + milliseconds(200)
-        interlude = .survivor(from: start, othersReturnAt: start + absence, until: (turn + 4).end)
+        interlude = .survivor(
+            from: start, othersReturnAt: start + absence, until: isStoppedFirst ? start + absence : (turn + 4).end)
         (oneHearsSurvivor, duration) = (false, (turn + 9).end)
     }
 

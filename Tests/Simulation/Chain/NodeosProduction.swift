@@ -167,6 +167,9 @@ extension Nodeos {
             for (_, port) in chain.own { port.stalledUntil = Turn(containing: block.slot).end + milliseconds(2500) }
         }
         add(block, from: nil, isOwn: true)
+        if timeline.time < chain.overloadedUntil, producer == ChainPlan.ownProducer, block.slot.slot % 4 == 0 {
+            after(milliseconds(50)) { [self] in hang(for: milliseconds(1050), isFrozen: false) }
+        }
         startBlock()
     }
 

@@ -24,6 +24,8 @@ final class Peer {
     private var actions: [[NodeosGuard.Action]] = []
     private var timer: Instant?
     private var policy = HandOverPolicy()
+    private(set) var lastDecision: HandOverPolicy.Decision?
+    private var recordedTerm: Term = 0
     private var renewal = TermRenewal()
     private var absent = AbsentMembers()
     /// By number.
@@ -119,6 +121,9 @@ final class Peer {
         // They are expensive, and hold for the actions, too: those take no time, and reach the replica only later.
         let facts = facts
         let new = nodeosGuard.step(event, facts)
+        if let rule = nodeosGuard.brokenInvariant(after: event, facts) {
+            run.checkers.check(false, "the guard's invariants", "on peer \(host + 1), it is not true that \(rule)")
+        }
         if !new.isEmpty {
             actions.append(new)
             guard actions.count == 1 else { return }
@@ -240,6 +245,7 @@ final class Peer {
         case .release(let reference, _, _):
             if let block = run.chain.block(reference.id) { release(block) }
         case .relink: for port in nodeos.ports { port.close() }
+        case .askForHeads: askForHeads()
         case .judgeDeferredBlocks: if !links.deferred.isEmpty { after(0) { $0.passDeferredIn() } }
         case .setPeerFinalizerKeys(let keys): links.votes.peerKeys = keys
         case .propose(let block, let bytes): propose(block, bytes)
@@ -282,15 +288,24 @@ final class Peer {
         if peer == nil { handle(.group(.reportSent)) }
     }
 
+    /// `HandOverPolicy` reads in the history who has led, and when.
+    func recordLeadership(of term: Term) {
+        guard isLeader, process.replica?.raft.term == term, exchange(&recordedTerm, with: term) < term else { return }
+        run.group.propose(.record(.leads(PeerID(host + 1), at: machine.wallClock)), on: host)
+    }
+
     private func reviewLeadership(_ facts: NodeosGuard.Facts) {
-        guard let replica = process.replica,
-            case .handOver(let successor, let reason) = policy.decide(
-                replica, nodeosGuard.handOverFacts(facts), at: now)
-        else { return }
-        note {
-            "hands over to \(successor) for its \(reason): \(nodeosGuard.fault(facts).map { "\($0)" } ?? "no fault")"
+        let facts = nodeosGuard.handOverFacts(facts)
+        guard let replica = process.replica, let diagnosis = facts.nodeos else { return }
+        let decision = policy.decide(replica, facts, at: now)
+        if exchange(&lastDecision, with: decision) != decision, case .stay(let reason, let why) = decision {
+            note { "stays despite its \(reason), \(diagnosis.fault.map { "\($0)" } ?? "no fault"): \(why)" }
         }
-        handle(.request(reason == .regionStart ? .drain(.transfer(to: successor)) : .handOver(to: successor, reason)))
+        guard case .handOver(let successor, let reason) = decision else { return }
+        note { "hands over to \(successor) for its \(reason): \(diagnosis.fault.map { "\($0)" } ?? "no fault")" }
+        if reason == .lastResort { run.checkers.count("last resorts") }
+        handle(
+            .request(reason.isFailure ? .handOver(to: successor, after: diagnosis) : .drain(.transfer(to: successor))))
     }
 
     private func propose(_ block: BlockRef, _ bytes: [UInt8]) {

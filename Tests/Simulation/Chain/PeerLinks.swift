@@ -44,6 +44,14 @@ extension Peer {
         }
     }
 
+    /// A handshake takes less time here than the guard waits for a connection, so none is reported as pending.
+    func askForHeads() {
+        for port in nodeos.ports where port.far != nil && run.plan.gatesDial {
+            if run.timeline.time - port.lastHeard > milliseconds(1000) { port.close() }
+            after(Machine.loopback) { _ in port.dial() }
+        }
+    }
+
     func passIn(_ message: P2PMessage, over port: Port) {
         let isDeferred = message.block != nil && nodeosGuard.defersIncomingBlocks
         if isDeferred || links.deferred.contains(where: { $0.port === port }) {

@@ -11,7 +11,8 @@ import Simulation
 enum Interlude: Sendable {
     /// It has produced before the group existed.
     case formerProducer(until: Time)
-    /// All peers die. One machine goes on alone, and the others return without reaching it.
+    /// All peers die. One machine goes on alone, and the others return without reaching it. If they return at its end, the
+    /// group is whole, and only the chain shows what has happened.
     case survivor(from: Time, othersReturnAt: Time, until: Time)
 
     var time: Range<Time> {
@@ -33,6 +34,7 @@ extension ChainPlan {
         interlude = random.pick([
             .formerProducer(until: start),
             .survivor(from: start, othersReturnAt: back, until: back + random.milliseconds(8000...16_000)),
+            .survivor(from: start, othersReturnAt: back + milliseconds(3000), until: back + milliseconds(3000)),
         ])
         oneHearsSurvivor = random.pick([false, true])
     }
@@ -45,14 +47,17 @@ extension GuardedRun {
     func beginPlainNodeos() {
         guard let spare else { return }
         guard let interlude = plan.interlude else { return spare.stop() }
-        disturbed = interlude.time.lowerBound..<interlude.time.upperBound + Self.takeOverTime
+        var takeOverTime = Self.takeOverTime
+        // The whole group must first find the blocks, and an operator must activate it.
+        if case .survivor(_, let back, let end) = interlude, back == end { takeOverTime *= 2 }
+        disturbed = interlude.time.lowerBound..<interlude.time.upperBound + takeOverTime
         timeline.after(interlude.time.upperBound) { spare.production.isPaused = true }
         guard case .survivor(let start, let back, let end) = interlude else {
             // A nodeos finishes one more block after its pause.
             if let lag = plan.lagOfLastBlock { lagLeader(from: interlude.time.upperBound, for: lag) }
             return checkers.count("former producers")
         }
-        checkers.count("survivors")
+        checkers.count(back == end ? "returns of a whole group" : "survivors")
         spare.production.isPaused = true
         spare.startBlock()
         timeline.after(start) { [self] in
@@ -63,9 +68,9 @@ extension GuardedRun {
             }
             spare.resume()
             guard plan.oneHearsSurvivor else { return }
-            let others = machines.compactMap(\.self).filter { $0.host != survivor }.dropFirst()
+            let others = machines.compactMap(\.self).filter { $0.host != survivor || back == end }.dropFirst()
             for (nodeos, port) in chain.own where others.contains(where: { $0.nodeos === nodeos }) {
-                port.cutUntil = end
+                port.cutUntil = back == end ? end + Self.takeOverTime / 2 : end
             }
         }
     }

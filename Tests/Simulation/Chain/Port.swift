@@ -30,6 +30,9 @@ final class Port {
     var cutUntil: Time = 0
     /// What is sent from here arrives no earlier.
     var stalledUntil: Time = 0
+    /// The link looks established, but what is sent from here does not arrive, as after a partition. A new link works.
+    var isStale = false
+    private(set) var lastHeard: Time = 0
     var nextRequest: Time = 0
     /// False while the other node reads nothing. The gate then reads nothing of nodeos either, and judges it later.
     var isRead = true
@@ -65,13 +68,13 @@ final class Port {
         for end in [self, far].compactMap({ $0 }) where end.isUp {
             end.isUp = false
             end.session += 1
-            end.lastArrival = 0
+            (end.lastArrival, end.isStale) = (0, false)
         }
     }
 
     /// Sends what has passed the gate, if there is one.
     func transmit(_ message: P2PMessage) {
-        guard isUp, let far else { return }
+        guard isUp, !isStale, let far else { return }
         let (timeline, session) = (nodeos.timeline, session)
         let isMissed = timeline.time < far.nodeos.missesOwnBlocksUntil && nodeos !== nodeos.chain.network
         if isMissed, message.block?.header.producer == ChainPlan.ownProducer { return }
@@ -82,6 +85,7 @@ final class Port {
     }
 
     func arrive(_ message: P2PMessage) {
+        lastHeard = nodeos.timeline.time
         guard let machine = nodeos.machine else { return nodeos.receive(message, over: self) }
         machine.peer?.whenRunning { $0.passIn(message, over: self) }
     }

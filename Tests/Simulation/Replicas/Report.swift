@@ -142,6 +142,7 @@ public struct Violation: Error, Sendable, CustomStringConvertible {
     public var isOfRegions = false
     public var isOfSurvivor = false
     public var isOfChain = false
+    public var hasLastingFaults = false
 
     package init(
         seed: UInt64, checker: String, facts: String, trace: [String] = [], isOfRegions: Bool = false,
@@ -155,7 +156,7 @@ public struct Violation: Error, Sendable, CustomStringConvertible {
         """
         seed \(seed): \(checker): \(facts)
         \(trace.suffix(Trace.linesKept).joined(separator: "\n"))
-        replay: make replay SEED=\(seed)\(isOfRegions ? " REGIONS=1" : "")\(isOfSurvivor ? " SURVIVOR=1" : "")\(isOfChain ? " CHAIN=1" : "")
+        replay: make replay SEED=\(seed)\(isOfRegions ? " REGIONS=1" : "")\(isOfSurvivor ? " SURVIVOR=1" : "")\(isOfChain ? " CHAIN=1" : "")\(hasLastingFaults ? " LASTING=1" : "")
         """
     }
 }

@@ -35,4 +35,12 @@ import Testing
         let hashes = (0..<2).map { _ in ChainPlan(seed: seed).run().0.traceHash }
         #expect(hashes[0] == hashes[1])
     }
+
+    @Test func noFaultOutlivesItsCause() {
+        let runner = Runner.fromEnvironment(seeds: 6)
+        let (report, violation) = runner.runChainsWithLastingFaults()
+        print(report)
+        if let violation { Issue.record("\(violation)") }
+        if runner.seeds >= 100 { #expect(report.shortfallsOfLastingFaults() == []) }
+    }
 }

@@ -30,6 +30,7 @@ struct Run: ParsableCommand {
 
     @Flag(help: "A group loses its quorum, one peer goes on alone, and the others return.") var survivor = false
     @Flag(help: "Whole peers on a chain, compared with a plain producer.") var chain = false
+    @Flag(help: "With --chain: faults that nobody repairs, after which blocks must come.") var lasting = false
     @Flag(help: "With --chain: make no exception in the comparison with a plain producer.") var strict = false
     @Flag(help: "With --chain: check only what outside nodes and clients see.") var outside = false
     @Flag(help: "Go on after a broken promise, and print one line for each.") var keepGoing = false
@@ -40,6 +41,10 @@ struct Run: ParsableCommand {
         if chain, regions {
             try run(ChainReport(), +, \.runs, \.simulatedSeconds, ChainReport.shortfallsOfTwoRegions) {
                 $0.runChainsWithTwoRegions()
+            }
+        } else if chain, lasting {
+            try run(ChainReport(), +, \.runs, \.simulatedSeconds, ChainReport.shortfallsOfLastingFaults) {
+                $0.runChainsWithLastingFaults()
             }
         } else if chain {
             try run(ChainReport(), +, \.runs, \.simulatedSeconds, ChainReport.shortfalls) {

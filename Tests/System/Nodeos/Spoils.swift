@@ -49,7 +49,7 @@ struct Spoil: Sendable {
         },
         Spoil(
             "nodeos is frozen", ["nodeos_answers", "nodeos_obeys"], needsFollower: true,
-            remedy: [.restartNodeos("restart it if it hangs")]
+            remedy: [.restartNodeos("if it hangs, restart nodeos")]
         ) { scene, machine in
             machine.send(SIGSTOP, to: .nodeos)
             scene.later { machine.send(SIGCONT, to: .nodeos) }

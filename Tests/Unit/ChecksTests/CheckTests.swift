@@ -140,6 +140,13 @@ import Testing
             Group { $0.peers[1].evidence?.chain?.activeFinalizers?[0].publicKey = nil }
         ),
         ("successor", "no peer is ready", Group { $0.cut(1, 3) }),
+        (
+            "hand_over", "peer 2 keeps the lead",
+            Group {
+                $0.peers[1].evidence?.stay = .init(
+                    reason: "backs_off", text: "keeps the lead", remedy: "prodha transfer 3")
+            }
+        ),
         ("nodeos_versions", "peer 1 has v5.0.3", Group { $0.chain.version = "v5.0.3" }),
         ("nodeos_lists", "peers 2 and 3 have 5e8f", Group { $0.chain.blockLists = "77aa" }),
     ]

@@ -53,7 +53,7 @@ final class Guarded: @unchecked Sendable {
         case .confirmed(let question, let head): confirmed[question] = head
         case .propose(let block): proposals.append(block)
         case .statusChanged: break
-        case .trialResumed, .trialEnded: break
+        case .trialResumed, .trialEnded, .foundPaused: break
         }
     }
 

@@ -227,6 +227,7 @@ final class FakeOwner: P2PGateOwner, Sendable {
         var deferral: EventLoopFuture<Void>?
         var deferredQuestions = 0
         var announcedHeight: UInt32?
+        var areHandshakesPending = false
         /// Blocks that may be named only when a test says so, and the open questions about them.
         var unproved: Set<BlockID> = []
         var naming: [BlockID: EventLoopPromise<Bool>] = [:]
@@ -287,6 +288,7 @@ final class FakeOwner: P2PGateOwner, Sendable {
     var mayWithholdTransactions: Bool { state.withLockedValue { $0.withheld != nil } }
     func withholds(_ id: TransactionID) -> Bool { state.withLockedValue { $0.withheld?.contains(id) ?? false } }
     func announced(_ head: AnnouncedHead) { state.withLockedValue { $0.announcedHeight = head.height } }
+    func handshakes(arePending: Bool) { state.withLockedValue { $0.areHandshakesPending = arePending } }
     func nodeosLeft() { state.withLockedValue { $0.hasNodeosLeft = true } }
     func held(block: SignedBlockView) {
         state.withLockedValue {

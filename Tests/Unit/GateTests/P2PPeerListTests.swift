@@ -80,4 +80,24 @@ import Vocabulary
         }
         for fake in [node, other] { await fake.stop() }
     }
+
+    @Test(arguments: [false, true]) func onlyASilentLinkIsMadeAnewToAskForItsHead(isSilent: Bool) async throws {
+        let (node, listed) = (try await FakeNode.start(), try await FakeNode.start())
+        var limits = P2PLimits()
+        limits.currentFor = isSilent ? .zero : .seconds(3600)
+        try await TestGate.run(node: node.port, peers: [listed.port], limits: limits) { gate in
+            let old = try await listed.wire(0)
+            _ = try await node.wire(0)
+            let links = try await gate.on { gate in
+                gate.askForHeads()
+                return gate.links.count
+            }
+            #expect(links == (isSilent ? 0 : 1))
+            guard isSilent else { return }
+            try await old.closes()
+            _ = try await listed.wire(1)
+            try await eventually("the owner waits") { gate.owner.state.withLockedValue(\.areHandshakesPending) }
+        }
+        for fake in [node, listed] { await fake.stop() }
+    }
 }

@@ -7,76 +7,88 @@ import Testing
 
 private func at(_ seconds: Double) -> Instant { Instant(nanoseconds: Int64(seconds * 1e9)) }
 
+extension HandOverPolicy.Decision {
+    var successor: PeerID? { if case .handOver(let peer, _) = self { peer } else { nil } }
+}
+
 @Suite struct HandOverPolicyTests {
-    private typealias Option = HandOverPolicy.Option
     private let two = PeerID(2)
     private let three = PeerID(3)
 
-    /// The seconds at which a policy decides something, if these options hold all the time.
-    private func attempts(_ policy: inout HandOverPolicy, _ options: [Option], during seconds: Range<Int>) -> [Int] {
-        seconds.filter { policy.choose(among: options, at: at(Double($0))) != nil }
+    private func option(_ reason: HandOverPolicy.Reason, to successor: PeerID?) -> HandOverPolicy.Option {
+        (reason, .init(successor, else: .noSuccessor))
+    }
+
+    /// The seconds at which a policy hands over, if these options hold all the time.
+    private func attempts(
+        _ policy: inout HandOverPolicy, _ options: [HandOverPolicy.Option], during seconds: Range<Int>
+    ) -> [Int] {
+        seconds.filter { policy.choose(among: options, at: at(Double($0)))?.successor != nil }
     }
 
     @Test func theMostUrgentReasonWithASuccessorDecides() {
         var policy = HandOverPolicy()
         let options = [
-            Option(.nodeos, successor: nil), Option(.file, successor: three), Option(.maintenance, successor: two),
+            option(.nodeos, to: nil), option(.file, to: three), option(.maintenance, to: two),
         ]
         #expect(policy.choose(among: options, at: at(0)) == .handOver(to: three, .file))
     }
 
     @Test func aLeaderWithAnUnhealthyNodeosStaysIfNoOtherIsHealthy() {
         var policy = HandOverPolicy()
-        #expect(policy.choose(among: [Option(.nodeos, successor: nil)], at: at(0)) == nil)
-        #expect(policy.choose(among: [Option(.nodeos, successor: two)], at: at(0.1)) == .handOver(to: two, .nodeos))
+        #expect(
+            policy.choose(among: [option(.nodeos, to: nil)], at: at(0))
+                == .stay(despite: .nodeos, because: .noSuccessor))
+        #expect(policy.choose(among: [option(.nodeos, to: two)], at: at(0.1)) == .handOver(to: two, .nodeos))
     }
 
     @Test func attemptsForOneReasonAreSpacedOutUpToAMinute() {
         var policy = HandOverPolicy()
         #expect(
-            attempts(&policy, [Option(.nodeos, successor: two)], during: 0..<220) == [0, 3, 9, 21, 45, 93, 153, 213])
+            attempts(&policy, [option(.nodeos, to: two)], during: 0..<220) == [0, 3, 9, 21, 45, 93, 153, 213])
         policy = HandOverPolicy()
-        #expect(attempts(&policy, [Option(.maintenance, successor: two)], during: 0..<20) == [0, 1, 3, 7, 15])
+        #expect(attempts(&policy, [option(.maintenance, to: two)], during: 0..<20) == [0, 1, 3, 7, 15])
     }
 
     @Test func aFaultOfNodeosDoesNotWaitForThePauseOfAnotherReason() {
         var policy = HandOverPolicy()
-        _ = attempts(&policy, [Option(.preferredSite, successor: two)], during: 0..<20)
-        #expect(attempts(&policy, [Option(.nodeos, successor: two)], during: 20..<24) == [20, 23])
+        _ = attempts(&policy, [option(.preferredSite, to: two)], during: 0..<20)
+        #expect(attempts(&policy, [option(.nodeos, to: two)], during: 20..<24) == [20, 23])
     }
 
     @Test func aDeadNodeosDoesNotWaitForThePauseAfterBadResults() {
         var policy = HandOverPolicy()
-        let results = Option(.results, successor: two)
+        let results = option(.results, to: two)
         #expect(attempts(&policy, [results], during: 0..<40) == [0, 1, 3, 7, 15, 31])
-        #expect(attempts(&policy, [results, Option(.nodeos, successor: two)], during: 40..<60) == [40, 43, 49])
+        #expect(attempts(&policy, [results, option(.nodeos, to: two)], during: 40..<60) == [40, 43, 49])
     }
 
     @Test func aLeaderInMaintenanceHandsOverAsSoonAsAPeerCanTakeOver() {
         var policy = HandOverPolicy()
-        let alone = [Option(.maintenance, successor: nil)]
-        #expect(policy.choose(among: alone, at: at(0)) == .stayInMaintenance)
-        #expect(attempts(&policy, alone, during: 1..<20) == [1, 3, 7, 15])
+        let alone = [option(.maintenance, to: nil)]
+        #expect(policy.choose(among: alone, at: at(0)) == .stay(despite: .maintenance, because: .noSuccessor))
         #expect(
-            policy.choose(among: [Option(.maintenance, successor: two)], at: at(20)) == .handOver(to: two, .maintenance)
+            policy.choose(among: [option(.maintenance, to: two)], at: at(20)) == .handOver(to: two, .maintenance)
         )
     }
 
     @Test func aCommittedBlockEndsOnlyThePauseAfterAFaultOfNodeos() {
         for reason in HandOverPolicy.Reason.allCases {
             var policy = HandOverPolicy()
-            let options = [Option(reason, successor: two)]
-            #expect(policy.choose(among: options, at: at(0)) != nil)
+            let options = [option(reason, to: two)]
+            #expect(policy.choose(among: options, at: at(0))?.successor != nil)
             policy.sawBlock()
-            #expect((policy.choose(among: options, at: at(0.5)) != nil) == (reason == .nodeos), "\(reason)")
+            #expect(
+                (policy.choose(among: options, at: at(0.5))?.successor != nil)
+                    == [.nodeos, .lastResort].contains(reason), "\(reason)")
             policy.sawOperatorChange()
-            #expect(policy.choose(among: options, at: at(0.6)) != nil, "\(reason)")
+            #expect(policy.choose(among: options, at: at(0.6))?.successor != nil, "\(reason)")
         }
     }
 
     @Test func aNewIncidentBeginsWithAShortPause() {
         var policy = HandOverPolicy()
-        let options = [Option(.nodeos, successor: two)]
+        let options = [option(.nodeos, to: two)]
         _ = attempts(&policy, options, during: 0..<100)
         #expect(attempts(&policy, options, during: 1000..<1010) == [1000, 1003, 1009])
     }

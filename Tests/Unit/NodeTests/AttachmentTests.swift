@@ -20,7 +20,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
 
 @Suite struct PeerReportTests {
     private var nodeos: PeerReport.Nodeos {
-        .init(isHealthy: true, chainID: id(7).checksum, irreversible: 0xfedc_ba98, recentBlocks: [id(9), id(8, 2)])
+        .init(fitness: .healthy, chainID: id(7).checksum, irreversible: 0xfedc_ba98, recentBlocks: [id(9), id(8, 2)])
     }
 
     private let region = PeerReport.SecondHandReport(

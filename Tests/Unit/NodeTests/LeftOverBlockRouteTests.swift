@@ -11,6 +11,7 @@ import Vocabulary
 @testable import Guard
 @testable import Node
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 /// What a peer shows after a start, if its region has committed block 101 late.
 @Suite struct LeftOverBlockRouteTests {

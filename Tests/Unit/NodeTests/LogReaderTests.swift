@@ -12,6 +12,7 @@ import Vocabulary
 @testable import Node
 @testable import ProducerHA
 @testable import Raft
+@testable import ReplicaFixtures
 @testable import Slots
 @testable import Storage
 @testable import Transactions

@@ -8,6 +8,7 @@ import Vocabulary
 
 @testable import Node
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 @Test(arguments: [(3, 4), (5, 4), (6, 6), (7, 6)] as [(UInt16, UInt8)])
 func aPeerGetsASnapshotThatItCanRead(wireVersion: UInt16, snapshotVersion: UInt8) throws {

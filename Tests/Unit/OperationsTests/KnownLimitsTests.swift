@@ -33,7 +33,7 @@ struct KnownLimitsTests {
             let text = status(leader: nodeos(.diverged), second: second)
             #expect(
                 text.contains(
-                    "the nodeos of peer 1 holds an abandoned block 1034, and Leap leaves it only for block 1035"))
+                    "the nodeos of peer 1 holds an abandoned block 1034, and leaves it only for block 1035"))
             #expect(text.contains("bring back the peer that made the committed block 1034"))
         }
     }

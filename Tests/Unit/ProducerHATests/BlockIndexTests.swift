@@ -6,6 +6,7 @@ import Testing
 import Vocabulary
 
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 @Suite struct BlockIndexTests {
     /// Compares the index with a plain dictionary for consecutive blocks, both kinds of gap, new bases and dropped

@@ -5,6 +5,8 @@ import ProducerHA
 import Raft
 import Testing
 
+@testable import ReplicaFixtures
+
 /// Where a new group beside nodeos begins.
 @Suite struct BootstrapTests {
     private let chain = Checksum256([UInt8](repeating: 7, count: 32)) ?? .zero
@@ -76,7 +78,7 @@ import Testing
     @Test func aStoppingLeaderPrefersAPeerWithAHealthyNodeos() throws {
         for preferred in 1...2 {
             let trio = try Trio.serving()
-            trio.replicas[0].peersWithHealthyNodeos = [PeerID(preferred)]
+            trio.replicas[0].nodeosFitness = [PeerID(preferred): .healthy]
             trio.shutDown(0)
             trio.deliver()
             #expect(trio.replicas[preferred].raft.role == .leader)

@@ -5,6 +5,8 @@ import ProducerHA
 import Raft
 import Testing
 
+@testable import ReplicaFixtures
+
 /// In a state that can last for days, a replica holds no more after thousands of heartbeats than after hundreds.
 @Suite struct BoundedMemoryTests {
     /// Counts every value that can be reached, so a list that is added later is covered too.

@@ -4,6 +4,8 @@ import ProducerHA
 import Raft
 import Testing
 
+@testable import ReplicaFixtures
+
 /// A monotonic clock that stood still while the machine was stopped does not lengthen a lease; a clock that is set costs one
 /// renewal of the lease at most.
 @Suite struct ClockJumpTests {

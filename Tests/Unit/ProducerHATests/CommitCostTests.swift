@@ -5,6 +5,8 @@ import ProducerHA
 import Raft
 import Testing
 
+@testable import ReplicaFixtures
+
 /// The number of writes and messages per commit, which must not grow unnoticed.
 @Suite struct CommitCostTests {
     private func chain(_ count: Int, on trio: Trio) throws -> [[UInt8]] {

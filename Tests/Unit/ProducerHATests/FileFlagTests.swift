@@ -5,6 +5,8 @@ import Raft
 import Testing
 import Vocabulary
 
+@testable import ReplicaFixtures
+
 /// How `is_active_raft_cluster` in the peers' files changes the state of the region.
 @Suite struct FileFlagTests {
     /// Peer 0 leads an active region. All files say true, and no peer has reported its flag yet.

@@ -6,6 +6,8 @@ import Raft
 import Testing
 import Vocabulary
 
+@testable import ReplicaFixtures
+
 @Suite struct GroupStateTests {
     private final class Group {
         var state = GroupState()

@@ -6,6 +6,7 @@ import Testing
 import Vocabulary
 
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 /// The inherited block is the last block that a region took from another. The region produced the blocks above it, and
 /// those are the ones that a forced switch can orphan.

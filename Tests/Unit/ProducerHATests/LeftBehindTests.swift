@@ -7,6 +7,7 @@ import Testing
 import Vocabulary
 
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 /// A region is orphaned when it has stopped, in a switch or by hand, and another region is then forced to continue
 /// without its last blocks. It is not active, so it is never fenced, but it must still record the loss.

@@ -4,6 +4,7 @@ import Raft
 import Testing
 
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 @Suite struct MemberTests {
     private static let act = OperatorAct(operation: "x", who: "alice", from: "", reason: "", at: 0)

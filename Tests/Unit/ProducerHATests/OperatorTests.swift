@@ -5,6 +5,7 @@ import Raft
 import Testing
 
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 /// Changes made by operators, and their records in the history.
 @Suite struct OperatorTests {
@@ -212,12 +213,10 @@ import Testing
         #expect(!trio.replicas[1].state.region.isPaused)
     }
 
-    @Test func aPeerInMaintenanceIsNeverChosenAsSuccessor() throws {
+    @Test func aPeerInMaintenanceNeitherAsksForLeadershipNorIsPreferred() throws {
         let trio = try Trio.serving()
         #expect(trio.answer(to: maintenance(1), at: 0).map { if case .applied = $0 { true } else { false } } == true)
         #expect(trio.replicas.allSatisfy { $0.isInMaintenance(PeerID(1)) })
-        trio.step(0, .transfer(to: PeerID(1)))
-        #expect(trio.transfers.last?.2 == .targetInMaintenance)
         trio.step(1, .requestLeadership)
         trio.deliver()
         #expect(trio.replicas[0].raft.role == .leader && trio.replicas[0].raft.transfer == nil)

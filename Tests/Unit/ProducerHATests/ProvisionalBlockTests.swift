@@ -7,6 +7,7 @@ import Testing
 import Vocabulary
 
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 /// Peer 0 has committed `head`, and has appended `last` without learning whether it is committed.
 private struct CutOffLeader {

@@ -6,6 +6,7 @@ import Testing
 import Vocabulary
 
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 /// Several regions, each with a group of its own.
 @Suite struct RegionTests {

@@ -6,6 +6,8 @@ import Raft
 import Testing
 import Vocabulary
 
+@testable import ReplicaFixtures
+
 @Suite struct CommitTests {
     @Test func aBlockIsAnsweredOnceItIsApplied() throws {
         let trio = try Trio.serving()

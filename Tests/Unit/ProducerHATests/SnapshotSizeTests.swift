@@ -4,6 +4,8 @@ import ProducerHA
 import Raft
 import Testing
 
+@testable import ReplicaFixtures
+
 /// A start replays the entries above the snapshot, so their size is bounded as well as their number.
 @Suite struct SnapshotSizeTests {
     @Test func largeBlocksCauseEarlierSnapshotsButStayInTheLog() throws {

@@ -5,6 +5,7 @@ import Testing
 import Vocabulary
 
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 @Suite struct SurvivalTests {
     private func act(at time: Int64 = 1000) -> OperatorAct {
@@ -154,7 +155,7 @@ import Vocabulary
         #expect(trio.replicas[1].regions.absentAt == absentAt)
     }
 
-    @Test func aGroupBesideNodeosAlsoListensToTheChainUnlessAllMembersAreBack() throws {
+    @Test func aGroupBesideNodeosAlsoListensToTheChainEvenIfAllMembersAreBack() throws {
         let trio = try Trio.returned(listensToChain: true)
         trio.lead(for: ReturnCheck.longestWait)
         #expect(trio.obstacle(0) == .askingMembers && trio.replicas[0].listensToChain(at: trio.now))
@@ -167,6 +168,8 @@ import Vocabulary
             [trio.replicas[0], listener, paused].map { $0.keepsSwitchWaiting(at: trio.now) } == [true, false, false])
         trio.cut = []
         trio.lead(for: .milliseconds(100))
+        #expect(trio.obstacle(0) == .askingMembers && trio.replicas[0].possibleSurvivors == [])
+        trio.replicas[0].returnCheck.listened()
         #expect(trio.obstacle(0) == nil)
     }
 

@@ -4,6 +4,8 @@ import ProducerHA
 import Raft
 import Testing
 
+@testable import ReplicaFixtures
+
 /// Peer 2 has no nodeos.
 @Suite struct WitnessTests {
     private let witness = PeerID(2)

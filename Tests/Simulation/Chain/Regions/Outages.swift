@@ -194,12 +194,17 @@ extension TwoRegionRun {
         case .atOneStandbyNodeos: holder = random.pick(running)
         case .atOutsideNode: holder = chain.network
         case .nowhere: holder = nil
+        case .behindStaleLinks:
+            for port in running.flatMap(\.ports) where port.isUp && port.far?.nodeos.machine?.region !== standby {
+                port.far?.isStale = true
+            }
+            return script.sleep(random.milliseconds(1500...3000))
         }
         let length = random.milliseconds(400...1500)
         // The holder passes its blocks on once it has applied them.
         let end = now + length + milliseconds(80)
         for nodeos in running + [chain.network] where nodeos !== holder {
-            // A link that lasts loses nothing, so the gates see the blocks of a node that they can reach.
+            // The gates see the blocks of a node that they can reach.
             if holder == nil { nodeos.missesOwnBlocksUntil = end } else { nodeos.dropsOwnBlocksUntil = end }
         }
         script.sleep(length)
@@ -245,18 +250,21 @@ extension TwoRegionRun {
 
     private func failBack() {
         expectHealth()
-        // The command refuses to go back to a log that ends with a lost block at or above the active region's last one. Among
-        // other producers, that lasts until the next own turn.
+        // The command refuses to go back until the chain has passed the lost blocks.
         let obstacle = { [self] () -> String? in
             guard let ours = active.group.regionFacts?.head, let theirs = active.other.group.regionFacts?.head else {
                 return "a region has no leader"
             }
-            return ours == theirs || ours.blockNum > theirs.blockNum ? nil : "\(active.other.name) has \(theirs)"
+            let height = chain.isSole ? ours.blockNum : chain.network.head.number - 2
+            return ours == theirs || height > theirs.blockNum ? nil : "\(active.other.name) has \(theirs)"
         }
         script.then { [self] in
             if obstacle() != nil { checkers.count("failbacks that waited for a higher block") }
-            let limit = nextOwnTurn.start - now + Self.recoveryTime
-            script.expect("the chain passes the lost blocks", within: limit, unless: obstacle)
+            script.expect("the chain passes the lost blocks", within: Self.recoveryTime, unless: obstacle)
+        }
+        script.then { [self] in
+            let heights = [active, active.other].map { $0.group.regionFacts?.head?.blockNum ?? 0 }
+            if heights[0] < heights[1] { checkers.count("failbacks to a lower base") }
         }
         switchOver(.planned, isImmediate: false)
         script.then { [self] in checkers.count("failbacks") }

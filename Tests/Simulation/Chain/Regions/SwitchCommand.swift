@@ -87,6 +87,7 @@ final class SwitchCommand {
     private func readOldRegion() -> RegionFacts? {
         guard !engine.fromIsLost, var facts = old.group.regionFacts else { return nil }
         let restOfTurn = old.leader?.peer.flatMap { $0.nodeosGuard.turnEndsIn($0.facts) }
+        facts.chainHeight = old.run.chain.isSole ? nil : old.leader?.peer?.usableHead?.blockNum
         facts.isInTurn = waitsForTurn && restOfTurn ?? .zero > .zero
         return facts
     }

@@ -64,6 +64,7 @@ public struct TwoRegionPlan: Sendable {
         case everywhere = "losses after all blocks have spread"
         case atOneStandbyNodeos = "last blocks at one standby nodeos"
         case atOutsideNode = "last blocks at an outside node"
+        case behindStaleLinks = "last blocks behind stale links"
         case nowhere = "last blocks in the lost region alone"
     }
 

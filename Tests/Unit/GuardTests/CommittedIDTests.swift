@@ -1,15 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
 import Antelope
 import ProducerHA
 import Raft
 import Testing
 import Vocabulary
 
-@testable import Gate
 @testable import Guard
-@testable import Node
+@testable import ReplicaFixtures
 
 /// How the gates classify a block by its height. In most tests a region takes over at block 100 and produces more
 /// blocks, and another region then continues without some of them.
@@ -154,46 +152,6 @@ import Vocabulary
         for number in [101, 120] as [UInt32] { #expect(log.record(try log.own(number)) == .unknown) }
     }
 
-    @Test func recentBlocksAreSharedWithOtherRegionsUntilTheRegionIsSuperseded() throws {
-        let log = try Log(from: 100, making: 120)
-        for (number, isShareable) in [(220, true), (120, true), (119, false)] as [(UInt32, Bool)] {
-            #expect(log.state.mayShare(try log.own(number)) == isShareable, "height \(number)")
-        }
-        #expect(!log.state.mayShare(try other(221)))
-        #expect(!GroupState().mayShare(try other(1)))
-        try log.supersede(fork: try log.own(150))
-        for number in [150, 151, 220] as [UInt32] { #expect(!log.state.mayShare(try log.own(number))) }
-        try log.change(.active, base: .other(230))
-        #expect(log.state.mayShare(try other(230)))
-    }
-
-    /// How the fork point is derived from another region's report.
-    @Test func theLowestReportedForkIsUsedUnlessTheBaseIsKnownHere() throws {
-        func forkHeight(base: UInt32?, inherited: UInt32?, here: UInt32? = nil, head: UInt32? = nil) throws -> UInt32? {
-            func reference(_ number: UInt32?) throws -> BlockReference? {
-                try number.map { BlockReference(try other($0)) }
-            }
-            let document = RegionReportDocument(
-                region: "west", peer: 4, epoch: 9, state: .active, paused: false, activatedEpoch: 9, current: true,
-                leaderID: 4, term: 2, base: try reference(base), inherited: try reference(inherited))
-            var own = GroupState().region
-            own.inherited = try here.map { try other($0) }
-            let read = RegionReport(document, heardBy: own, on: try head.map { try other($0) })
-            return try #require(read).inherited?.blockNumber
-        }
-        for here in [nil, 120] as [UInt32?] {
-            #expect(try forkHeight(base: nil, inherited: nil, here: here) == nil)
-            #expect(try forkHeight(base: 300, inherited: 100, here: here) == 100)
-        }
-        // The other region continues from its own last block, which this region also inherited.
-        #expect(try forkHeight(base: 120, inherited: 50, here: 120) == 120)
-        // The other region's base is this region's head.
-        #expect(try forkHeight(base: 120, inherited: 50, here: 100, head: 120) == 120)
-        #expect(try forkHeight(base: 120, inherited: 50, here: 100, head: 121) == 50)
-        // An older version reports no inherited block.
-        #expect(try forkHeight(base: 120, inherited: nil) == 120)
-    }
-
     @Test(arguments: [RegionActivity.active, .standby], [(150, true), (111, true), (108, true), (150, false)])
     func aNewBaseIsCommittedAndReplacesTheBlocksInDoubt(
         activity: RegionActivity, scenario: (base: UInt32, hadStopped: Bool)
@@ -237,18 +195,5 @@ import Vocabulary
         #expect(try keptHeights { try .block(on: $0.own(109), slot: 400) } == Array(100...109))
         #expect(try keptHeights { try .block(on: $0.own(104), slot: 400) } == Array(100...104))
         #expect(try keptHeights { try .block(on: $0.own(104), slot: 105) } == Array(100...104))
-    }
-}
-
-extension [UInt8] {
-    static func block(on previous: BlockID, slot: UInt32) throws -> [UInt8] {
-        try BlockBuilder(previous: previous, timestamp: BlockTimestamp(slot: slot), producer: Name(rawValue: 1)).build()
-    }
-
-    /// A block of that number which no log of these tests made.
-    static func other(_ number: UInt32) throws -> [UInt8] {
-        try BlockBuilder(
-            startingAt: number, timestamp: BlockTimestamp(slot: number), producer: Name(rawValue: 1)
-        ).build()
     }
 }

@@ -3,7 +3,6 @@
 import Antelope
 import Raft
 
-@testable import Gate
 @testable import Guard
 
 /// A nodeos, a group and a signature gate on virtual time, around a `NodeosControl`. nodeos behaves as measured: it drops
@@ -202,7 +201,7 @@ extension NodeosSimulation {
                 at(wait(1, 30), .commitsOwn(Block(id: block.id, previous: block.previous)))
             }
         case .statusChanged: break
-        case .trialResumed, .trialEnded: break
+        case .trialResumed, .trialEnded, .foundPaused: break
         }
     }
 

@@ -5,7 +5,6 @@ import Testing
 
 import struct Raft.SplitMix64
 
-@testable import Gate
 @testable import Guard
 
 /// A nodeos as the permit knows it: one signing call at a time, a chain, and an own head that may never be committed.

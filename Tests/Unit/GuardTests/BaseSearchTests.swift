@@ -4,9 +4,9 @@ import Antelope
 import Testing
 
 @testable import Guard
-@testable import Node
 @testable import ProducerHA
 @testable import Raft
+@testable import ReplicaFixtures
 
 /// The group's own head is block 100.
 @Suite struct BaseSearchTests {
@@ -86,6 +86,7 @@ import Testing
         }
     }
 
+    /// A forced start has asked the listed nodes for their heads by the time this returns.
     private func activate(isForced: Bool) {
         peer.becomeLeader()
         peer.groupState.region.activity = .standby
@@ -94,6 +95,10 @@ import Testing
         )
         let change = RegionChange(expects: epoch, epoch: epoch.next, activity: .active, isPaused: false, act: act)
         peer.value.begin(Activation(change, isForced: isForced, hasProducerEnded: false, deadline: nil), peer.facts)
+        guard isForced else { return }
+        _ = peer.value.followHeadInquiry(peer.facts)
+        peer.facts.now = peer.facts.now + HeadInquiry.connectTime
+        if peer.value.followHeadInquiry(peer.facts) { peer.value.searchForBase(peer.facts) }
     }
 
     /// What the leader has done since the last call.
@@ -161,7 +166,7 @@ import Testing
 
     @Test func aForcedStartFetchesAnnouncedBlocksForAsLongAsTheyArrive() {
         let head = AnnouncedHead(height: 200, by: "10.0.0.9:9876")
-        func announce() { _ = peer.value.step(.p2p(.announced(head)), peer.facts) }
+        func announce() { peer.value.noteAnnouncement(head, peer.facts) }
         setHeads(110, 110)
         announce()
         activate(isForced: true)
@@ -232,7 +237,7 @@ import Testing
     @Test func aGroupNeedsNodeosForItsBaseIfItBeganWithOneOrAPeerHasOne() {
         var (began, heard) = (peer.facts.replica, peer.facts.replica)
         began.state.chainID = .zero
-        heard.peersWithHealthyNodeos = [PeerID(2)]
+        heard.nodeosFitness[PeerID(2)] = .healthy
         #expect(
             [peer.facts.replica, began, heard].map { $0.needsNodeosForBase(hasExternalControl: false) } == [
                 false, true, true,
@@ -265,10 +270,9 @@ import Testing
         #expect(reports == [false, true, false])
     }
 
-    @Test func theChainsRestBeginsWhenNoGateDefersBlocks() throws {
+    @Test func theChainsRestBeginsWhenNoGateDefersBlocks() {
         setHeads(110, 110, 110)
-        let sent = PeerReport(chain: .init(acceptsOtherProducers: false), defersBlocks: true)
-        peer.value.peers[PeerID(3)]?.defersBlocks = try #require(PeerReport(encoded: sent.encoded())).defersBlocks
+        peer.value.peers[PeerID(3)]?.defersBlocks = true
         activate(isForced: false)
         #expect(search(forSeconds: 5) == [])
         setHeads(110, 110, 110)
@@ -297,7 +301,7 @@ import Testing
     }
 
     @Test(arguments: [101, 110] as [UInt32]) func aProvisionalBaseIsCheckedLikeAnyOther(announced: UInt32) throws {
-        let (earlier, region) = (try FakeGroup(activeAt: .other(99)).replica.state.head, peer.groupState.region)
+        let (earlier, region) = (try Replica.active(at: .other(99)).state.head, peer.groupState.region)
         peer.becomeLeader()
         peer.groupState.unsettle(to: earlier, as: .survival)
         (peer.nodeosStatus.chainID, peer.nodeosStatus.head, peer.nodeosStatus.reportedHead) = (.zero, own, own)
@@ -316,41 +320,12 @@ import Testing
         #expect(peer.value.baseSearch.hindrance == (starts ? nil : .refused(.chainIsLonger(head), chainEnd: own)))
     }
 
-    @Test(arguments: [false, true]) func aReturningFollowerDialsAgainOnceIfAPeerIsAbsent(isAbsent: Bool) {
-        let (state, now) = (peer.groupState, peer.facts.now)
-        peer.facts.replica.returnCheck.begin(state, logEnd: 1, others: [PeerID(3)], at: now)
-        if !isAbsent { peer.facts.replica.returnCheck.heard(PeerID(3)) }
-        for _ in 1...2 {
-            peer.value.survivorSearch.follow(peer.facts.replica.returnCheck)
-            peer.value.searchForSurvivor(peer.facts)
-        }
-        #expect(peer.value.actions.count { if case .relink = $0 { true } else { false } } == (isAbsent ? 1 : 0))
-    }
-
     @Test func aLowerAnnouncementOutlastsAnEarlierHigherOne() {
         var memory = RecentMaximum<AnnouncedHead>(over: .seconds(15))
         let start = Instant(nanoseconds: 0)
         memory.note(AnnouncedHead(height: 100, by: "a"), at: start)
         memory.note(AnnouncedHead(height: 99, by: "b"), at: start + .seconds(10))
         #expect([14, 15, 25].map { memory.value(at: start + .seconds($0))?.height } == [100, 99, nil])
-    }
-
-    @Test func theAnnouncedHeightFollowsAllThatReleasedVersionsRead() {
-        let plain = PeerReport(chain: .init(acceptsOtherProducers: false))
-        var longer = plain
-        longer.announcedHeight = 110
-        #expect(longer.encoded().starts(with: plain.encoded() + [0]), "no departures")
-        #expect([plain, longer].map { PeerReport(encoded: $0.encoded())?.announcedHeight } == [nil, 110])
-    }
-
-    @Test(arguments: [nil, 110] as [UInt32?]) func theConfirmedActivationFollowsTheAnnouncedHeight(height: UInt32?) {
-        var sent = PeerReport(chain: .init(acceptsOtherProducers: false))
-        sent.announcedHeight = height ?? 0
-        let released = sent.encoded()
-        (sent.announcedHeight, sent.confirmedActivation) = (height, 7)
-        let received = PeerReport(encoded: sent.encoded())
-        #expect(sent.encoded().starts(with: released))
-        #expect(received?.announcedHeight == height && received?.confirmedActivation == 7)
     }
 
     @Test func aTakeOverWaitsWhileLateBlocksKeepArriving() {

@@ -4,7 +4,6 @@ import Antelope
 import Raft
 import Testing
 
-@testable import Gate
 @testable import Guard
 
 /// A nodeos on a chain with several producers, and its group's log. It answers `get_info` at once, and the rest as the test says.
@@ -93,7 +92,7 @@ private struct NodeosOfMany {
                 due.append((now + .milliseconds(1), .answered(id, answer(request), wallClock: time.unixMilliseconds)))
             case .load(let height): due.append((now + .milliseconds(1), .loaded(height, log[height])))
             case .confirmed, .propose, .statusChanged: break
-            case .trialResumed, .trialEnded: break
+            case .trialResumed, .trialEnded, .foundPaused: break
             }
         }
     }

@@ -5,9 +5,9 @@ import Keys
 import Testing
 
 @testable import Guard
-@testable import Node
 @testable import ProducerHA
 @testable import Raft
+@testable import ReplicaFixtures
 
 /// A guard whose facts and whose knowledge of nodeos a test sets. At first nodeos is healthy and paused, and the group's
 /// head is block 100.
@@ -27,7 +27,7 @@ final class GuardRig {
 
     init(isJustStarted: Bool = false, producers: GuardedProducers = .all) throws {
         key = try PublicKey(text: "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV")
-        let replica = try FakeGroup(activeAt: .other(100)).replica
+        let replica = try Replica.active(at: .other(100))
         facts = .init(replica, links: [], latestVotes: LatestVotes(), now: Instant(nanoseconds: 0), wallClock: 0)
         facts.groupObstacle = nil
         value = NodeosGuard(.init(producers: producers, signingKeys: [key], finalizer: nil), facts)
@@ -71,6 +71,7 @@ final class GuardRig {
     }
 
     func listenForSurvivor() {
+        becomeLeader()
         facts.groupObstacle = .askingMembers
         _ = value.survivorSearch.listening.step(committedHeight: 100, at: facts.now)
     }

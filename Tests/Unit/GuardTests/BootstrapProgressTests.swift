@@ -6,7 +6,6 @@ import Testing
 import Vocabulary
 
 @testable import Guard
-@testable import Node
 
 @Suite struct BootstrapProgressTests {
     private func block(_ number: UInt32, branch: UInt8 = 0) throws -> BlockID {

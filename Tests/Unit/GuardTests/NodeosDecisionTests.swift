@@ -4,7 +4,6 @@ import Antelope
 import Raft
 import Testing
 
-@testable import Gate
 @testable import Guard
 
 /// Drives `NodeosControl` with single answers that the test supplies.
@@ -39,7 +38,7 @@ private struct ManualDriver {
             case .propose(let block): proposed.append(block)
             case .statusChanged(let status): statuses.append(status)
             case .load, .confirmed: break
-            case .trialResumed, .trialEnded: break
+            case .trialResumed, .trialEnded, .foundPaused: break
             }
         }
     }
@@ -91,22 +90,6 @@ private struct ManualDriver {
         try driver.answerInfo()
         #expect(driver.control.status.condition == .wrongChain(driver.info.chainID))
         #expect(driver.calls.isEmpty, "\(driver.calls)")
-    }
-
-    /// With a backlog, the last block of a turn is made almost 6 s before its slot.
-    @Test func aSoleProducerIsIdleOnlyOnceItsNextBlockIsLate() throws {
-        var driver = ManualDriver(head: five, committed: five)
-        try driver.pause()
-        try driver.answerInfo()
-        driver.order { ($0.mayProduce, $0.committedSlot) = (true, BlockTimestamp(slot: 12)) }
-        try driver.answer(.resume, .done)
-        // The driver's time of day is that of the head.
-        for (slot, isHealthy) in [(UInt32(9), true), (15, false)] {
-            driver.wait(.seconds(4))
-            driver.info.headTime = BlockTimestamp(slot: slot)
-            try driver.answerInfo()
-            #expect(driver.control.isHealthy(at: driver.now) == isHealthy)
-        }
     }
 
     @Test func aProducingNodeosIsNotPausedForAShortStall() throws {
@@ -286,5 +269,15 @@ private struct ManualDriver {
         try driver.answerInfo()
         try driver.answer(.rawBlock(six), .rawBlock(FeedBlock(id: six, previous: follows ? five : other)))
         #expect(driver.proposed.map(\.id) == (follows ? [six] : []))
+    }
+
+    @Test func anOwnBlockThatNodeosDidNotGiveIsReadAgain() throws {
+        var driver = ManualDriver(head: six, committed: five)
+        driver.order { $0.mayProduce = true }
+        try driver.answerInfo()
+        let read = try #require(driver.calls.first { $0.request == .rawBlock(six) })
+        driver.step(.failed(read.id, .refused(status: 429, message: "busy")))
+        #expect(driver.control.proposableHead(driver.now) == nil)
+        #expect(driver.control.proposableHead(driver.now + NodeosTiming.unusableTime) == six)
     }
 }

@@ -6,7 +6,6 @@ import Raft
 import Testing
 
 @testable import Guard
-@testable import Node
 
 @Suite struct ProductionRecordTests {
     private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_000_000_000) }
@@ -16,13 +15,10 @@ import Testing
         record.madeNoBlock(in: 7, isProved: true)
         record.stoppedProducing()
         #expect(record.forOthers == LeadingRecord(failedInTerm: 7, expectedLoss: 12) && record.emptySlots == nil)
-        var (restarted, overtaken, rested) = (record, record, record)
+        var (restarted, overtaken) = (record, record)
         restarted.nodeosEnded()
         overtaken.blockWasCommitted(isOwn: false)
-        for second: Int64 in [0, 59] { rested.offerRetry(isLeader: false, at: at(second)) }
-        #expect(rested.forOthers == record.forOthers)
-        rested.offerRetry(isLeader: false, at: at(60))
-        #expect(Set([restarted, overtaken, rested].map(\.forOthers)) == [LeadingRecord(failedInTerm: 7)])
+        #expect(Set([restarted, overtaken].map(\.forOthers)) == [LeadingRecord(failedInTerm: 7)])
         record.blockWasCommitted(isOwn: true)
         #expect(record.forOthers == LeadingRecord())
     }
@@ -51,27 +47,6 @@ import Testing
         #expect(losses == [0, 0, loss, 0])
     }
 
-    @Test func aPeerWhoseBlocksWereDroppedIsTriedEverMoreRarely() {
-        var record = ProductionRecord()
-        let minutes = (Int64(0)...80).filter { minute in
-            for _ in 1...2 { record.turnWasSettled(dropped: 3, ledIn: record.shortfall == nil ? 7 : nil) }
-            record.offerRetry(isLeader: false, at: at(60 * minute))
-            return record.shortfall == nil
-        }
-        #expect(minutes == [10, 31, 72])
-    }
-
-    @Test func latenessIsCommonFromTheSecondTryUntilAWholeTurn() {
-        var lateness = CommonLateness()
-        lateness.handedOver()
-        #expect(!lateness.isProved)
-        lateness.handedOver()
-        for slot: UInt32 in 1...23 where slot != 12 { lateness.blockWasCommitted(in: BlockTimestamp(slot: slot)) }
-        #expect(lateness.isProved)
-        lateness.blockWasCommitted(in: BlockTimestamp(slot: 24))
-        #expect(!lateness.isProved)
-    }
-
     /// A character is a second: `x` with a late call, `.` with a prompt one.
     @Test(arguments: [
         ("x", true), ("xxxx.", false), ("x.x", true), ("x.xxx.........", true), ("x.x..........", false),
@@ -97,26 +72,6 @@ import Testing
             stalls.callEnded(sentAt: at(call == "x" ? second - 1 : second), at: at(second))
         }
         return stalls
-    }
-
-    @Test(arguments: [("x.x", true, 5), ("x.x", false, 3), (".x.", true, 3)] as [(String, Bool, Int64)])
-    func aLeaderWaitsForItsNodeosOnlyIfAllStall(own: String, spareStalls: Bool, leavesAt: Int64) throws {
-        let rig = try GuardRig()
-        rig.becomeLeader()
-        rig.nodeosStatus.chainID = .zero
-        var report = rig.value.report(votingKeys: [], rig.facts)
-        report.isStalling = spareStalls
-        rig.value.keep(report, of: PeerID(2))
-        rig.facts.replica.peersWithHealthyNodeos = [PeerID(2)]
-        (rig.value.control.stalls, rig.value.control.unhealthySince) = (stalls(own), at(0))
-        let found = (Int64(3)...9).first { second in
-            rig.facts.now = at(second)
-            rig.value.reviewLeadership(rig.facts)
-            return rig.value.handOverFacts(rig.facts).hasNodeosFault
-        }
-        #expect(found == leavesAt)
-        let sent = PeerReport(chain: .init(acceptsOtherProducers: true), isStalling: spareStalls)
-        #expect(PeerReport(encoded: sent.encoded())?.isStalling == spareStalls)
     }
 
     @Test func aWrongClockIsRememberedAfterTheLeadersDeath() throws {
@@ -151,21 +106,12 @@ import Testing
         #expect(dropping.forOthers == LeadingRecord())
     }
 
-    @Test(arguments: [false, true]) func aFailedSpareIsTriedOnlyIfTheLeaderFailsToo(isLeaderFailing: Bool) {
-        var record = ProductionRecord()
-        record.failedTest(in: 4)
-        record.blockWasCommitted(isOwn: false)
-        for second: Int64 in [0, 60] {
-            record.offerRetry(isLeader: false, isLeaderFailing: isLeaderFailing, at: at(second))
-        }
-        #expect(record.forOthers == LeadingRecord(failedInTerm: 4, expectedLoss: isLeaderFailing ? 0 : 12))
-    }
-
-    @Test func theRecordFollowsAllThatReleasedVersionsRead() {
-        let clean = PeerReport(chain: .init(acceptsOtherProducers: true))
-        var failed = clean
-        failed.record = LeadingRecord(failedInTerm: 7, expectedLoss: 12)
-        #expect(failed.encoded().starts(with: clean.encoded() + [0]), "no departures")
-        #expect([clean, failed].map { PeerReport(encoded: $0.encoded())?.record } == [LeadingRecord(), failed.record])
+    @Test func aWholeTurnIsTwelveBlocksInARow() {
+        var run = BlockRun()
+        run.blockWasCommitted(in: BlockTimestamp(slot: 0), term: 1)
+        for slot: UInt32 in 2...24 where slot != 13 { run.blockWasCommitted(in: BlockTimestamp(slot: slot), term: 2) }
+        #expect(run.termOfLastWholeTurn == 1)
+        run.blockWasCommitted(in: BlockTimestamp(slot: 25), term: 2)
+        #expect(run.termOfLastWholeTurn == 2)
     }
 }

@@ -5,8 +5,8 @@ import Raft
 import Testing
 
 @testable import Guard
-@testable import Node
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 /// What leaves the p2p gate, and on which proof. The group's head is block 100, and nodeos's block 99 is irreversible.
 @Suite struct ProofTests {
@@ -340,7 +340,7 @@ import Testing
         let ticket = peer.submit(naming: block.id)
         #expect(peer.advanceProofs() == [])
         peer.value.committedIDs.insert(block.id)
-        peer.groupState = try FakeGroup(activeAt: .block(on: head, slot: 0)).replica.state
+        peer.groupState = try Replica.active(at: .block(on: head, slot: 0)).state
         #expect(peer.advanceProofs() == [.named(ticket, mayLeave: true)])
     }
 

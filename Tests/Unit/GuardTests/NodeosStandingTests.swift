@@ -4,7 +4,6 @@ import Antelope
 import Raft
 import Testing
 
-@testable import Gate
 @testable import Guard
 
 @Suite struct NodeosStandingTests {

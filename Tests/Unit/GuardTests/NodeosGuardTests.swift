@@ -5,8 +5,8 @@ import Raft
 import Testing
 
 @testable import Guard
-@testable import Node
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 @Suite struct NodeosGuardTests {
     @Test func aPeerThatDoesNotLeadSignsNothing() throws {
@@ -300,5 +300,32 @@ import Testing
         let peer = try GuardRig()
         peer.nodeosStatus.condition = .unreachable("no answer in time")
         #expect(!peer.isHealthy)
+    }
+
+    @Test(arguments: [false, true]) func aBlockIsTooEarlyOnlyUntilItsTimeOrItsCommit(isCommitted: Bool) throws {
+        let peer = try GuardRig()
+        let head = try #require(peer.groupState.head?.block)
+        peer.facts.wallClock = head.slot.unixMilliseconds
+        let bytes = try [UInt8].block(on: head.id, slot: head.slot.slot + 40)
+        peer.value.propose(BlockRef(try BlockHeader(parsingPrefixOf: bytes)), bytes, peer.facts)
+        #expect(peer.value.obstacle(peer.facts) == .nodeosClockOff)
+        if isCommitted {
+            try #require(peer.groupState.apply(Entry(index: 2, term: 1, kind: .block, payload: bytes)) == .accepted)
+        } else {
+            peer.facts.wallClock += 20_000
+        }
+        #expect(peer.value.obstacle(peer.facts) == nil)
+    }
+
+    @Test(arguments: [(101, .degraded), (100, .faulty), (102, .faulty)] as [(UInt32, NodeosFitness)])
+    func aSpareWithAChildOfTheHeadRanksAboveOtherDivergedOnes(height: UInt32, fitness: NodeosFitness) throws {
+        let (peer, head) = (try GuardRig(), BlockID(number: height, digest: .zero))
+        peer.value.control.orders.committed = peer.groupState.head?.block.id
+        (peer.value.control.head, peer.nodeosStatus.condition) = (head, .diverged(head))
+        peer.value.control.unhealthySince = peer.facts.now
+        peer.facts.now = peer.facts.now + .seconds(3)
+        #expect(peer.value.fitness(peer.facts) == fitness)
+        peer.nodeosStatus.condition = .unreachable("connection refused")
+        #expect(peer.value.fitness(peer.facts) == .unusable)
     }
 }

@@ -5,8 +5,8 @@ import Antelope
 import Raft
 import Testing
 
-@testable import Node
 @testable import ProducerHA
+@testable import ReplicaFixtures
 @testable import Slots
 
 @Suite struct SlotLedgerTests {
@@ -194,9 +194,7 @@ import Testing
     @Test func aHandOverIsNotBlamedForTheSlotsThatMadeTheLeaderGo() throws {
         var rig = Rig(round: nil)
         try rig.commit(1...10)
-        var departures = Departures()
-        departures.add(.init(term: rig.term, isHandOver: true, reason: ""))
-        rig.ledger.note(handedOver: departures.handedOver)
+        rig.ledger.note(handedOver: [rig.term])
         rig.changeLeader(at: 15)
         try rig.commit([16])
         #expect(rig.gaps == ["5 production"])
@@ -211,9 +209,7 @@ import Testing
         rig.record(.transferFailed(operation: "x", why: "", at: 0))
         rig.changeLeader(at: 14)
         try rig.commit([15, 19])
-        var departures = Departures()
-        departures.add(.init(term: rig.term, isHandOver: true, reason: ""))
-        rig.ledger.note(handedOver: departures.handedOver)
+        rig.ledger.note(handedOver: [rig.term])
         rig.changeLeader(at: 22)
         try rig.commit([24])
         #expect(rig.gaps == ["1 transfer", "2 failover", "3 production", "4 transfer"])

@@ -1,13 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Gate
 import Keys
 import Raft
 import Testing
 
 @testable import Guard
-@testable import Node
 
 private func id(_ number: UInt32, _ branch: UInt8 = 1) -> BlockID {
     BlockID(number: number, digest: Checksum256([UInt8](repeating: branch, count: 32)) ?? .zero)
@@ -211,19 +209,5 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
         if succeeds { choice.keyBecameActive(at: at(2)) }
         #expect((3...100).first { choice.shouldReadTable(at: at($0)) } == (succeeds ? 12 : 3))
         #expect((3...100).first { choice.shouldActivate(.onLivingPeer, at: at($0)) } == next)
-    }
-}
-
-@Suite struct PeerChainReportTests {
-    @Test(arguments: [nil, ChainHead(number: 0xfedc_ba98, slot: BlockTimestamp(slot: 77))])
-    func aChainReportIsDecodedCompletelyOrNotAtAll(head: ChainHead?) {
-        let chain = PeerReport.Chain(acceptsOtherProducers: head == nil, head: head, finalizerKeys: [1, .max])
-        let (bytes, released) = (PeerReport(chain: chain).encoded(), PeerReport().encoded())
-        #expect(PeerReport(encoded: bytes)?.chain == chain)
-        #expect(bytes.starts(with: released), "version 0.1.0 must find what it knows")
-        for count in released.count..<bytes.count {
-            let cut = PeerReport(encoded: Array(bytes.prefix(count)))
-            #expect(cut != nil && cut?.chain == nil)
-        }
     }
 }

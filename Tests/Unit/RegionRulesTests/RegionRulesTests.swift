@@ -9,6 +9,7 @@ import Testing
 import Vocabulary
 
 @testable import ProducerHA
+@testable import ReplicaFixtures
 
 /// The rules that depend on nodeos or on a survivor. The simulation of two regions has neither.
 @Suite struct RegionRulesTests {

@@ -6,6 +6,7 @@ import Testing
 
 @testable import Guard
 @testable import ProducerHA
+@testable import ReplicaFixtures
 @testable import Slots
 
 @Suite struct SlotWatchTests {
@@ -18,20 +19,18 @@ import Testing
     /// The ledger knows no schedule at first. That of nodeos gives the group every second turn.
     @Test(arguments: [false, true]) func theScheduleOfANodeosFarBehindTheLogIsIgnored(isBehind: Bool) throws {
         let (own, other) = (Name(rawValue: 1 << 59), Name(rawValue: 2 << 59))
-        let rig = try GuardRig(producers: .only([own]))
-        let start = try #require(rig.groupState.head?.block.slot.slot)
-        var options = rig.facts.replica.options
-        options.producers = .several
-        let replica = Replica(
-            raft: rig.facts.replica.raft, state: rig.groupState, blocks: BlockIndex(), lastSnapshot: 1, options: options
-        )
-        rig.nodeosStatus.headTime = BlockTimestamp(slot: isBehind ? start - 13 : start)
-        let schedule = ActiveSchedule(turns: ProducerSchedule([own, other]), keys: [:])
-        _ = rig.value.scheduleWasRead(schedule, at: rig.facts.now)
+        let (replica, now) = (try Replica.active(at: .other(100), producers: .several), Instant(nanoseconds: 0))
+        let start = try #require(replica.state.head?.block.slot.slot)
+        var nodeosGuard = NodeosGuard(
+            .init(producers: .only([own]), signingKeys: nil, finalizer: nil),
+            .init(replica, links: [], latestVotes: LatestVotes(), now: now, wallClock: 0))
+        nodeosGuard.control.status = NodeosStatus(condition: .well)
+        nodeosGuard.control.status.headTime = BlockTimestamp(slot: isBehind ? start - 13 : start)
+        _ = nodeosGuard.scheduleWasRead(ActiveSchedule(turns: ProducerSchedule([own, other]), keys: [:]), at: now)
 
         var watch = SlotWatch(start: start, replica)
         let turns = (start...start + 120).flatMap {
-            watch.tick(replica, rig.value, .init(now: rig.facts.now, slot: $0, otherClocks: [], lastContact: [:]))
+            watch.tick(replica, nodeosGuard, .init(now: now, slot: $0, otherClocks: [], lastContact: [:]))
         }
         #expect(turns.isEmpty == isBehind)
     }

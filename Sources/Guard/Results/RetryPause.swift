@@ -1,9 +1,0 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-
-/// The pause before something is tried again. It doubles with each try, up to a limit.
-struct RetryPause {
-    private(set) var length: Duration
-    let longest: Duration
-
-    mutating func extend() { length = min(length * 2, longest) }
-}
