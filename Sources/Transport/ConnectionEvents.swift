@@ -104,6 +104,8 @@ extension PeerLinks {
         if case .otherGroup = refusal { remote?.metOtherGroupAt = .now() }
         let from = connection.remoteAddress
         let who = connection.peer.map { "peer \($0)" } ?? "a stranger"
+        // It happens at ordinary restarts. If the link stays down, the peer that is to connect warns of its own attempts.
+        if case .wrongDirection = refusal { return logger.debug("the inquiry with \(who) at \(from) ends: \(reason)") }
         switch refuser {
         case .thisSide:
             logThrottled(.warning, kind: "\(who) refused \(reason)", "\(who) at \(from) is refused: \(reason)")

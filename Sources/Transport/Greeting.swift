@@ -145,6 +145,7 @@ extension LinkSettings {
     /// Nil if these two belong together.
     func mismatch(with theirs: Greeting, role: Role, group: GroupID?) -> LinkRefusal? {
         if let reason = wrongPeer(theirs, role: role) { return .other(reason) }
+        if role == .accepted, theirs.sender < id { return .wrongDirection(from: theirs.sender, to: id) }
         if let group, let other = theirs.group, group != other {
             return .otherGroup(refused: theirs.sender, other, refuser: id, group)
         }
@@ -169,10 +170,6 @@ extension LinkSettings {
             // It may have joined with an entry that this peer does not have yet.
             if peers[them] == nil, theirs.membersAt <= membersAt {
                 return "peer \(them) is not among the peers of peer \(id), which are \(list(members))"
-            }
-            if them < id {
-                return "peer \(them) dialled peer \(id), which is for the peer with the higher id to do: "
-                    + "check that peer \(id) can reach peer \(them)"
             }
         }
         return nil

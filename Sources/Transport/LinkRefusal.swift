@@ -13,6 +13,9 @@ public enum LinkRefusal: Hashable, Sendable {
     case superseded(by: GroupID, takesAlong: Bool)
     /// The two peers have the data of different groups.
     case otherGroup(refused: PeerID, GroupID, refuser: PeerID, GroupID)
+    /// The peer with the lower id has connected. It does so only to ask whether the other one has a graver refusal, so
+    /// this answer means that nothing is wrong.
+    case wrongDirection(from: PeerID, to: PeerID)
     /// A reason for people only.
     case other(String)
 }
@@ -29,6 +32,9 @@ extension LinkRefusal {
             "a survivor continues the group as \(group)\(takesAlong ? ", and takes this peer along" : "")"
         case .otherGroup(let refused, let theirs, let refuser, let own):
             "peer \(refused) has the data of group \(theirs) and peer \(refuser) that of group \(own)"
+        case .wrongDirection(let caller, let called):
+            "peer \(caller) dialled peer \(called), which is for the peer with the higher id to do: "
+                + "check that peer \(called) can reach peer \(caller)"
         case .other(let reason): reason
         }
     }
@@ -43,6 +49,7 @@ extension LinkRefusal {
             case (1, 0): [.removed(PeerID(peers[0]))]
             case (0, 1): [false, true].map { .superseded(by: groups[0], takesAlong: $0) }
             case (2, 2): [.otherGroup(refused: PeerID(peers[0]), groups[0], refuser: PeerID(peers[1]), groups[1])]
+            case (4, 0): [.wrongDirection(from: PeerID(peers[0]), to: PeerID(peers[1]))]
             default: []
             }
         self = candidates.first { $0.encoded == encoded } ?? .other(encoded)

@@ -16,6 +16,8 @@ import Transport
                 "a survivor continues the group as \(two), and takes this peer along",
             .otherGroup(refused: PeerID(0), one, refuser: PeerID(3), two):
                 "peer 0 has the data of group \(one) and peer 3 that of group \(two)",
+            .wrongDirection(from: PeerID(1), to: PeerID(3)):
+                "peer 1 dialled peer 3, which is for the peer with the higher id to do: check that peer 3 can reach peer 1",
         ]
         for (refusal, form) in forms {
             #expect(refusal.encoded == form && LinkRefusal(encoded: form) == refusal)
