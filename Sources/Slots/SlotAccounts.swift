@@ -16,6 +16,8 @@ struct SlotGap: Hashable {
 
     var cause: MissedSlotCause
     var count: Int
+    /// Its first slot had passed when this peer started, so only the stored log tells of it.
+    var predatesStart = false
     /// Nil while no block has followed.
     var place: Place?
 }
@@ -85,7 +87,7 @@ package struct SlotAccounts: Sendable {
         if let open = gaps.lastIndex(where: { $0.place == nil && $0.cause == cause }) {
             gaps[open].count += count
         } else {
-            gaps = (gaps + [SlotGap(cause: cause, count: count)]).suffix(Self.keptGaps)
+            gaps = (gaps + [SlotGap(cause: cause, count: count, predatesStart: slot <= start)]).suffix(Self.keptGaps)
         }
     }
 

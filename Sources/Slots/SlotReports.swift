@@ -62,10 +62,16 @@ extension SlotLedger {
                 return gap.cause == .production ? sequel : "\(gap.cause.text); \(sequel)"
             }
             // The stored log was read before the other peers could report why its leaders left.
-            guard gap.cause == .failover, place.slot <= accounts.start,
-                let ended = history.last(where: { $0.term < place.term })?.term, handedOver.contains(ended)
-            else { return gap.cause.text }
-            return (gap.count <= LeadershipChanges.startingSlots ? MissedSlotCause.transfer : .production).text
+            guard gap.cause == .failover, gap.predatesStart else { return gap.cause.text }
+            if place.slot <= accounts.start, let ended = history.last(where: { $0.term < place.term })?.term,
+                handedOver.contains(ended)
+            {
+                return (gap.count <= LeadershipChanges.startingSlots ? MissedSlotCause.transfer : .production).text
+            }
+            // After a power failure of all machines, the log also shows only a new term.
+            return gap.count <= 2 * LeadershipChanges.startingSlots
+                ? gap.cause.text
+                : "no peer produced for longer than a change of leader takes; this peer has been restarted since it began"
         }
         return withUnconfirmed.accounts.gaps.map { gap in
             let index = gap.place?.index ?? replica.state.index + 1
