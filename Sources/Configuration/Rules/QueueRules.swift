@@ -5,7 +5,11 @@
 extension ConfigurationRules {
     mutating func checkQueue() {
         guard let amqp = configuration.amqp else { return }
-        if !findings.has("nodeos.http") {
+        if selfPeer?.isWitness == true, !findings.has("nodeos.http") {
+            findings.error(
+                "amqp.address", "this peer is a witness, and has no nodeos to execute the queue's transactions",
+                "leave amqp out of this peer's file")
+        } else if !findings.has("nodeos.http") {
             findings.error(
                 "amqp.address", "nodeos.http is not given: nobody would execute the queue's transactions",
                 "give nodeos.http, like \"http://127.0.0.1:8888\"")
