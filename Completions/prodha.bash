@@ -173,13 +173,13 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    status|doctor|history|log|bundle|console|setup|validate|activate|deactivate|member|key|certificate|transfer|maintenance|pause|resume|after-turn|stop-nodeos|failover|confirm|discard-loss|survive|rejoin|run|reload|demo|bench|help)
+    status|doctor|history|log|find|bundle|console|setup|validate|activate|deactivate|member|key|certificate|transfer|maintenance|pause|resume|after-turn|stop-nodeos|failover|confirm|discard-loss|survive|rejoin|run|reload|demo|bench|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'status doctor history log bundle console setup validate activate deactivate member key certificate transfer maintenance pause resume after-turn stop-nodeos failover confirm discard-loss survive rejoin run reload demo bench help' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'status doctor history log find bundle console setup validate activate deactivate member key certificate transfer maintenance pause resume after-turn stop-nodeos failover confirm discard-loss survive rejoin run reload demo bench help' -- "${cur}"))
         ;;
     esac
 }
@@ -228,7 +228,7 @@ _prodha_status() {
 
 _prodha_doctor() {
     repeating_flags=()
-    non_repeating_flags=(--no-color --version -h --help)
+    non_repeating_flags=(--no-color --all -a --version -h --help)
     repeating_options=()
     non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 0
@@ -347,6 +347,45 @@ _prodha_log() {
         ;;
     '--peer')
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion log -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+}
+
+_prodha_find() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion find -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     '--cacert')
@@ -1660,8 +1699,16 @@ _prodha_reload() {
     repeating_flags=()
     non_repeating_flags=(--version -h --help)
     repeating_options=()
-    non_repeating_options=()
+    non_repeating_options=(--config)
     __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    esac
 }
 
 _prodha_demo() {

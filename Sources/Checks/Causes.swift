@@ -12,6 +12,8 @@ struct Cause: Sendable {
         case anywhere
         /// One of the peers that the symptom involves, or each of them.
         case oneInvolved, eachInvolved
+        /// The machines of all the symptom's sources.
+        case hostsOfSources
     }
 
     let scope: Scope
@@ -37,6 +39,8 @@ struct Cause: Sendable {
 
     /// The peers are no longer one group with one process each.
     static let split = anywhere("group_current", "one_group", "one_process")
+
+    static let silentActiveRegion = anywhere("regions_answer").when { $0.lacksActiveRegion }
 
     static let ofLostBlocks = [anywhere("production", "quorum"), Cause(scope: .leader, checks: obstacles)]
 }
@@ -116,6 +120,10 @@ private struct CauseSearch {
         case .anywhere: candidates
         case .oneInvolved: found(at: involved)
         case .eachInvolved: involved.contains { found(at: [$0]).isEmpty } ? [] : found(at: involved)
+        case .hostsOfSources:
+            candidates.filter {
+                !effect.sources.isEmpty && findings[$0].sources.isSuperset(of: effect.sources.map(host))
+            }
         }
     }
 }

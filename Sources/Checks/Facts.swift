@@ -15,6 +15,7 @@ public struct Facts: Sendable {
         public var timings: [Symptom] = []
         public var abandonedBlock: [Symptom] = []
         public var regions: [Symptom] = []
+        public var silentRegions: [SilentRegion] = []
         /// The command has asked other regions, too, and reports by itself if none is active.
         public var hasOtherRegions = false
 

@@ -65,7 +65,7 @@ extension Check {
             remedy: "bring back the peer that made the committed block, or restore this nodeos from a snapshot",
             alert: nil
         ) { $0.withSurvey(\.abandonedBlock) },
-        regionSwitch,
+        regionsAnswer, regionSwitch,
     ]
 
     public static let safety = Check(
@@ -93,7 +93,8 @@ extension Check {
 
     public static let quorum = Check(
         "quorum", .critical, label: "no quorum", promise: "a quorum of the peers answers",
-        remedy: "start the missing peers; if their machines are certainly off, and not only cut off: prodha survive",
+        remedy:
+            "start the missing peers; if their machines are certainly off, and not only cut off: prodha survive{region}",
         alert: nil, explainedBy: [.split, .oneInvolved("peers_answer")]
     ) { facts in
         if let survey = facts.survey { return Outcome(survey.quorum) }
@@ -125,6 +126,11 @@ extension Check {
         explainedBy: [.split, .oneInvolved("in_quorum", "disk_writes", "peer_links", "log")]
     ) { $0.withSurvey(\.agreement) }
 
+    public static let regionsAnswer = Check(
+        "regions_answer", .warning, label: "region down", promise: "every other region answers",
+        remedy: "start its peers, or repair the network to them", alert: nil
+    ) { facts in facts.withSurvey { $0.silentRegions.map(facts.symptom) } }
+
     public static let regionSwitch = Check(
         "region_switch", .fault, label: "not ready for a switch",
         promise: "no switch is open, and a standby region could take over",
@@ -146,7 +152,7 @@ extension Check {
             if facts.survey?.hasOtherRegions == true { return .skipped("other regions were asked") }
             if others.isEmpty {
                 let start =
-                    "prodha activate, if no other nodeos produces with the key; to take over from one: prodha activate --take-over, with its p2p address"
+                    "prodha activate, if no other nodeos produces with the key; to take over from one, give its p2p address: prodha activate --take-over HOST:PORT"
                 return .failed(
                     Symptom(
                         "the only region is standby, so nothing produces", remedy: facts.isNew ? start : nil,
@@ -184,6 +190,7 @@ extension Check {
             alert: Alert("ProdhaHeadIsOld", "critical", after: "30s"),
             explainedBy: [.anywhere("group_current")]
                 + (Cause.ofLostBlocks + [.anywhere("quorum", "region_active")]).map { $0.when { !$0.isAmongOthers } }
+                + [Cause.silentActiveRegion.when { $0.lacksActiveRegion && !$0.isAmongOthers }]
                 + [.eachInvolved("p2p_links", "clock")]
         ) { facts in
             let chains = facts.all.compactMap(\.liveChain)
@@ -217,13 +224,13 @@ extension Check {
         Check(
             "last_turn", .critical, label: "turn missed", promise: "the chain has kept blocks of the last turn",
             remedy: "prodha history says why", alert: Alert("ProdhaLastTurnEmpty", after: "0s"),
-            explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances", "safety")]
+            explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances", "safety"), .silentActiveRegion]
         ) { $0.lastTurnOutcome },
         Check(
             "short_turns", .critical, label: "short turns", promise: "the turns do not lose blocks repeatedly",
-            remedy: "prodha history says why; if the leader's machine is slow or badly linked: prodha transfer",
+            remedy: "prodha history says why; if the leader's machine is slow or badly linked: prodha transfer{region}",
             alert: Alert("ProdhaTurnsShort", "critical", after: "0s"),
-            explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances", "safety")]
+            explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances", "safety"), .silentActiveRegion]
         ) { $0.shortTurnsOutcome },
         blocksMade,
         Check(
@@ -243,7 +250,7 @@ extension Check {
                 "set nodeos.finalizer in every file, or activate the leader's key: cleos push action eosio actfinkey",
             alert: Alert("ProdhaFinalizerSilent"),
             // While the group produces, the key should have moved, so this finding has a remedy of its own.
-            explainedBy: [.anywhere("group_current", "quorum")]
+            explainedBy: [.anywhere("group_current", "quorum"), .silentActiveRegion]
         ) { facts in
             guard let active = facts.all.lazy.compactMap(\.liveChain?.activeFinalizers).first, !active.isEmpty else {
                 return .skipped("the producer is no finalizer")
@@ -270,7 +277,7 @@ extension Check {
                 guard facts.members.count > facts.status.raft.quorumSize else {
                     return .failed(
                         "no peer can take over in a group of \(facts.members.count)",
-                        remedy: "add a machine: prodha member add")
+                        remedy: "add a machine: prodha member add ID ADDRESS{region}")
                 }
                 let witnesses = facts.all.flatMap(\.peers).filter { $0.witness == true }.map(\.id)
                 let spares = facts.members.filter { $0 != leader && !witnesses.contains($0) }

@@ -10,6 +10,8 @@ extension Check {
     /// nodeos closes the links of a node whose clock is wrong, and a gate has no links without its nodeos.
     private static let ofLostLinks = ["peers_answer", "running", "nodeos_answers", "nodeos_fits", "clock", "p2p_node"]
 
+    private static let ofSilentRegion = Cause(scope: .hostsOfSources, checks: ["regions_answer"])
+
     private static let p2pNode = Check(
         "p2p_node", .fault, label: "p2p port closed", promise: "the gate reaches nodeos's p2p port",
         remedy:
@@ -29,6 +31,7 @@ extension Check {
         explainedBy: [
             .own("group_current"), Cause(scope: .own, checks: ofLostLinks),
             Cause(scope: .eachInvolved, checks: ofLostLinks), .anywhere("peers_answer").when { $0.isIsolated },
+            ofSilentRegion,
         ]
     ) { facts in
         facts.withGate { p2p, chain in
@@ -70,13 +73,13 @@ extension Check {
     private static let p2pPeers = Check(
         "p2p_peers", .warning, label: "p2p peer down", promise: "all of nodeos.p2p.peers are linked",
         remedy:
-            "start that node; or on {host}, take it out of nodeos.p2p.peers in {file}, then: systemctl reload {service}. "
+            "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: "
+            + "on {host}, take it out of nodeos.p2p.peers in {file}, then: systemctl reload {service}. "
             + "If the local nodeos closes the link, give it max-clients = 0",
         alert: Alert("ProdhaP2PPeerDown", after: "10m"),
         explainedBy: [
             .own("group_current"), Cause(scope: .own, checks: ofLostLinks),
-            Cause(scope: .oneInvolved, checks: ofLostLinks), .own("p2p_links"),
-
+            Cause(scope: .oneInvolved, checks: ofLostLinks), .own("p2p_links"), ofSilentRegion,
         ]
     ) { facts in
         facts.withNodeos { nodeos in
@@ -84,10 +87,16 @@ extension Check {
             let chain = facts.status.liveChain ?? .init()
             let hasEnough = Set(chain.linkedNodes).subtracting(facts.ownNodes).count >= Margin.outsideLinks
             let down = p2p.peers.filter { !$0.linked && $0.failures >= Margin.dials }
-            // The entries on another peer's machine may have a cause there.
-            let machines = Dictionary(grouping: down) { facts.otherPeers(at: $0.address) }
+            // The entries on another peer's machine, or in another region, may have a cause there.
+            let remote = down.filter { facts.isInSilentRegion($0.address) }
+            let machines = Dictionary(grouping: down.filter { !remote.contains($0) }) {
+                facts.otherPeers(at: $0.address)
+            }
+            let groups: [([Int], [StatusDocument.P2P.Peer])] =
+                machines.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map { ($0.key, $0.value) }
+                + (remote.isEmpty ? [] : [([], remote)])
             return Outcome(
-                machines.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map { peers, entries in
+                groups.map { peers, entries in
                     Symptom(
                         .its, "p2p gate has no link to \(listing(entries))",
                         remedy: chain.areOfOtherChains(entries) ? otherChainRemedy : nil,

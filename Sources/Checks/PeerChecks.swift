@@ -29,7 +29,7 @@ extension Check {
         Check(
             "vote", .fault, label: "no vote", promise: "the peer's vote counts",
             remedy:
-                "wait: it gets its vote a few seconds after it has caught up; if not: prodha transfer",
+                "wait: it gets its vote a few seconds after it has caught up; if not: prodha transfer{region}",
             alert: Alert("ProdhaNoVote", after: "10m"), explainedBy: [.own("one_process", "in_quorum", "disk_writes")]
         ) { facts in
             facts.withEvidence {

@@ -29,7 +29,7 @@ extension Check {
                 return .its(
                     "nodeos lost blocks when it last led, and has not done better since",
                     remedy:
-                        "mend what prodha history and nodeos's log show, then try it: prodha transfer \(facts.status.peer.id)"
+                        "mend what prodha history and nodeos's log show, then try it: prodha transfer \(facts.status.peer.id){region}"
                 )
             }
             guard !test.proved, test.failure == nil else { return .passed }

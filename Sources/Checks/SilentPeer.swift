@@ -92,7 +92,7 @@ extension Facts {
                 } else {
                     "machines are certainly off, and not only cut off"
                 }
-            remedy += "; if the missing \(condition): prodha survive"
+            remedy += "; if the missing \(condition): prodha survive{region}"
         } else if members.count.isMultiple(of: 2), status.raft.membersIndex ?? 0 > 0 {
             // A replacement adds the new machine first, which makes the number even.
             remedy += "; if it was replaced: prodha member remove {peer}{region}"

@@ -25,7 +25,7 @@ extension Facts {
             guard !isCovered, let spare = able.map(\.peer.id).min() else { return nil }
             return
                 "no other nodeos has passed a production test or made a block since its start or its last change of keys; "
-                + "wait for that, or try one with prodha transfer \(spare)"
+                + "wait for that, or try one with prodha transfer \(spare)" + whereabouts(of: spare).fill("{region}")
         }
     }
 

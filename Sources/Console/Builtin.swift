@@ -4,7 +4,7 @@ import Operations
 
 /// The commands that exist only in the console.
 enum Builtin: String, CaseIterable {
-    case connect, peers, watch, follow, attach, enable, disable, output, timing, lines, help, quit, exit
+    case connect, peers, watch, follow, attach, enable, disable, output, timing, lines, clear, help, quit, exit
 
     static let enabledMinutes = 1...120
     static let defaultMinutes = 10
@@ -19,7 +19,7 @@ enum Builtin: String, CaseIterable {
         case .connect:
             command(
                 "Use another peer for the prompt and its region.",
-                .init(name: "PEER", help: "An id, REGION/ID, or an API.", value: .anyPeer))
+                .init(name: "PEER", help: "2, west/2, west-2 or an address.", value: .anyPeer))
         case .peers: command("List the known peers.")
         case .watch:
             command(
@@ -43,6 +43,7 @@ enum Builtin: String, CaseIterable {
                 "Show how long each command took, or stop that.",
                 .init(name: "STATE", help: "Without it, the present one is shown.", value: .words(["on", "off"])))
         case .lines: command("Show the lines that were typed.")
+        case .clear: command("Clear the screen.")
         case .help:
             command(
                 "List all commands, or explain one.",
@@ -62,18 +63,21 @@ extension Session {
         switch builtin {
         case .connect: try connect(words.first)
         case .peers: try listPeers()
-        case .watch: try watch(words)
-        case .follow: try follow()
-        case .attach: return try attach()
+        case .watch: return displayBuiltin(isPaged: false) { () throws(CommandError) in try watch(words) }
+        case .follow: return displayBuiltin(isPaged: false) { () throws(CommandError) in try follow() }
+        case .attach: return display(isPaged: false) { report { () throws(CommandError) in try attach() } }
         case .enable: try enable(words.first)
         case .disable: state.withLockedValue { $0.enabled = nil }
         case .output: try setOutput(words.first)
         case .timing: try setTiming(words.first)
         case .lines:
             let lines = state.withLockedValue { $0.history.lines }
-            try print(
-                lines.printedLines, json: ["schema_version": 1, "lines": lines])
-        case .help: try help(words.first)
+            return displayBuiltin(isPaged: true) { () throws(CommandError) in
+                try print(lines.printedLines, json: ["schema_version": 1, "lines": lines])
+            }
+        case .clear:
+            if Invocation.current.terminal.kind == .full { try print(TerminalText.clearScreen) }
+        case .help: return displayBuiltin(isPaged: true) { () throws(CommandError) in try help(words.first) }
         case .quit, .exit: state.withLockedValue { $0.isOver = true }
         }
         return 0
@@ -113,6 +117,11 @@ extension Session {
 
     private func help(_ word: String?) throws(CommandError) {
         let width = Invocation.current.terminal.width
+        if let word, grammar.namesForShell.contains(word),
+            case .help(let text) = try options.table.parse([word, "--help"])
+        {
+            return try show(word, text)
+        }
         if let word {
             let command = try grammar.command(word)
             guard Builtin(rawValue: command.name) == nil,
@@ -131,7 +140,7 @@ extension Session {
             folded("As on the command line (help COMMAND explains one):", width: width)
                 + list(commands.filter { Builtin(rawValue: $0.name) == nil }) + "\nOnly in a session:\n"
                 + list(commands.filter { Builtin(rawValue: $0.name) != nil })
-                + "\n"
+                + "\n" + folded("Only in a shell: \(grammar.namesForShell.joined(separator: ", ")).", width: width)
                 + folded("A unique beginning is enough. ? shows what can come next, TAB completes.", width: width),
             json: ["schema_version": 1, "commands": commands.map { ["name": $0.name, "help": $0.help] as Tree }])
     }

@@ -7,6 +7,7 @@ import Operations
 struct ClusterEvent: Equatable, Sendable {
     enum Kind: String, Sendable {
         case leader, lease, region, `switch`, alarm
+        case alarmEnded = "alarm_ended"
         case peerDown = "peer_down"
         case peerUp = "peer_up"
         case findingBegan = "finding_began"
@@ -28,7 +29,19 @@ struct ClusterEvent: Equatable, Sendable {
         let regions = new.regions.flatMap { region in
             old.regions.first { $0.name == region.name }.map { between($0, region) } ?? []
         }
-        return alarms + regions + switches(old, new)
+        return alarms + endOfAlarms(old, new) + regions + switches(old, new)
+    }
+
+    /// The alarms within one region are findings, whose ends are announced anyway.
+    private static func endOfAlarms(_ old: ClusterView, _ new: ClusterView) -> [ClusterEvent] {
+        guard !old.alarms.isEmpty, new.alarms.isEmpty else { return [] }
+        let states = new.regions.map { region in
+            region.isActive == nil
+                ? "whether \(region.label) is active is unknown" : "\(region.label) is \(region.standingText)"
+        }
+        let isOver = new.regions.allSatisfy { $0.isActive != nil }
+        let text = "the alarm \(isOver ? "has ended" : "can no longer be checked"): \(states.joined(separator: ", "))"
+        return [ClusterEvent(kind: .alarmEnded, text: printable(text, limit: 1000))]
     }
 
     private static func between(_ old: RegionView, _ new: RegionView) -> [ClusterEvent] {

@@ -11,7 +11,11 @@ final class CommandOutput: OutputSink {
     /// Held during a write, which blocks while the terminal is paused. Stopping a command must not take it.
     private let writing = NIOLock()
     private let transcript: Transcript?
-    private let flags = NIOLockedValueBox((hasConcluded: false, showsProgress: false))
+    private let flags = NIOLockedValueBox((hasConcluded: false, showsProgress: false, isPaging: false))
+    /// The result so far, and the errors that have followed its beginning. Nil unless they wait for a pager.
+    private let held = NIOLockedValueBox<(result: String, errors: String)?>(nil)
+    /// A longer result is printed as it comes.
+    private static let maxHeldBytes = 16 << 20
 
     init(transcript: Transcript?) { self.transcript = transcript }
 
@@ -20,17 +24,53 @@ final class CommandOutput: OutputSink {
     var hasConcluded: Bool { flags.withLockedValue { $0.hasConcluded } }
     var showsProgress: Bool { flags.withLockedValue { $0.showsProgress } }
 
+    /// The pager has the terminal, and ^C is meant for it.
+    var isPaging: Bool { flags.withLockedValue { $0.isPaging } }
+
+    /// Keeps the result back until `release`.
+    func hold() { held.withLockedValue { $0 = ("", "") } }
+
+    /// Prints what was kept back, through the pager if it does not fit the screen.
+    func release(to pager: Pager? = nil, on terminal: Terminal? = nil) {
+        guard let (result, errors) = held.withLockedValue({ $0.take() }), !isStopped else { return }
+        if let pager, let size = terminal?.size, Pager.isLong(result, rows: size.rows, columns: size.columns) {
+            transcript?.note(.output, result)
+            flags.withLockedValue { $0.isPaging = true }
+            let isShown = pager.show(result)
+            flags.withLockedValue { $0.isPaging = false }
+            if !isShown { try? write(result, to: STDOUT_FILENO, while: [.open]) }
+        } else {
+            try? write(result)
+        }
+        if !errors.isEmpty { writeError(errors) }
+    }
+
     /// Suppresses all further output except a final message.
     func stop() { state.withLockedValue { $0 = .stopped } }
     /// Suppresses all further output.
     func abandon() { state.withLockedValue { $0 = .abandoned } }
 
     func write(_ text: String) throws(SystemError) {
+        let heldBytes = held.withLockedValue { held in
+            held?.result += text
+            return held?.result.utf8.count
+        }
+        if let heldBytes {
+            if heldBytes > Self.maxHeldBytes { release() }
+            return
+        }
         try write(text, to: STDOUT_FILENO, while: [.open])
         transcript?.note(.output, text)
     }
 
-    func writeError(_ text: String) { writeError(text, while: [.open]) }
+    func writeError(_ text: String) {
+        let isHeld = held.withLockedValue { held in
+            guard held?.result.isEmpty == false else { return false }
+            held?.errors += text
+            return true
+        }
+        if !isHeld { writeError(text, while: [.open]) }
+    }
 
     func show(_ text: String) {
         flags.withLockedValue { $0.showsProgress = text != TerminalText.clearLine }

@@ -21,6 +21,13 @@ struct CommandTable: Sendable {
             .map { Grammar.Command(name: $0.configuration.commandName ?? "", help: $0.configuration.abstract) }
     }
 
+    /// The commands that a session cannot run.
+    var namesForShell: [String] {
+        root.configuration.subcommands.filter { !($0 is any SessionCommand.Type) }.compactMap {
+            $0.configuration.commandName
+        }
+    }
+
     func parse(_ words: [String]) throws(CommandError) -> Parsed {
         do {
             var parsed = try root.parseAsRoot(words)

@@ -33,7 +33,7 @@ struct Completer {
     /// - Parameter line: up to the cursor.
     func offer(_ line: some StringProtocol) -> Offer {
         let words = ShellWords(partOf: line)
-        return offer(words.complete, partial: words.last ?? "")
+        return offer(Array(Grammar.withoutProgram(words.complete)), partial: words.last ?? "")
     }
 
     private func offer(_ complete: [String], partial: String) -> Offer {
@@ -53,7 +53,7 @@ struct Completer {
             offer.placeholders = [Candidate(word: "TEXT", help: "until the output holds this text")]
             return offer
         }
-        var offer = offer(rest, partial: partial)
+        var offer = offer(Array(Grammar.withoutProgram(rest)), partial: partial)
         if !rest.isEmpty, "until".hasPrefix(partial), !offer.isOptionsValue {
             offer.candidates.append(Candidate(word: "until", help: "end when a condition holds"))
         }
@@ -155,7 +155,7 @@ struct Completer {
 
     private func api(of peer: PeerView) -> Candidate {
         let state = peer.status == nil ? "does not answer" : peer.isLeader ? "leads" : "follows"
-        return Candidate(word: peer.report.target.api?.place ?? "?", help: state)
+        return Candidate(word: peer.api?.place ?? "?", help: state)
     }
 
     private func matching(_ candidates: [Candidate], _ partial: String) -> Offer {

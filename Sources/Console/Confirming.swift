@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Operations
 
 // Guards against accidental changes: a session is read-only until `enable`, and asks before each change.
@@ -26,30 +27,42 @@ extension Session {
 
     func confirmAndRun(_ command: any SessionCommand, _ words: [String], _ ask: Ask?) throws(CommandError) -> Int32 {
         let givenRegion = Self.value(of: "--region", in: words)
-        let region = givenRegion ?? region ?? ""
-        guard let confirmation = command.confirmation(region: region) else { return command.runInSession() }
+        guard let confirmation = command.confirmation(region: givenRegion ?? region ?? "") else {
+            return display(isPaged: command.canBeWatched && !command.printsAsItGoes, command.runInSession)
+        }
         guard isEnabled else {
             throw CommandError("read-only: enable first, then \(words[0]) again", name: "read_only", exitCode: 3)
         }
         // A script is not asked; it behaves like the command line.
         guard isInteractive, let ask else { return command.runInSession() }
+        if case .ofThisMachine(let question) = confirmation {
+            try confirm([question], ask)
+            return command.runInSession()
+        }
         guard !["--config", "--peer"].contains(where: { Self.value(of: $0, in: words) != nil }) else {
             throw .usage(
                 "--config and --peer cannot be used here, since the question would be about another group; connect to "
                     + "it first")
         }
-        switch confirmation {
-        case .switch(let request): return try confirmAndSwitch(request, words, ask)
-        case .question(let question):
-            let pinned = givenRegion == nil ? try pin(words, to: region) : command
-            if let view = state.withLockedValue({ $0.view }), let target = view.region(named: region),
-                let remark = view.remark(onActingOn: target)
-            {
-                Invocation.current.sink.writeError(line: "\(remark)")
-            }
-            try confirm([question], ask)
-            return pinned.runInSession()
+        if case .switch(let request) = confirmation { return try confirmAndSwitch(request, words, ask) }
+        let view = state.withLockedValue { $0.view }
+        let region = try regionName(of: command.namedPeer, given: givenRegion) ?? ""
+        let pinned = givenRegion == nil ? try pin(words, to: region) : command
+        if let view, let target = view.region(named: region), let remark = view.remark(onActingOn: target) {
+            Invocation.current.sink.writeError(line: "\(remark)")
         }
+        guard case .question(let question) = command.confirmation(region: region) else {
+            throw .usage("\(words[0]) has no question for \(printable(region))")
+        }
+        try confirm([question], ask)
+        return pinned.runInSession()
+    }
+
+    /// The region that the question must name: that of the named peer, of `--region`, or of the session.
+    private func regionName(of peer: PeerName?, given: String?) throws(CommandError) -> String? {
+        guard let peer, Int(peer) == nil else { return given ?? region }
+        let view = try inspector().survey()
+        return try view.regionName(of: peer, given: given) ?? region
     }
 
     /// Adds `--region`, so that the command acts on exactly the region that the question names.

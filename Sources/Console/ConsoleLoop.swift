@@ -175,10 +175,9 @@ public final class ConsoleLoop {
 
     /// Adds a line to the history. Each line of pasted text is filtered separately.
     private func addToHistory(_ line: String) {
-        for part in line.split(whereSeparator: \.isNewline).map(String.init) {
-            let words = ShellWords(partOf: part)
-            let first = words.complete.first ?? words.last ?? ""
-            let isCommand = first == "?" || (try? session.grammar.command(first)) != nil
+        for part in Session.commands(in: line) {
+            let words = ShellWords(partOf: part.trimmed.hasSuffix(";") ? String(part.trimmed.dropLast()) : part)
+            let isCommand = (try? session.grammar.command(in: words.complete + [words.last].compactMap(\.self))) != nil
             guard LineHistory.isKept(part, isCommand: isCommand, secrets: session.options.secrets) else { continue }
             let path = session.state.withLockedValue { state in
                 state.history.add(part)
@@ -284,7 +283,7 @@ public final class ConsoleLoop {
             editor.drop()
             mode = .running(output)
             reply.succeed(nil)
-        case .running(let output): stop(output)
+        case .running(let output): if !output.isPaging { stop(output) }
         }
     }
 

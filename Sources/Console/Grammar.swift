@@ -42,12 +42,47 @@ struct Grammar: Sendable {
 
     /// The subcommands of `prodha`, followed by the built-in commands.
     var commands: [Command]
+    /// The subcommands of `prodha` that a session cannot run.
+    var namesForShell: [String] = []
+
+    /// The other programs that remedies name.
+    private static let programs: Set = [
+        "systemctl", "journalctl", "timedatectl", "cleos", "nodeos", "keosd", "curl", "ssh", "chmod", "chown", "tar",
+    ]
+    static let wayToShell = "^Z suspends this session, and fg returns to it"
+
+    /// The words after what a pasted command begins with: `prodha`, `sudo prodha`, or the `$` of the manual's examples.
+    static func withoutProgram(_ words: [String]) -> ArraySlice<String> {
+        words.drop { ["$", "sudo"].contains($0) }.trimmingPrefix(["prodha"])
+    }
+
+    /// The command with which these words begin, and its arguments.
+    func command(in words: [String]) throws(CommandError) -> (command: Command, arguments: [String]) {
+        let words = Array(Self.withoutProgram(words))
+        if words.count > 2, words[0] == "on", words[1].hasSuffix(":") || words[1].hasSuffix(",") {
+            let host = printable(String(words[1].dropLast()), limit: 80)
+            throw CommandError(
+                "this is for the machine \(host): do it in a shell there", name: "needs_shell", exitCode: 64)
+        }
+        let first = words.first.flatMap { ["?", "-h", "--help"].contains($0) ? nil : $0 } ?? "help"
+        return (try command(first), Array(words.dropFirst()))
+    }
 
     /// Finds a command by its name or a unique prefix.
     func command(_ word: String) throws(CommandError) -> Command {
         if let exact = commands.first(where: { $0.name == word }) { return exact }
+        if namesForShell.contains(word) || Self.programs.contains(word) {
+            let program = Self.programs.contains(word) ? word : "prodha \(word)"
+            throw CommandError(
+                "\(program) needs a shell on the machine that it is meant for; \(Self.wayToShell)", name: "needs_shell",
+                exitCode: 64)
+        }
         let found = commands.filter { !word.isEmpty && $0.name.hasPrefix(word) }
-        if found.isEmpty { throw .usage("there is no command \(printable(word, limit: 60)); help lists all") }
+        if found.isEmpty {
+            throw .unknownCommand(
+                word, among: commands.map(\.name) + namesForShell,
+                otherwise: "help lists all, and other programs need a shell")
+        }
         guard found.count == 1, let only = found.first else {
             throw .ambiguous(word, candidates: found.map(\.name))
         }

@@ -1,4 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import API
 import FoundationEssentials
 import Operations
 import POSIX
@@ -37,11 +38,11 @@ struct LineHistory {
         }
     }
 
-    /// A line is not kept if it begins with a blank, is not a command, or contains a secret.
+    /// A line is not kept if it begins with a blank, is not a command, or contains a token or a private key.
     static func isKept(_ line: String, isCommand: Bool, secrets: [String]) -> Bool {
         isCommand && line.first?.isWhitespace == false
             && !secrets.contains { $0.count >= 4 && line.contains($0) }
-            && line.utf8.count <= maxLineBytes
+            && line.utf8.count <= maxLineBytes && Scrubber.withoutKeys(line) == line
     }
 
     /// Adds the line in memory only. `add(_:to:)` writes the file.

@@ -8,7 +8,7 @@ struct LastStatus: Sendable {
     var at: ContinuousClock.Instant
 }
 
-/// The console's prompt, which shows the state of the connected peer.
+/// The console's prompt, which shows the state of the connected peer, and which regions are in trouble.
 struct Prompt: Equatable {
     /// If the last answer is older than this, the prompt shows its age instead of the state.
     static let freshFor = Duration.seconds(4)
@@ -23,14 +23,25 @@ struct Prompt: Equatable {
     var label: String
     /// `LEADER`, or the role in small letters. Nil before the first answer.
     var role: String?
+    /// The group's last block, or in a standby region the chain's head.
     var head: UInt32?
     /// `ok`, why the peer may not produce, or the answer's age.
     var state: String?
     var colour: Colour
+    /// `ALARM`, `!east` for a region with a finding, and `!east:unreachable`.
+    var marks: [String] = []
     var isEnabled: Bool
 
-    init(_ target: PeerTarget, _ last: LastStatus?, now: ContinuousClock.Instant, isEnabled: Bool) {
+    init(
+        _ target: PeerTarget, _ last: LastStatus?, in view: ClusterView? = nil, now: ContinuousClock.Instant,
+        isEnabled: Bool
+    ) {
         self.isEnabled = isEnabled
+        if let view {
+            marks =
+                (view.hasAlarm ? ["ALARM"] : [])
+                + view.troubledRegions.map { "!" + printable($0.label, limit: 64) + ($0.up == 0 ? ":unreachable" : "") }
+        }
         guard let last else {
             label = printable(target.label, limit: 64)
             state = "?"
@@ -41,6 +52,9 @@ struct Prompt: Equatable {
         label = printable("\(status.peer.region)/\(status.peer.id)", limit: 64)
         role = status.raft.role == .leader ? "LEADER" : printable(status.raft.role.rawValue, limit: 16)
         head = status.production.head?.blockNum
+        if !status.production.regionActive, let view, let region = view.region(named: status.peer.region) {
+            head = view.chainHead(seenFrom: region) ?? head
+        }
         let age = now - last.at
         if age > Self.freshFor {
             state = "?\(age.components.seconds)s"
@@ -68,6 +82,7 @@ struct Prompt: Equatable {
         let parts = [
             label, role.map { $0 == "LEADER" ? paint($0, "1") : $0 }, head.map { "#\($0)" },
             state.map { paint($0, "\(colour.rawValue)") },
+            marks.isEmpty ? nil : paint(marks.joined(separator: " "), "1;\(Colour.red.rawValue)"),
             isEnabled ? paint("enabled", "1;31") : nil,
         ]
         return parts.compactMap { $0 }.joined(separator: " ") + "> "
@@ -80,12 +95,6 @@ struct Prompt: Equatable {
 }
 
 extension PeerTarget {
-    /// `east/2`, or the API while region and id are not known.
-    var label: String {
-        guard let region, let id else { return api?.place ?? "?" }
-        return "\(region)/\(id)"
-    }
-
     func isSame(as other: PeerTarget) -> Bool {
         if let id, let otherID = other.id { return id == otherID && region == other.region }
         return api != nil && api == other.api

@@ -28,8 +28,9 @@ public enum Script {
                 return session.execute(line, output, ask: nil)
             }
             if first == 0 { first = code }
+            let mayContinue = keepsGoing && !Invocation.current.terminal.isClosed
             // ^C during a switch that this process carried out also ends the session.
-            if code != 0 && !keepsGoing || Interruptions.count > 0 || session.isOver { break }
+            if code != 0 && !mayContinue || Interruptions.count > 0 || session.isOver { break }
         }
         return first
     }

@@ -70,7 +70,8 @@ final class Session: Sendable {
                 connected: targets.first ?? PeerTarget(region: nil, id: nil, api: nil, origin: .given),
                 known: options.source.with(targets), hasDiscoveredPeers: !options.source.isSeed,
                 isChosen: options.source.isSeed, format: options.format,
-                grammar: Grammar(commands: options.table.names + Builtin.commands),
+                grammar: Grammar(
+                    commands: options.table.names + Builtin.commands, namesForShell: options.table.namesForShell),
                 history: LineHistory(folder: isInteractive ? StateFolder.path(options.environment) : nil)))
         let code = report(to: CommandOutput(transcript: transcript)) { () throws(CommandError) in
             if let peer = options.peer { try selectFirstPeer(named: peer) }
@@ -84,8 +85,8 @@ final class Session: Sendable {
 
     /// Loads the options of all commands, which takes about 50 ms.
     func loadGrammar() {
-        let grammar = Grammar(commands: options.table.described() + Builtin.commands)
-        state.withLockedValue { $0.grammar = grammar }
+        let commands = options.table.described() + Builtin.commands
+        state.withLockedValue { $0.grammar.commands = commands }
         isGrammarLoaded.lock()
         isGrammarLoaded.unlock(withValue: true)
     }
@@ -147,7 +148,12 @@ final class Session: Sendable {
 
     /// Adds the peers that status answers mention, and identifies peers that were known only by their API.
     private func learnPeers(_ view: ClusterView, _ state: inout State) {
-        let reports = view.regions.flatMap(\.peers).map(\.report)
+        // Only a peer of another region tells where its API is, and that should stay known when it is down.
+        let reports = view.regions.flatMap(\.peers).map { peer in
+            var report = peer.report
+            report.target.api = peer.api
+            return report
+        }
         if let itself = reports.map(\.target).first(where: { $0.isSame(as: state.connected) }) {
             state.connected = itself
         }
@@ -173,7 +179,9 @@ final class Session: Sendable {
     var prompt: Prompt {
         let isEnabled = isEnabled
         return state.withLockedValue { state in
-            Prompt(state.connected, state.statuses[state.connected.label], now: .now, isEnabled: isEnabled)
+            Prompt(
+                state.connected, state.statuses[state.connected.label], in: state.watcher.view, now: .now,
+                isEnabled: isEnabled)
         }
     }
 
@@ -201,17 +209,43 @@ final class Session: Sendable {
 
     /// Runs one line, or several pasted lines until one fails. Returns the last exit code.
     func execute(_ line: String, _ output: CommandOutput, ask: Ask?) -> Int32 {
-        for part in line.split(whereSeparator: \.isNewline) {
+        for part in Self.commands(in: line) {
             let code = execute(part: part, output, ask)
             if code != 0 || output.isStopped || isOver { return code }
         }
         return 0
     }
 
-    private func execute(part line: Substring, _ output: CommandOutput, _ ask: Ask?) -> Int32 {
+    /// The lines of a pasted text. As in a shell, one that ends with a backslash continues on the next.
+    static func commands(in text: String) -> [String] {
+        text.split(whereSeparator: \.isNewline).reduce(into: []) { commands, line in
+            if let last = commands.last?.trimmed, last.hasSuffix(" \\") {
+                commands[commands.count - 1] = last.dropLast() + line.trimmed
+            } else {
+                commands.append(String(line))
+            }
+        }
+    }
+
+    /// Refuses what is meant for a shell, and what no message may repeat.
+    private static func words(of line: String) throws(CommandError) -> [String] {
+        guard Scrubber.withoutKeys(line) == line else {
+            throw .usage("the line contains a private key or a password; it was neither carried out nor recorded")
+        }
+        if let character = ShellWords(partOf: line).shellOperator {
+            throw CommandError(
+                "\(character) needs a shell; \(Grammar.wayToShell). Long output goes to a pager by itself",
+                name: "needs_shell", exitCode: 64)
+        }
+        // Users of psql end a command with a semicolon, and so do the clauses of a remedy.
+        let text = line.trimmed
+        return try ShellWords.all(of: text.hasSuffix(";") && !text.hasSuffix("\\;") ? String(text.dropLast()) : line)
+    }
+
+    private func execute(part line: String, _ output: CommandOutput, _ ask: Ask?) -> Int32 {
         guard let first = line.first(where: { !$0.isWhitespace }), first != "#" else { return 0 }
         let start = ContinuousClock.now
-        let code = report(to: output) { () throws(CommandError) in try execute(ShellWords.all(of: line), ask) }
+        let code = report(to: output) { () throws(CommandError) in try execute(Self.words(of: line), ask) }
         if !output.isStopped {
             prolongPermission()
             if state.withLockedValue({ $0.isTiming }) { printTime(.now - start, output) }
@@ -233,15 +267,14 @@ final class Session: Sendable {
     }
 
     private func execute(_ words: [String], _ ask: Ask?) throws(CommandError) -> Int32 {
-        guard let first = words.first else { return 0 }
-        let rest = Array(words.dropFirst())
-        let command = try grammar.command(first == "?" ? "help" : first)
+        guard !words.isEmpty else { return 0 }
+        let (command, rest) = try grammar.command(in: words)
         if let builtin = Builtin(rawValue: command.name) { return try execute(builtin, rest) }
         switch try parse(command, rest) {
-        case .help(let text): try show(command.name, text)
+        case .help(let text):
+            return displayBuiltin(isPaged: true) { () throws(CommandError) in try show(command.name, text) }
         case .command(let parsed, let words): return try confirmAndRun(parsed, words, ask)
         }
-        return 0
     }
 
     func parse(_ command: Grammar.Command, _ words: [String]) throws(CommandError) -> CommandTable.Parsed {
@@ -266,6 +299,29 @@ final class Session: Sendable {
     func show(_ name: String, _ text: String) throws(CommandError) {
         try print(
             text.hasSuffix("\n") ? text : text + "\n", json: ["schema_version": 1, "command": name, "text": text])
+    }
+
+    /// Runs a command that changes nothing. It ends when nobody reads its output.
+    /// - Parameter isPaged: on a terminal, its output waits for its end, and goes to a pager if it is long.
+    func display(isPaged: Bool, _ command: () -> Int32) -> Int32 {
+        let invocation = Invocation.current
+        let pager = isPaged && invocation.terminal.kind == .full ? Pager(environment: options.environment) : nil
+        guard let pager, let output = invocation.sink as? CommandOutput else {
+            let code = Invocation.whileOutputIsRead(command)
+            return code == 0 && invocation.terminal.isClosed && !isPaged ? 1 : code
+        }
+        output.hold()
+        defer { output.release(to: pager, on: invocation.terminal) }
+        return command()
+    }
+
+    func displayBuiltin(isPaged: Bool, _ builtin: () throws(CommandError) -> Void) -> Int32 {
+        display(isPaged: isPaged) {
+            report { () throws(CommandError) in
+                try builtin()
+                return 0
+            }
+        }
     }
 
     private func printTime(_ time: Duration, _ output: CommandOutput) {

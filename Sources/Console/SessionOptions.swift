@@ -9,8 +9,8 @@ public struct SessionOptions: Sendable {
     let environment: [String: String]
     let source: PeerSource
     let credentials: CredentialChoice
-    /// The peer to connect to: an id, `region/id` or an API. Nil selects the leader.
-    let peer: String?
+    /// The peer to connect to. Nil selects the leader.
+    let peer: PeerName?
     let timeout: Duration
     let format: OutputFormat
     /// Tokens that must not reach the history or the transcript.
@@ -19,7 +19,7 @@ public struct SessionOptions: Sendable {
 
     public init(
         root: any (ParsableCommand & SendableMetatype).Type, environment: [String: String], source: PeerSource,
-        credentials: CredentialChoice, peer: String?, timeout: Duration, format: OutputFormat, transcript: String?
+        credentials: CredentialChoice, peer: PeerName?, timeout: Duration, format: OutputFormat, transcript: String?
     ) throws(CommandError) {
         table = CommandTable(root: root)
         secrets = try credentials.credentials(for: source, environment: environment).secrets

@@ -19,6 +19,8 @@ final class Transcript: Sendable {
         var descriptor: Int32
         /// Text without a newline yet.
         var open: [Kind: String] = [:]
+        /// The next typed line may belong to a pasted PEM key.
+        var isWithinKey = false
     }
 
     private let state: NIOLockedValueBox<State>
@@ -26,7 +28,7 @@ final class Transcript: Sendable {
     /// Called once, when the file can no longer be written.
     private let onError: @Sendable (String) -> Void
 
-    /// - Parameter secrets: replaced in each line.
+    /// - Parameter secrets: replaced in each line, as are private keys.
     init(_ path: String, secrets: [String], onError: @escaping @Sendable (String) -> Void) throws(CommandError) {
         let descriptor = Glibc.open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
@@ -43,12 +45,12 @@ final class Transcript: Sendable {
             var rest = (state.open[kind] ?? "") + TerminalText.plain(text)
             var lines = ""
             while let end = rest.firstIndex(where: \.isNewline) {
-                lines += line(kind, rest[..<end])
+                lines += line(kind, rest[..<end], isWithinKey: &state.isWithinKey)
                 rest = String(rest[rest.index(after: end)...])
             }
             // Bound the buffer: progress output may never end its line.
             if rest.utf8.count > 65_536 {
-                lines += line(kind, rest[...])
+                lines += line(kind, rest[...], isWithinKey: &state.isWithinKey)
                 rest = ""
             }
             state.open[kind] = rest
@@ -72,8 +74,16 @@ final class Transcript: Sendable {
         for kind in state.withLockedValue({ $0.open.filter { !$0.value.isEmpty }.map(\.key) }) { note(kind, "\n") }
     }
 
-    private func line(_ kind: Kind, _ text: some StringProtocol) -> String {
-        var clean = String(text)
+    private func line(_ kind: Kind, _ text: Substring, isWithinKey: inout Bool) -> String {
+        var clean = Scrubber.withoutKeys(String(text))
+        if kind == .typed {
+            // A line of a PEM key's body looks like any other base64, and only the last one is shorter than 64 characters.
+            let body = text.trimmed
+            let isBody = isWithinKey && body.allSatisfy { $0.isLetter || $0.isNumber || "+/=".contains($0) }
+            isWithinKey =
+                isBody ? body.count >= 64 || body.isEmpty : Scrubber.isPrivateKey(body) && body.hasSuffix("-----")
+            if isBody { clean = Scrubber.mark }
+        }
         for secret in secrets { clean.replace(secret, with: "(secret)") }
         return "\(UTCInstant.now) \(kind.rawValue) \(clean)\n"
     }

@@ -12,22 +12,32 @@ struct Watcher {
     /// A finding is announced when it has outlasted an election. The operator is watching, so this is shorter than for the log.
     static let patience = Duration.seconds(3)
 
-    /// The view with which the next round is compared.
-    private var view: ClusterView?
+    /// The view with which the next round is compared. A peer that has missed one answer is still up in it.
+    private(set) var view: ClusterView?
     private var lastRound: Inspection?
     /// By region.
     private var findings: [String?: FindingWatch] = [:]
+    /// The open findings as they were last announced, by region.
+    private var announced: [String?: [Finding.ID: Finding]] = [:]
     private let start = ContinuousClock.now
 
     mutating func events(after round: Inspection, at now: ContinuousClock.Instant = .now) -> [ClusterEvent] {
         let new = ClusterView(Self.smoothed(lastRound, round))
         var events = view.map { ClusterEvent.between($0, new) } ?? []
         findings = findings.filter { name, _ in new.regions.contains { $0.name == name } }
+        announced = announced.filter { findings[$0.key] != nil }
         // Of a region in which no peer answers, nothing is known to have begun or ended.
         for region in new.regions {
             guard let assessment = region.assessment else { continue }
-            let changes = findings[region.name, default: FindingWatch(patience: Self.patience)].update(
+            var changes = findings[region.name, default: FindingWatch(patience: Self.patience)].update(
                 assessment, at: now - start)
+            // A cause that has become graver may need another command, like a region that is no longer heard at all.
+            changes.begun += changes.lasting.filter { finding in
+                announced[region.name]?[finding.id].map { $0.impact < finding.impact && $0.remedy != finding.remedy }
+                    == true
+            }
+            for finding in changes.ended { announced[region.name]?[finding.id] = nil }
+            for finding in changes.begun { announced[region.name, default: [:]][finding.id] = finding }
             events += ClusterEvent.of(changes, in: region.name)
         }
         view = new

@@ -62,13 +62,12 @@ struct WatchRequest: Equatable {
 extension Session {
     func watch(_ words: [String]) throws(CommandError) {
         let request = try WatchRequest(words)
-        let command = try grammar.command(request.command[0])
-        let rest = Array(request.command.dropFirst())
+        let (command, rest) = try grammar.command(in: request.command)
         if let builtin = Builtin(rawValue: command.name) {
             guard builtin == .peers else {
                 throw .usage("watch takes a command that shows something and ends; \(command.name) does not")
             }
-            return repeating(request) { report { () throws(CommandError) in try execute(builtin, rest) } }
+            return try repeating(request) { report { () throws(CommandError) in try execute(builtin, rest) } }
         }
         switch try parse(command, rest) {
         case .help(let text): try show(command.name, text)
@@ -77,11 +76,11 @@ extension Session {
             guard parsed.confirmation(region: region ?? "") == nil else {
                 throw .usage("watch takes a command that changes nothing; \(command.name) changes something")
             }
-            repeating(request, parsed.runInSession)
+            try repeating(request, parsed.runInSession)
         }
     }
 
-    private func repeating(_ request: WatchRequest, _ command: () -> Int32) {
+    private func repeating(_ request: WatchRequest, _ command: () -> Int32) throws(CommandError) {
         var invocation = Invocation.current
         let (sink, terminal) = (invocation.sink, invocation.terminal)
         let isPainted = terminal.kind == .full && invocation.defaultFormat == .table
@@ -95,6 +94,7 @@ extension Session {
             if isInteractive, !isPainted { sink.show([title].printedLines) }
             let code = Invocation.$current.withValue(invocation) { command() }
             let (text, errors) = copy.take()
+            if copy.hasFailed, !isStopped { throw .silent(exitCode: 1) }
             if isPainted {
                 let size = terminal.size ?? (rows: 24, columns: terminal.width)
                 let lines = Self.frame(title, result: text, errors: errors, width: size.columns)
@@ -144,15 +144,25 @@ private final class CopyingOutput: OutputSink {
     private let base: any OutputSink
     private let holdsBack: Bool
     private let copy = NIOLockedValueBox((result: "", errors: ""))
+    private let failure = NIOLockedValueBox<SystemError?>(nil)
 
     init(_ base: any OutputSink, holdsBack: Bool) { (self.base, self.holdsBack) = (base, holdsBack) }
+
+    /// A result could not be written, as on a full disk.
+    var hasFailed: Bool { failure.withLockedValue { $0 != nil } }
 
     /// What was written since the last call.
     func take() -> (result: String, errors: String) { copy.withLockedValue { exchange(&$0, with: ("", "")) } }
 
     func write(_ text: String) throws(SystemError) {
         copy.withLockedValue { if $0.result.utf8.count < Self.maxBytes { $0.result += text } }
-        if !holdsBack { try base.write(text) }
+        guard !holdsBack else { return }
+        do {
+            try base.write(text)
+        } catch {
+            failure.withLockedValue { $0 = error }
+            throw error
+        }
     }
 
     func writeError(_ text: String) {

@@ -89,7 +89,7 @@ extension RegionRules {
         case .hasLateBlock:
             return (
                 .busy,
-                "\(BaseObjection.lastBlockIsProvisional); if one of them has had a survivor, use prodha failover --force"
+                "\(BaseObjection.lastBlockIsProvisional); if one of them has had a survivor, use prodha failover --region NAME --force --accept-loss"
             )
         }
     }

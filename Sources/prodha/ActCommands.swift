@@ -23,6 +23,8 @@ extension ActCommand {
         try? .question(act.question(region: region))
     }
 
+    var namedPeer: PeerName? { (try? act)?.namedPeer }
+
     func execute() throws { try options.carryOut(act, isNow: now) }
 }
 
@@ -46,6 +48,14 @@ struct ActOptions: ParsableArguments {
 
     @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
     var yes = false
+
+    func validate() throws { try Self.check(reason: reason) }
+
+    /// Everybody who may read the status can read the history, and nobody can delete an entry.
+    static func check(reason: String?) throws {
+        guard let reason, Scrubber.withoutKeys(reason) != reason else { return }
+        throw ValidationError("--reason contains a private key or a password, which the history would keep")
+    }
 
     /// A command typed at a terminal asks for confirmation; one in a shell script does not. Only an interactive shell
     /// makes the command the leader of its process group.
@@ -188,7 +198,8 @@ struct TransferCommand: ActCommand {
 
     @Argument(
         help: ArgumentHelp(
-            "The new leader's id or API. Default: the healthy peer with the least lag.", valueName: "peer"),
+            "The new leader: 2, west/2, west-2 or an address. Default: the healthy peer with the least lag.",
+            valueName: "peer"),
         completion: .peers)
     var peer: String?
 
@@ -233,7 +244,7 @@ struct MaintenanceCommand: ActCommand {
     @Argument(help: "Turn maintenance on or off.")
     var state: Switch
 
-    @Argument(help: ArgumentHelp("The peer's id or API.", valueName: "peer"), completion: .peers)
+    @Argument(help: ArgumentHelp("The peer: 2, west/2, west-2 or an address.", valueName: "peer"), completion: .peers)
     var peer: String
 
     @Flag(help: "Do not wait for the end of the producer's turn.")

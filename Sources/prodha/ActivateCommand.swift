@@ -127,7 +127,8 @@ struct RejoinCommand: ClientCommand, SessionCommand {
             """)
 
     @Argument(
-        help: ArgumentHelp("The peer's id or API. Default: each superseded peer that answers.", valueName: "peer"),
+        help: ArgumentHelp(
+            "The peer: 2, west/2, west-2 or an address. Default: each superseded peer that answers.", valueName: "peer"),
         completion: .peers)
     var peer: String?
 
@@ -139,6 +140,7 @@ struct RejoinCommand: ClientCommand, SessionCommand {
     var target: TargetOptions { options.target }
     var canBeWatched: Bool { false }
     func confirmation(region: String) -> Confirmation? { .question(.rejoining(region)) }
+    var namedPeer: PeerName? { peer }
 
     func execute() throws {
         try options.conclude("rejoin") { runner, metadata, _ in

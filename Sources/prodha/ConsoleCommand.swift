@@ -22,13 +22,13 @@ struct ConsoleCommand: ClientCommand {
               prodha console
               prodha console -c status -c "log -n 3"
 
-            Exit codes: 0 the session was ended, or all commands succeeded; 64 usage; 74 the transcript cannot be \
-            written; 78 the configuration file cannot be used.
+            Exit codes: 0 the session was ended, or all commands succeeded; 64 usage; 69 no peer could be asked for \
+            the named one; 74 the transcript cannot be written; 77 the peers refuse the token; 78 the configuration file cannot be used.
             """)
 
     @Argument(
         help: ArgumentHelp(
-            "The peer to connect to: an id, REGION/ID or an API. Default: the leader.", valueName: "peer"),
+            "The peer to connect to: 2, west/2, west-2 or an address. Default: the leader.", valueName: "peer"),
         completion: .peers)
     var to: String?
 
@@ -47,20 +47,30 @@ struct ConsoleCommand: ClientCommand {
 
     @OptionGroup var target: TargetOptions
 
+    private var choice: TargetChoice { TargetChoice(config: target.config, peer: target.peer) }
+    private var firstPeer: PeerName? { to ?? choice.peerName }
+
+    func validate() throws {
+        if to != nil, choice.peerName != nil { throw ValidationError("name the peer once, with or without --peer") }
+    }
+
+    /// An address is enough to find the group, unless this machine's file lists it. That peer's API may listen on loopback only.
+    private func source(_ environment: [String: String]) throws -> PeerSource {
+        let isSourceGiven =
+            choice != TargetChoice() || ["PRODHA_CONFIG", "PRODHA_PEER"].contains { environment[$0]?.isEmpty == false }
+        guard !isSourceGiven, let to else { return try choice.source(environment: environment) }
+        if let usual = try? choice.source(environment: environment), usual.lists(to) { return usual }
+        return try TargetChoice(peer: to).source(environment: environment)
+    }
+
     func execute() throws {
         let invocation = Invocation.current
         let environment = invocation.environment
-        // An API in place of a peer's name is enough to find the group.
-        let hasNoSource =
-            target.config == nil && target.peer == nil
-            && ["PRODHA_CONFIG", "PRODHA_PEER"].allSatisfy { (environment[$0] ?? "").isEmpty }
-        var found = target
-        if hasNoSource, let to, Int(to) == nil { found.peer = to }
         let options = try SessionOptions(
             root: Prodha.self,
             // The session's commands inherit --no-color through the environment.
             environment: target.noColor ? environment.merging(["NO_COLOR": "1"]) { $1 } : environment,
-            source: found.source(), credentials: target.credentials.choice, peer: hasNoSource ? nil : to,
+            source: source(environment), credentials: target.credentials.choice, peer: firstPeer,
             timeout: target.timeout.duration, format: target.output, transcript: transcript)
         if commands.isEmpty, isatty(STDIN_FILENO) == 1, invocation.terminal.kind != .none {
             throw ExitCode(try ConsoleLoop(options).run())

@@ -7,10 +7,11 @@ import Operations
 struct DoctorCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor",
-        abstract: "Show every check of every peer, and whether the group would survive the loss of each machine.",
+        abstract: "Check every peer, and show whether the group would survive the loss of each machine.",
         discussion: """
-            Each peer checks all the time whether it could take over. This command prints those checks, passed or not, \
-            with a remedy for each finding. It changes nothing, and also works on a group that is not active yet.
+            Each peer checks all the time whether it could take over. On a terminal, this command shows the verdicts, \
+            and then the checks that fail, with a remedy for each. Into a pipe or a file it prints every check, and the \
+            verdicts last. It changes nothing, and also works on a group that is not active yet.
 
             Examples:
               prodha doctor
@@ -22,9 +23,14 @@ struct DoctorCommand: ClientCommand, SessionCommand {
 
     @OptionGroup var target: TargetOptions
 
+    @Flag(name: .shortAndLong, help: "On a terminal, also list the checks that pass or do not apply.")
+    var all = false
+
     func execute() throws {
         let diagnosis = Diagnosis(try target.inspector().survey())
-        try target.print(target.report(of: Diagnosis.self).text(diagnosis))
+        let layout: Diagnosis.Layout =
+            Invocation.current.terminal.kind == .none ? .verdictsLast : all ? .verdictsFirst : .brief
+        try target.print(target.report(of: Diagnosis.self).text(diagnosis, layout: layout))
         throw ExitCode(diagnosis.exitCode)
     }
 }

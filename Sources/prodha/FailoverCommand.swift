@@ -78,6 +78,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
             throw ValidationError("--force, --drill, --resume and --rollback exclude each other")
         }
         if let mistake = request.mistake { throw ValidationError(mistake) }
+        try ActOptions.check(reason: reason)
     }
 
     /// Set by the console: `record` is the journal to write, and `known` is a file that lists the peers to call.

@@ -54,7 +54,8 @@ struct LogCommand: ClientCommand, SessionCommand {
 
     @Option(
         name: .customLong("of"),
-        help: ArgumentHelp("Read from this peer (id or API), not from the leader.", valueName: "peer"),
+        help: ArgumentHelp(
+            "Read from this peer (2, west/2, west-2 or an address), not from the leader.", valueName: "peer"),
         completion: .peers)
     var peer: String?
 
@@ -89,15 +90,20 @@ struct LogCommand: ClientCommand, SessionCommand {
         if follow, to != nil { throw ValidationError("--follow has no end, so --to makes no sense") }
     }
 
+    var printsAsItGoes: Bool { follow }
+
     func execute() throws {
         var report = LogReport(target.report())
         if incident { return try showIncident() }
         if let dataDir { return try readOffline(dataDir, &report) }
         let inspector = try target.inspector()
         if follow { Invocation.current.endsOnInterrupt() }
-        try inspector.readLog(
-            range, region: region, peer: peer, follows: follow,
-            note: target.note, body: { try target.print(report.text($0)) })
+        try Invocation.whileOutputIsRead {
+            try inspector.readLog(
+                range, region: region, peer: peer, follows: follow,
+                note: target.note, body: { try target.print(report.text($0)) })
+        }
+        if follow, Invocation.current.terminal.isClosed { throw ExitCode.failure }
     }
 
     private func showIncident() throws {

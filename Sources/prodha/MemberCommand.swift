@@ -153,7 +153,7 @@ struct MemberRemoveCommand: ActCommand {
             ends and does not start on its data again. Refused if the remaining peers that answer are not a quorum.
             """)
 
-    @Argument(help: ArgumentHelp("The peer's id or API.", valueName: "peer"), completion: .peers)
+    @Argument(help: ArgumentHelp("The peer: 2, west/2, west-2 or an address.", valueName: "peer"), completion: .peers)
     var peer: String
 
     @Flag(help: "Remove it even if the group gets weaker. Without a reachable quorum, production stops.")
@@ -185,7 +185,9 @@ struct MemberReplaceCommand: ActCommand {
             to continue.
             """)
 
-    @Argument(help: ArgumentHelp("The peer to be removed: its id or API.", valueName: "peer"), completion: .peers)
+    @Argument(
+        help: ArgumentHelp("The peer to be removed: 2, west/2, west-2 or an address.", valueName: "peer"),
+        completion: .peers)
     var old: String
 
     @OptionGroup var new: NewMemberOptions
@@ -215,7 +217,7 @@ struct MemberSetCommand: ActCommand {
         abstract: "Change a peer's site, or whether it is a witness.",
         discussion: "The peer keeps its id, its data and its vote. A leader hands over before it becomes a witness.")
 
-    @Argument(help: ArgumentHelp("The peer's id or API.", valueName: "peer"), completion: .peers)
+    @Argument(help: ArgumentHelp("The peer: 2, west/2, west-2 or an address.", valueName: "peer"), completion: .peers)
     var peer: String
 
     @Option(help: ArgumentHelp("The peer's site; '' for none.", valueName: "site"), completion: .sites)

@@ -4,7 +4,6 @@
 
 import API
 import ArgumentParser
-import Configuration
 import Operations
 
 @main
@@ -22,8 +21,8 @@ struct Prodha: ParsableCommand {
             CommandGroup(
                 name: "Inspection",
                 subcommands: [
-                    StatusCommand.self, DoctorCommand.self, HistoryCommand.self, LogCommand.self, BundleCommand.self,
-                    ConsoleCommand.self,
+                    StatusCommand.self, DoctorCommand.self, HistoryCommand.self, LogCommand.self, FindCommand.self,
+                    BundleCommand.self, ConsoleCommand.self,
                 ]),
             CommandGroup(
                 name: "Setup",
@@ -86,8 +85,7 @@ struct Prodha: ParsableCommand {
     private static func unknownCommand(_ word: String) -> String? {
         let names = configuration.subcommands.compactMap { $0.configuration.commandName }
         guard !word.hasPrefix("-"), word != "help", !names.contains(word) else { return nil }
-        let remedy = likelyWord(for: word, among: names).map { "did you mean \($0)?" } ?? "see prodha --help"
-        return "there is no command \(Scrubber.quotable(word)); \(remedy)"
+        return CommandError.unknownCommand(word, among: names, otherwise: "see prodha --help").description
     }
 }
 

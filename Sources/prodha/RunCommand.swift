@@ -64,7 +64,7 @@ struct RunCommand: ParsableCommand {
 
     private var overrides: ConfigurationLoader.Overrides { .init(selfID: selfID, dataDirectory: dataDir) }
 
-    private func file() throws -> String {
+    func file() throws -> String {
         guard let name = instance, selfID == nil else { return try config ?? usualFile() }
         let folder = UsualFile.groupFolder(name)
         guard config == nil, UsualFile.isGroupName(name), let file = try? UsualFile.find(in: folder) else {

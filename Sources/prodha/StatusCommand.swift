@@ -45,6 +45,8 @@ struct StatusCommand: ClientCommand, SessionCommand {
         if watch, wait != nil { throw ValidationError("--wait ends by itself and --watch does not; give one of them") }
     }
 
+    var printsAsItGoes: Bool { watch }
+
     func execute() throws {
         let inspector = try target.inspector()
         let report = target.report(of: ClusterView.self)

@@ -15,7 +15,7 @@ struct TargetOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "One peer's API, also https://host:port or unix:/path; the others are learnt from it. (environment: PRODHA_PEER)",
+            "The APIs to begin with, separated by commas; also https://host:port or unix:/path. All other peers are learnt from them. Or a known peer, like west/2. (environment: PRODHA_PEER)",
             valueName: "host:port"), completion: .apis)
     var peer: String?
 
@@ -34,8 +34,15 @@ struct TargetOptions: ParsableArguments {
 
     /// The peers to call.
     func source() throws(CommandError) -> PeerSource {
-        if config == nil, peer == nil, let source = Invocation.current.defaultSource { return source }
-        return try TargetChoice(config: config, peer: peer).source(environment: Invocation.current.environment)
+        let (choice, invocation) = (TargetChoice(config: config, peer: peer), Invocation.current)
+        let source: PeerSource
+        if config == nil, peer == choice.peerName, let known = invocation.defaultSource {
+            source = known
+        } else {
+            source = try choice.source(environment: invocation.environment)
+        }
+        guard let name = choice.peerName else { return source }
+        return try invocation.inspector(source, timeout: timeout.duration, credentials.choice).locate(name).source
     }
 
     func inspector(for peers: PeerSource? = nil) throws -> Inspector {
@@ -69,8 +76,9 @@ extension Invocation {
     }
 }
 
-/// The default configuration file.
+/// The default configuration file: that of the console's session, or else this machine's.
 func usualFile() throws -> String {
+    if let file = Invocation.current.defaultSource?.file { return file }
     do throws(UsualFile.Ambiguous) {
         if let file = try UsualFile.find() { return file }
     } catch {

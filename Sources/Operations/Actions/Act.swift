@@ -12,6 +12,8 @@ public protocol Act: Sendable {
     var name: String { get }
     var endpoint: OperatorEndpoint<Change, Answer> { get }
 
+    /// The peer that the operator has named. Its name can select the region.
+    var namedPeer: PeerName? { get }
     /// Ends the act because of the state of other regions, even if an earlier attempt may have been applied.
     func objection(to region: RegionView, in view: ClusterView, _ run: ActRun) -> ActOutcome?
     /// Ends the act without a question or a request, for example because the region has the state already.
@@ -43,6 +45,7 @@ public protocol Act: Sendable {
 }
 
 extension Act {
+    public var namedPeer: PeerName? { nil }
     public func objection(to region: RegionView, in view: ClusterView, _ run: ActRun) -> ActOutcome? { nil }
     public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? { nil }
     public func findings(in region: RegionView, of view: ClusterView) -> [String] { [] }
@@ -60,15 +63,4 @@ extension Act {
 
     /// "peer 2", for a question.
     func named(_ peer: PeerName) -> String { "peer \(printable(peer, limit: 80))" }
-}
-
-/// A peer as the operator names it: by id, by `region/id`, or by address.
-public typealias PeerName = String
-
-extension RegionView {
-    func id(ofPeer name: PeerName) throws(CommandError) -> Int {
-        if let id = peer(named: name) { return id }
-        let ids = enumeration(peers.compactMap(\.id).map(String.init))
-        throw .usage("there is no peer \(printable(name)) in \(label); there is \(ids)")
-    }
 }

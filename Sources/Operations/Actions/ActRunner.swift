@@ -46,12 +46,16 @@ public final class ActRunner: Sendable {
         var run = ActRun(
             metadata: metadata, deadline: clock.now + .milliseconds(patienceMS),
             isConfirmed: ask == nil || isConfirmed, isNow: isNow, waits: isNow ? TurnWait.maxWaits : 0)
+        var regionName = regionName
         progress("asking the peers who leads")
         while true {
             let view = inspector.clusterView()
             if Invocation.current.isStopped { return run.stopped() }
             // A rejected token would be rejected again.
             if view.isDenied { return run.giveUp(view) }
+            do { regionName = try view.regionName(of: act.namedPeer, given: regionName) } catch {
+                return run.outcome(.usage, reason: error.name, "\(error)")
+            }
             if let outcome = attempt(act, at: view, regionName, &run) { return outcome }
             guard clock.now < run.deadline else { return run.giveUp(view) }
             progress(
@@ -69,7 +73,8 @@ public final class ActRunner: Sendable {
     {
         guard let region = view.region(named: regionName) else {
             let error = view.unknown(regionName ?? "")
-            return run.outcome(.usage, reason: error.name, "\(error)")
+            return view.verdict == .unreachable && error.exitCode == OutcomeKind.unreachable.exitCode
+                ? nil : run.outcome(OutcomeKind(error), reason: error.name, "\(error)")
         }
         run.region = region
         if run.before == nil {
@@ -81,8 +86,9 @@ public final class ActRunner: Sendable {
         if let settled = act.settled(in: region, run) { return settled }
         let call: OperatorCall
         do { call = try act.call(in: region) } catch {
-            // This very request may have removed the peer.
-            return run.mayBeApplied ? nil : run.outcome(.usage, reason: "unknown_peer", error.description)
+            // This very request may have removed the peer. Without an answer, nobody knows the members.
+            return run.mayBeApplied || region.up == 0
+                ? nil : run.outcome(.usage, reason: "unknown_peer", error.description)
         }
         if !run.mayBeApplied, !run.hasProducerEnded, let findings = check(act, in: region, of: view) {
             run.obstacle = ("needs_force", findings)
@@ -119,7 +125,7 @@ public final class ActRunner: Sendable {
         guard run.handOvers < TurnWait.maxWaits else {
             return run.outcome(
                 .refused, reason: ErrorKind.memberRefused.name,
-                "leadership returned to the peer that is to be removed: keep it from leading, with prodha maintenance on"
+                "leadership returned to the peer that is to be removed: keep it from leading, with prodha maintenance on ID"
             )
         }
         run.handOvers += 1

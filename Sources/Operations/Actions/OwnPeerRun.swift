@@ -15,12 +15,13 @@ extension RegionView {
 
 extension ActRunner {
 
-    func inspect(_ name: String?, _ run: inout OwnPeerRun) throws(CommandError) -> RegionView {
+    func inspect(_ name: String?, _ run: inout OwnPeerRun, peer: PeerName? = nil) throws(CommandError) -> RegionView {
         let view = inspector.clusterView()
         if view.isDenied {
             throw CommandError(
                 "nothing was done: \(view.synopsis); \(CredentialChoice.hint)", name: "unauthorized", exitCode: 77)
         }
+        let name = try view.regionName(of: peer, given: name)
         guard let region = view.region(named: name) else { throw view.unknown(name ?? "") }
         run.region = region.name
         guard region.up > 0 else {
@@ -84,9 +85,13 @@ struct OwnPeerRun {
             facts: [:])
     }
 
-    func outcome(_ error: CommandError) -> ActOutcome {
+    func outcome(_ error: CommandError) -> ActOutcome { outcome(OutcomeKind(error), error.name, "\(error)") }
+}
+
+extension OutcomeKind {
+    init(_ error: CommandError) {
         let kinds: [OutcomeKind] = [.unknown, .usage, .unreachable, .denied]
-        return outcome(kinds.first { $0.exitCode == error.exitCode } ?? .refused, error.name, "\(error)")
+        self = kinds.first { $0.exitCode == error.exitCode } ?? .refused
     }
 }
 

@@ -52,7 +52,7 @@ public struct Preflight: Sendable {
             guard !isActiveAlready else { return }
             add(
                 .oneRegion, nil, "\(target) is the only region that is known here",
-                "give --config with a file that lists the regions, not --peer")
+                "give --config with a file that lists the regions, or a token that they all accept")
             return
         }
         findRunningSwitch(regions, new)

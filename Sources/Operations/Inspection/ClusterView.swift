@@ -32,10 +32,36 @@ public struct ClusterView: Hashable, Sendable {
                 quorumInFile: name.flatMap { inspection.quorumInFile[$0] }, hasOtherRegions: names.count > 1,
                 localPeer: name == inspection.localPeer?.region ? inspection.localPeer : nil)
         }
+        let silent = silentRegions
+        for index in regions.indices where regions[index].up > 0 && !silent.isEmpty {
+            regions[index].silentRegions = silent
+            regions[index].assess()
+        }
         // Whether a region is ready follows from its findings, and is one of them.
         for index in regions.indices where regions.count > 1 {
             regions[index].readiness = SwitchReadiness(of: regions[index], among: regions)
             if regions[index].readiness?.isReady == false { regions[index].assess() }
+        }
+    }
+
+    private var silentRegions: [SilentRegion] {
+        // A region whose state is uncertain may be the active one, so nobody is told to force a switch.
+        let isNoneActive = regions.allSatisfy { $0.up == 0 || $0.isActive == false }
+        return regions.filter { $0.up == 0 && $0.name != nil }.map { region in
+            let kind: SilentRegion.Kind =
+                if region.isDenied {
+                    .unasked(remedy: CredentialChoice.remedy)
+                } else if regions.contains(where: region.isHeard(by:)) {
+                    .unasked(
+                        remedy:
+                            "other regions heard it within seconds, so look again; if it stays, check this machine's way to it"
+                    )
+                } else if !region.isSilent {
+                    .unasked(remedy: "something answers at its addresses; its rows in prodha status say what")
+                } else {
+                    isNoneActive ? .perhapsActive : .spare
+                }
+            return SilentRegion(region.label, kind, hosts: region.peers.compactMap { $0.api?.host.lowercased() })
         }
     }
 
@@ -50,8 +76,9 @@ public struct ClusterView: Hashable, Sendable {
         let active = regions.filter { $0.isActive == true }
         if active.count > 1 {
             let which = active.map { region in
-                let since = region.activatedEpoch.map { ", active since \($0)" } ?? ""
-                return region.label + (region.epoch.map { " (epoch \($0)\(since))" } ?? "")
+                let epoch =
+                    region.activatedEpoch.map { "activated at epoch \($0)" } ?? region.epoch.map { "epoch \($0)" }
+                return region.label + (epoch.map { " (\($0))" } ?? "")
             }
             alarms.append("\(active.count) regions are active: \(enumeration(which))\(Self.resolution(active))")
         }
@@ -73,7 +100,9 @@ public struct ClusterView: Hashable, Sendable {
         let right = active.filter { $0.activatedEpoch == highest }.map(\.label)
         let others = active.filter { $0.activatedEpoch != highest }.map(\.label)
         if right.count == 1 {
-            return "; \(right[0]) is right, \(enumeration(others)) must stop and does so on hearing of it"
+            let isHarmless = active.allSatisfy { $0.activatedEpoch == highest || $0.isCertain && $0.producers.isEmpty }
+            return "; \(right[0]) is right, \(enumeration(others)) "
+                + (isHarmless ? "makes no blocks, and becomes standby" : "must stop and does so") + " on hearing of it"
         }
         return "; none of \(enumeration(right)) is newer, so they stop: prodha failover --region NAME --accept-loss "
             + "says which one goes on"
@@ -109,5 +138,17 @@ public struct ClusterView: Hashable, Sendable {
         return [region]
     }
 
-    func unknown(_ name: String) -> CommandError { .unknownRegion(name, known: regions.compactMap(\.name)) }
+    /// The error for a region that is not among `regions`.
+    func unknown(_ name: String) -> CommandError {
+        let known = regions.compactMap(\.name)
+        if isDenied, known.isEmpty { return .denied("\(synopsis); \(CredentialChoice.hint)") }
+        guard !known.isEmpty else { return .unreachable(regions.isEmpty ? "stopped waiting" : synopsis) }
+        guard regions.contains(where: { ($0.heard ?? []).contains { $0.name.lowercased() == name.lowercased() } })
+        else {
+            return .unknownRegion(name, known: known)
+        }
+        return .denied(
+            "the peers know of region \(printable(name)), but it gives no status through them: \(CredentialChoice.remedy); "
+                + "or give --config with a file that lists it")
+    }
 }

@@ -2,7 +2,8 @@
 import API
 import Checks
 
-/// The sentence above the status table: the state, and the root causes. It says as much as fits two lines of 80 columns.
+/// The sentence above the status table: the state, and the root causes. To fit two lines of 80 columns it drops lesser
+/// parts. It never cuts one short, so the last form may be longer.
 private enum Detail: CaseIterable, Comparable {
     case sentences
     /// Without what is only a notice.
@@ -11,27 +12,18 @@ private enum Detail: CaseIterable, Comparable {
     case labels
     /// The first cause alone, without the leader and the number of peers.
     case firstLabel
-    /// Also the states and alarms are cut short.
-    case least
+    /// Without who has paused a region, and without the peers of one that is unreachable.
+    case states
+    /// The first alarm alone, or else only the regions that are not healthy.
+    case gravest
 
     static func fitting(_ headline: (Detail) -> String) -> String {
-        func fits(_ text: String) -> Bool { wrapped(text, width: 80).count <= 2 }
-        for detail in allCases {
-            let text = headline(detail)
-            if fits(text) { return text }
-        }
-        var words = headline(.least).prefix(160).split(separator: " ")
-        while !fits(words.joined(separator: " ") + " ...") { words.removeLast() }
-        return words.joined(separator: " ") + " ..."
+        allCases.first { wrapped(headline($0), width: 80).count <= 2 }.map(headline) ?? headline(.gravest)
     }
 
-    func shortened(_ text: String) -> String {
-        let lines = wrapped(text, width: 70)
-        return self == .least && lines.count > 1 ? lines[0] + " ..." : text
-    }
-
-    func alarms(_ all: [String]) -> [String] {
-        all.prefix(self == .sentences ? all.count : 1).map { "ALARM: " + shortened($0) }
+    func sentence(alarms: [String], _ states: [String]) -> String {
+        let shown = alarms.prefix(self == .sentences ? alarms.count : 1).map { "ALARM: " + $0 }
+        return (self == .gravest && !shown.isEmpty ? shown : shown + states).joined(separator: "; ")
     }
 }
 
@@ -45,8 +37,9 @@ extension ClusterView {
     private func sentence(_ detail: Detail) -> String {
         let open = regions.contains { $0.openSwitch != nil } ? ["a switch has not ended"] : []
         let idle = isAllStandby ? ["no region is active, so nothing produces"] : []
-        let alarms = detail.alarms(alarms + regions.flatMap(\.alarms))
-        return (alarms + regions.map { $0.summary(detail) } + open + idle).joined(separator: "; ")
+        let shown = regions.filter { detail < .gravest || verdict == .well || $0.verdict != .well }
+        return detail.sentence(
+            alarms: alarms + regions.flatMap(\.alarms), shown.map { $0.summary(detail) } + open + idle)
     }
 }
 
@@ -58,16 +51,19 @@ extension RegionView {
     public var synopsis: String { sentence(.sentences) }
 
     private func sentence(_ detail: Detail) -> String {
-        (detail.alarms(alarms) + [summary(detail)]).joined(separator: "; ")
+        detail.sentence(alarms: alarms, [summary(detail)])
     }
 
     fileprivate func summary(_ detail: Detail) -> String {
         var causes = causes(detail)
         if detail >= .firstLabel, causes.count > 1 { causes = [causes[0], "and \(causes.count - 1) more"] }
-        guard up > 0 else { return ([unreachableClause] + causes).joined(separator: ", ") }
-        let (first, namesLeader) = clause
+        guard up > 0 else {
+            let isPlain = detail >= .states && name != nil && !isDenied && stoppedLocalPeer == nil
+            return isPlain ? "\(label) is unreachable" : ([unreachableClause] + causes).joined(separator: ", ")
+        }
+        let (first, namesLeader) = detail >= .states && state == .paused ? ("\(label) is paused", false) : clause
         let numbers = detail >= .firstLabel ? [] : [namesLeader ? nil : leaderClause, upText].compactMap(\.self)
-        return ([detail.shortened(first)] + numbers + causes).joined(separator: ", ")
+        return ([first] + numbers + causes).joined(separator: ", ")
     }
 
     private var unreachableClause: String {
@@ -103,7 +99,7 @@ extension RegionView {
     /// Whether another part of the headline says it.
     private func isInClause(_ finding: Finding) -> Bool {
         switch finding.check {
-        case .safety, .production, .blocksMade: true
+        case .safety, .production, .blocksMade, .regionsAnswer: true
         case .regionSwitch: openSwitch != nil
         case .nodeosAnswers: finding.peer == leader?.id && state.reason == .nodeosUnreachable
         default: false

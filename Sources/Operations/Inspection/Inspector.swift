@@ -98,7 +98,7 @@ public final class Inspector: Sendable {
     private func askAPIs() -> EventLoopFuture<Inspection> {
         probeLocalAPI()
         let unlisted = discovered.value.filter { !source.targets.contains(where: $0.isSamePeer) }
-        let reports = source.isSeed ? askGroup(of: source.targets[0]) : ask(source.targets + unlisted)
+        let reports = source.isSeed ? askFromSeeds() : ask(source.targets + unlisted)
         return reports.flatMap(askNewMembers).flatMap(askRivalsAgain)
             .map { Inspection(reports: $0, quorumInFile: self.source.quorum) }
     }
@@ -134,27 +134,48 @@ public final class Inspector: Sendable {
         EventLoopFuture.whenAllSucceed(targets.map { ask($0) }, on: eventLoop)
     }
 
-    /// Asks the seed and the peers that its first answer listed. The reports are sorted by id.
-    private func askGroup(of seed: PeerTarget) -> EventLoopFuture<[StatusReply]> {
-        let first = ask(discovered.value.first { $0.api == seed.api } ?? seed)
-        let known = ask(discovered.value.filter { $0.api != seed.api })
-        return first.flatMap { [self] report in
-            let first = StatusReply(target: report.identifiedTarget, outcome: report.outcome)
-            var others = known
-            if report.target.id == nil, let neighbours = report.answer?.status.neighbours {
-                discovered.value = [first.target] + neighbours
-                others = ask(neighbours)
+    /// Asks the given addresses until one answers, and from then on the peers that their answers listed.
+    private func askFromSeeds() -> EventLoopFuture<[StatusReply]> {
+        guard discovered.value.isEmpty else { return ask(discovered.value) }
+        // A seed becomes a relay only when it is known to belong to the group.
+        let probes = source.targets.map { status(of: $0, timeoutMS, via: router.value.sendDirectly) }
+        return EventLoopFuture.whenAllSucceed(probes, on: eventLoop).flatMap(discover)
+    }
+
+    /// The reports are sorted by id, and the region of the first seed that answered comes first.
+    private func discover(from probes: [StatusReply]) -> EventLoopFuture<[StatusReply]> {
+        let statuses = probes.compactMap(\.answer?.status)
+        guard !statuses.isEmpty else { return eventLoop.makeSucceededFuture(probes) }
+        guard statuses.indices.dropFirst().allSatisfy({ statuses[$0].belongs(with: Array(statuses[..<$0])) }) else {
+            let failure = PeerFailure.cannotBeCalled("these addresses are of different groups; give those of one")
+            return eventLoop.makeSucceededFuture(
+                probes.map { StatusReply(target: $0.target, outcome: .failure(failure)) })
+        }
+        let seeds = probes.filter { $0.answer != nil }
+            .map { StatusReply(target: $0.identifiedTarget, outcome: $0.outcome) }.uniqued(by: \.target.label)
+        for seed in seeds { router.value.track(eventLoop.makeSucceededFuture(seed)) }
+        let listed = statuses.flatMap(\.neighbours) + statuses.flatMap(\.peersOfOtherRegions)
+        let others = (seeds.map(\.target) + listed).uniqued(by: \.label).dropFirst(seeds.count).map { target in
+            var target = target
+            // It was given, too, and may return.
+            if probes.contains(where: { $0.answer == nil && $0.target.api == target.api }) { target.origin = .given }
+            return target
+        }
+        return ask(others).map { [self] answers in
+            let regions = (seeds + answers).grouped(by: \.target.region).map(\.elements)
+            // A local reader needs no token for its own region. Without one, the command keeps to that region.
+            let open = regions.filter { region in
+                region.contains { $0.answer != nil } || !region.contains { $0.failure?.isDenial == true }
             }
-            return others.map { others in
-                ([first] + others.filter { $0.target.id != first.target.id })
-                    .sorted { ($0.target.id ?? -1) < ($1.target.id ?? -1) }
-            }
+            let reports = open.flatMap { $0.sorted { ($0.target.id ?? -1) < ($1.target.id ?? -1) } }
+            discovered.value = reports.map(\.target)
+            return reports
         }
     }
 
     /// Asks one peer for its status directly, and also through a relay if that fails or is slow. The first status wins;
-    /// if both routes fail, the report has the direct route's failure, unless the relay refused the token. Must be called
-    /// on the event loop.
+    /// if both routes fail, the report has the direct route's failure, unless the relay refused the token or was the
+    /// only route. Must be called on the event loop.
     func ask(_ target: PeerTarget, timeoutMS: Int64? = nil) -> EventLoopFuture<StatusReply> {
         let timeoutMS = timeoutMS ?? self.timeoutMS
         let router = router.value
@@ -181,8 +202,8 @@ public final class Inspector: Sendable {
             guard !isAnswered else { return }
             self.status(of: target, timeoutMS, via: router.sendRelayed).assumeIsolated().whenSuccess { report in
                 accept(report, isRelayed: true)
-                let isDenied = report.failure?.isDenial == true
-                direct.map { $0.answer == nil && isDenied ? report : $0 }.cascade(to: result)
+                let isTelling = report.failure?.isDenial == true || target.api == nil
+                direct.map { $0.answer == nil && isTelling ? report : $0 }.cascade(to: result)
             }
         }
         return result.futureResult
@@ -221,8 +242,7 @@ public final class Inspector: Sendable {
             let answer = PeerAnswer(status: status, known: known, at: .now, roundTrip: roundTrip)
             return StatusReply(target: target, outcome: .success(answer))
         }.recover { error in
-            let failure = target.api.map { _ in PeerFailure(error, timeoutMS: timeoutMS) }
-            return StatusReply(target: target, outcome: .failure(failure ?? .notListed))
+            StatusReply(target: target, outcome: .failure(PeerFailure(error, timeoutMS: timeoutMS)))
         }
     }
 

@@ -39,7 +39,7 @@ public struct PeerTarget: Hashable, Sendable {
 public struct PeerSource: Hashable, Sendable {
     /// The peers of the default region come first.
     public var targets: [PeerTarget]
-    /// The only target is an API address, and the rest of the group is discovered from its answer.
+    /// The targets are API addresses, and all other peers are discovered from their answers.
     public var isSeed = false
     /// The configuration file that `targets` was read from.
     public var file: String?
@@ -69,13 +69,17 @@ public struct PeerSource: Hashable, Sendable {
         return source
     }
 
-    public static func api(_ url: ServiceURL) -> PeerSource {
-        PeerSource(targets: [PeerTarget(region: nil, id: nil, api: url, origin: .given)], isSeed: true)
+    public static func api(_ url: ServiceURL) -> PeerSource { apis([url]) }
+
+    static func apis(_ urls: [ServiceURL]) -> PeerSource {
+        PeerSource(targets: urls.map { PeerTarget(region: nil, id: nil, api: $0, origin: .given) }, isSeed: true)
     }
 
     /// The same settings for a fixed list of peers.
     public func with(_ targets: [PeerTarget]) -> PeerSource {
-        PeerSource(targets: targets, quorum: quorum, authorityFile: authorityFile, tokenFile: tokenFile, ports: ports)
+        PeerSource(
+            targets: targets, file: file, quorum: quorum, authorityFile: authorityFile, tokenFile: tokenFile,
+            ports: ports)
     }
 }
 
@@ -132,6 +136,32 @@ extension StatusDocument {
         peers.prefix(ClusterView.maxReported).map { other in
             let api = other.api.flatMap { try? ServiceURL(parsing: $0) }
             return PeerTarget(region: peer.region, id: other.id, api: api, origin: .derived)
+        }
+    }
+
+    /// A status has no APIs of other regions, so these peers are reached through a relay.
+    var peersOfOtherRegions: [PeerTarget] {
+        (regions ?? []).flatMap { region in
+            (region.peers ?? []).map { PeerTarget(region: region.name, id: $0.id, api: nil, origin: .derived) }
+        }.prefix(ClusterView.maxReported).map { $0 }
+    }
+
+    /// Whether this peer shares a group with one of the others, or its region and theirs list each other. Names alone do not
+    /// tell, because the groups of two chains may both be called east.
+    public func belongs(with others: [StatusDocument]) -> Bool {
+        func addresses(_ status: StatusDocument) -> Set<String> {
+            Set([status.peer.address] + status.peers.map(\.address))
+        }
+        func lists(_ status: StatusDocument, _ other: StatusDocument) -> Bool {
+            (status.regions ?? []).contains { $0.name == other.peer.region }
+        }
+        let sameRegion = others.filter { $0.peer.region == peer.region }
+        guard sameRegion.isEmpty else {
+            return sameRegion.contains { !addresses($0).isDisjoint(with: addresses(self)) }
+        }
+        return others.contains { other in
+            let chains = Set([nodeos?.chainID, other.nodeos?.chainID].compactMap(\.self))
+            return lists(self, other) && lists(other, self) && chains.count <= 1
         }
     }
 }

@@ -65,10 +65,15 @@ public struct PeerView: Hashable, Sendable {
     /// A refused connection alone does not prove that a peer is down, because its API address may be wrong.
     var isDown: Bool { report.failure == .refused && heardBy.isEmpty }
 
+    /// The API as the peer itself reports it. The command may reach it elsewhere: through a tunnel, or through a relay.
+    var ownAPI: ServiceURL? { status.flatMap { try? ServiceURL(parsing: $0.peer.api) } }
+    /// Where the command calls it, or else where it says that it listens.
+    public var api: ServiceURL? { report.target.api ?? ownAPI }
+
     /// Whether `place` is this peer's Raft address, its API address, or the host of either.
     func isAt(_ place: String) -> Bool {
         let addresses = links.map(\.address) + [status?.peer.address].compactMap { $0 }
-        return report.target.api?.place == place || report.target.api?.host == place
+        return [report.target.api, ownAPI].contains { $0?.isCalled(place) == true }
             || addresses.contains { $0 == place || $0.prefix { $0 != ":" } == place }
     }
 }

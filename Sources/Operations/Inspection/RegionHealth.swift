@@ -62,7 +62,9 @@ extension RegionView {
 
     /// For JSON: the findings that make the region degraded, except those that have members of their own there.
     public var concerns: [String] {
-        let separate: [Check] = [.safety, .production, .peersAnswer, .peersAgree, .regionSwitch, .maintenance]
+        let separate: [Check] = [
+            .safety, .production, .peersAnswer, .peersAgree, .regionsAnswer, .regionSwitch, .maintenance,
+        ]
         return strays.map { Finding(.peersAgree, $0).sentence }
             + findings.filter { $0.severity >= .warning && !separate.contains($0.check) }.merged.map(\.sentence)
     }

@@ -18,7 +18,7 @@ extension RegionView {
                 Symptom(
                     "too few peers have kept their data and their vote",
                     remedy:
-                        "start the peers that have their data; if it is lost for good, on a machine that has kept it: prodha survive"
+                        "start the peers that have their data; if it is lost for good, on a machine that has kept it: prodha survive{region}"
                 )
             ]
         }
@@ -27,6 +27,7 @@ extension RegionView {
         survey.timings = [slowRoundTrip].compactMap(\.self)
         survey.abandonedBlock = [stopOnAbandonedBlock].compactMap(\.self)
         survey.regions = [switchSymptom].compactMap(\.self)
+        survey.silentRegions = silentRegions
         survey.hasOtherRegions = hasOtherRegions
         return survey
     }
@@ -39,19 +40,28 @@ extension RegionView {
 
     private var standstill: Symptom? {
         let isAsIntended = producers.count == 1 || state == .standby
-        if isAsIntended, isCertain, leader?.isSelfDeclared == true { return nil }
+        // A survivor is a quorum by itself, however many members are silent.
+        if isAsIntended, isCertain || hasQuorum, leader?.isSelfDeclared == true { return nil }
         switch state {
         case .paused:
             return Symptom(clause.text, remedy: "when the reason is gone: prodha resume{region}", relation: .unrelated)
         case .stopped(.regionUnconfirmed), .waiting(.regionUnconfirmed, _):
             return Symptom(clause.text, remedy: remedyOfMissingConfirmation, involving: ids, relation: .unrelated)
+        case .stopped(.regionsInConflict):
+            let choice = shell("prodha failover --region \(label) --accept-loss")
+            return Symptom(
+                clause.text, remedy: "if this lasts, choose the region with the right chain; for \(label): \(choice)",
+                involving: ids, relation: .unrelated)
         case .stopped(let reason), .waiting(let reason, _):
             return Symptom(
                 clause.text, remedy: (reason.isOfNodeos ? "on {host}: " : "") + reason.message,
-                involving: reason.isOfNodeos ? [] : ids,
-                relation: reason == .regionsInConflict ? .unrelated : .usual)
-        case .standby, .producing: return Symptom("no leader of \(label) is confirmed by a quorum here", involving: ids)
-        case .severalMayProduce, .unknown, .unreachable: return Symptom(clause.text, involving: ids)
+                involving: reason.isOfNodeos ? [] : ids)
+        case .standby, .producing:
+            return Symptom(
+                .sentence, "no leader of \(label) is confirmed by a quorum here", label: "leader unconfirmed",
+                involving: ids)
+        case .unknown: return Symptom(.sentence, clause.text, label: "production unknown", involving: ids)
+        case .severalMayProduce, .unreachable: return Symptom(clause.text, involving: ids)
         }
     }
 

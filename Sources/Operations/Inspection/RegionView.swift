@@ -56,6 +56,8 @@ public struct RegionView: Hashable, Sendable {
     /// Whether the region could take over now. Nil unless it is standby, answers, and other regions were asked too.
     public var readiness: SwitchReadiness?
     let hasOtherRegions: Bool
+    /// The other regions that give no status. `ClusterView` sets it.
+    var silentRegions: [SilentRegion] = []
     let localPeer: PeerPorts.LocalPeer?
     /// The results of all checks; nil if no peer answered. `assess` sets it and `findings`.
     public internal(set) var assessment: Assessment?
@@ -163,16 +165,6 @@ public struct RegionView: Hashable, Sendable {
     }
 
     func target(of id: Int) -> PeerTarget? { peers.first { $0.id == id }?.report.target }
-
-    /// Finds a peer by its id, `REGION/ID`, address or host. Returns nil unless exactly one peer matches.
-    public func peer(named name: PeerName) -> Int? {
-        // An id takes precedence over a host of the same name.
-        if let id = peers.compactMap(\.id).first(where: { "\($0)" == name }) { return id }
-        let matches = peers.filter { peer in
-            peer.id.map { name == "\(label)/\($0)" || peer.isAt(name) } ?? false
-        }
-        return matches.count == 1 ? matches[0].id : nil
-    }
 
     // MARK: - Replicated state
 

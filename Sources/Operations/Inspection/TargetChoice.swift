@@ -14,21 +14,24 @@ public struct TargetChoice: Hashable, Sendable {
         self.peer = peer
     }
 
+    /// The value of `--peer` if it is no address. Such a peer is looked up among those that `source` finds without it.
+    public var peerName: PeerName? { peer.flatMap { $0.contains(":") || $0.contains(",") ? nil : $0 } }
+
     /// Finds the peers. The precedence is: options, `PRODHA_CONFIG` (which lists more peers than the next),
     /// `PRODHA_PEER`, this machine's configuration file, this machine's API.
     public func source(
         environment: [String: String], on machine: Machine = Machine()
     ) throws(CommandError) -> PeerSource {
         func variable(_ name: String) -> String? { environment[name].flatMap { $0.isEmpty ? nil : $0 } }
-        switch (config, peer) {
+        switch (config, peerName == nil ? peer : nil) {
         case (.some, .some):
             throw Self.usage(
                 "--config and --peer are both given; give --config to ask every peer, or --peer to begin with one")
         case (let file?, nil): return try Self.read(file, environment)
-        case (nil, let peer?): return .api(try Self.url(peer, from: "--peer"))
+        case (nil, let peer?): return try Self.seeds(peer, from: "--peer")
         case (nil, nil):
             if let file = variable("PRODHA_CONFIG") { return try Self.read(file, environment) }
-            if let peer = variable("PRODHA_PEER") { return .api(try Self.url(peer, from: "PRODHA_PEER")) }
+            if let peer = variable("PRODHA_PEER") { return try Self.seeds(peer, from: "PRODHA_PEER") }
             let file: String?
             do throws(UsualFile.Ambiguous) {
                 file = try UsualFile.find(in: machine.folder)
@@ -37,6 +40,9 @@ public struct TargetChoice: Hashable, Sendable {
             }
             if let file { return try Self.read(file, environment) }
             guard machine.hasAPI() else {
+                if let peerName, peerName.last?.isNumber == false || peerName.contains(".") {
+                    return try Self.seeds(peerName, from: "--peer")
+                }
                 throw Self.usage(
                     "it is not known which peers to ask: there is no \(UsualFile.places), and no peer's API on this "
                         + "machine; give --config FILE (all peers) or --peer HOST:PORT (one peer's API), or set "
@@ -78,6 +84,25 @@ public struct TargetChoice: Hashable, Sendable {
                 "\(file) cannot be used: \(errors); see prodha validate", findings: result.diagnostics)
         }
         return .directory(directory, result.configuration, environment: environment)
+    }
+
+    private static func seeds(_ list: String, from origin: String) throws(CommandError) -> PeerSource {
+        // The path of a socket may contain a comma.
+        let parts =
+            list.hasPrefix("unix:") && !list.dropFirst(5).contains(":") ? [list[...]] : list.split(separator: ",")
+        guard (1...ClusterView.maxReported).contains(parts.count) else {
+            throw usage("\(origin): give 1 to \(ClusterView.maxReported) addresses, with commas between them")
+        }
+        var urls: [ServiceURL] = []
+        for part in parts.map(\.trimmed) {
+            guard part.contains(":") else {
+                throw usage(
+                    "\(origin): \(printable(Scrubber.quotable(part), limit: 80)) has no port; write the address of a peer's API, like "
+                        + "bp1.example.com:\(Machine().port)")
+            }
+            urls.append(try url(part, from: origin))
+        }
+        return .apis(urls.uniqued())
     }
 
     static func url(_ text: String, from origin: String) throws(CommandError) -> ServiceURL {

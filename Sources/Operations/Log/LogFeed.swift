@@ -56,13 +56,11 @@ extension Inspector {
     /// Returns the most up-to-date peer that delivers the first page, together with that page.
     private func choose(_ region: String?, _ peer: PeerName?, _ range: LogRange) throws -> (PeerTarget, LogDocument) {
         let view = clusterView()
-        guard let region = view.region(named: region) else { throw view.unknown(region ?? "") }
+        let name = try view.regionName(of: peer, given: region)
+        guard let region = view.region(named: name) else { throw view.unknown(name ?? "") }
         var candidates = region.respondents
-        if let peer {
-            guard let id = region.peer(named: peer), let found = region.peers.first(where: { $0.id == id }) else {
-                throw CommandError(
-                    "there is no peer \(printable(peer)) in the region", name: "unknown_peer", exitCode: 64)
-            }
+        if let peer, region.up > 0 {
+            let found = try view.peer(named: peer, in: name)
             guard found.status != nil else { throw unavailable("\(found.name): \(found.failureText)") }
             candidates = [found]
         }

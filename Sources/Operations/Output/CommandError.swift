@@ -28,6 +28,12 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
         Self(message, name: "bad_configuration", exitCode: 78, findings: findings)
     }
 
+    /// - Parameter otherwise: the remedy if no command is similar.
+    package static func unknownCommand(_ word: String, among names: [String], otherwise: String) -> Self {
+        let remedy = likelyWord(for: word, among: names).map { "did you mean \($0)?" } ?? otherwise
+        return .usage("there is no command \(printable(Scrubber.quotable(word), limit: 80)); \(remedy)")
+    }
+
     static func unknownRegion(_ name: String, known: [String]) -> Self {
         let hint = known.isEmpty ? "" : "; there is \(enumeration(known.map { printable($0) }))"
         return Self("there is no region \(printable(name))\(hint)", name: "unknown_region", exitCode: 64)

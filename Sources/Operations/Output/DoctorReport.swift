@@ -5,6 +5,15 @@ import Checks
 
 /// The result of `prodha doctor`: every check for every peer, and what the loss of each machine and site would mean.
 public struct Diagnosis: TreeValue, Sendable {
+    public enum Layout: Sendable {
+        /// The verdicts, then only the checks that fail: for a terminal.
+        case brief
+        /// The verdicts, then every check.
+        case verdictsFirst
+        /// Every check, then the verdicts: for files and programs.
+        case verdictsLast
+    }
+
     let view: ClusterView
 
     public init(_ view: ClusterView) { self.view = view }
@@ -35,33 +44,56 @@ public struct Diagnosis: TreeValue, Sendable {
 }
 
 extension Report<Diagnosis> {
-    public func text(_ diagnosis: Diagnosis) -> String {
-        format.text(table: table(diagnosis.view).printedLines, document: diagnosis.document, tsv: tsv(diagnosis.view))
+    /// - Parameter layout: of the table.
+    public func text(_ diagnosis: Diagnosis, layout: Diagnosis.Layout = .verdictsLast) -> String {
+        format.text(
+            table: table(diagnosis.view, layout).printedLines, document: diagnosis.document, tsv: tsv(diagnosis.view))
     }
 
-    private func table(_ view: ClusterView) -> [String] {
+    private func table(_ view: ClusterView, _ layout: Diagnosis.Layout) -> [String] {
         let width = max(20, width)
-        var lines = view.chainSummary.map { wrapped($0, width: width, indent: 2) + [""] } ?? []
-        for region in view.regions where region.up > 0 {
-            lines += [style.bold(printable(region.label))] + region.groupResults.flatMap(rows) + [""]
-            for peer in region.peers {
-                let state = peer.status == nil ? peer.failureText : region.readinessText(of: peer)
-                lines += wrapped("\(printable(region.label)), \(peer.name): \(state)", width: width, indent: 2).map(
-                    style.bold)
-                lines += peer.lastProofs.flatMap { wrapped($0, width: width - 2) }.map { spaces(2) + $0 }
-                lines += region.results(of: peer).flatMap(rows) + [""]
-            }
-        }
-        lines += wrapped(view.headline, width: width).map { style.verdict(view.verdict, $0) }
-        for region in view.regions where region.up > 0 {
+        let chain = view.chainSummary.map { wrapped($0, width: width, indent: 2) } ?? []
+        let regions = view.regions.filter { $0.up > 0 }
+        let headline = wrapped(view.headline, width: width).map { style.verdict(view.verdict, $0) }
+        let losses = regions.flatMap { region in
             let prefix = view.regions.count > 1 ? "\(printable(region.label)), " : ""
-            for loss in region.losses {
-                lines += wrapped(prefix + loss.text, width: width, indent: 2).map {
+            return region.losses.flatMap { loss in
+                wrapped(prefix + loss.text, width: width, indent: 2).map {
                     loss.survival == .survives ? $0 : style.yellow($0)
                 }
             }
         }
-        return lines
+        var sections = regions.flatMap { self.sections(of: $0, listsAll: layout != .brief, width: width) }
+        guard layout != .verdictsLast else {
+            return ([chain].filter { !$0.isEmpty } + sections).flatMap { $0 + [""] } + headline + losses
+        }
+        if layout == .brief, !regions.isEmpty {
+            let results = regions.flatMap { $0.groupResults + $0.peers.flatMap($0.results) }
+            let passed = results.count { $0.outcome == .passed }
+            let skipped = results.count(where: \.findings.isEmpty) - passed
+            sections.append(
+                wrapped(
+                    "\(passed) checks pass, and \(skipped) do not apply. To list them: prodha doctor --all",
+                    width: width))
+        }
+        return headline + chain + losses + sections.flatMap { [""] + $0 }
+    }
+
+    /// The checks of the group, and those of each peer.
+    private func sections(of region: RegionView, listsAll: Bool, width: Int) -> [[String]] {
+        func section(_ title: String, _ results: [CheckResult], facts: [String] = []) -> [String]? {
+            let shown = results.filter { listsAll || !$0.findings.isEmpty }
+            guard listsAll || !shown.isEmpty else { return nil }
+            return wrapped(title, width: width, indent: 2).map(style.bold)
+                + facts.flatMap { wrapped($0, width: width - 2) }.map { spaces(2) + $0 } + shown.flatMap(rows)
+        }
+        let peers = region.peers.map { peer in
+            let state = peer.status == nil ? peer.failureText : region.readinessText(of: peer)
+            return section(
+                "\(printable(region.label)), \(peer.name): \(state)", region.results(of: peer),
+                facts: listsAll ? peer.lastProofs : [])
+        }
+        return ([section(printable(region.label), region.groupResults)] + peers).compactMap(\.self)
     }
 
     private func rows(_ result: CheckResult) -> [String] {

@@ -78,6 +78,14 @@ public struct Invocation: Sendable {
         if ownsProcess { Cursor.endOnInterrupt() }
     }
 
+    /// Runs a command that only shows something, and stops it when nobody reads its output. A loop that has nothing to
+    /// print would not notice that by itself. A change must not be stopped in this way.
+    public static func whileOutputIsRead<Value>(_ command: () throws -> Value) rethrows -> Value {
+        var invocation = current
+        invocation.shouldStop = { [outer = invocation] in outer.isStopped || outer.terminal.isClosed }
+        return try $current.withValue(invocation, operation: command)
+    }
+
     /// Writes a remark to standard error.
     public func note(_ text: String, isJSON: Bool) {
         let document: Tree = ["schema_version": 1, "note": text]

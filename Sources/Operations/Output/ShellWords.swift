@@ -10,6 +10,9 @@ package struct ShellWords: Equatable {
     /// The quote that is open at the end.
     package var openQuote: Character?
 
+    /// The first unquoted `|`, `&`, `<` or `>` at the start of a word, which a shell would interpret.
+    package var shellOperator: Character?
+
     /// Whether the last character was a backslash that quotes the next one.
     private var isEscaped = false
 
@@ -31,6 +34,7 @@ package struct ShellWords: Equatable {
             } else if openQuote == nil, character.isWhitespace, !isOneWord {
                 if let word = last.take() { complete.append(word) }
             } else {
+                if last == nil, "|&<>".contains(character) { shellOperator = shellOperator ?? character }
                 last = (last ?? "") + String(character)
             }
         }

@@ -11,7 +11,7 @@ extension StatusColumn where Row == (peer: PeerView, region: RegionView) {
     private static let identity: [Self] = [
         .init("region") { $0.region.name },
         .init("id", title: "id", isNumber: true, cell: { $0.peer.id?.description ?? "?" }, value: { $0.peer.id }),
-        .init("api", title: "api", dropOrder: 9, cell: { $0.peer.apiText }, value: { $0.peer.report.target.api }),
+        .init("api", title: "api", dropOrder: 9, cell: { $0.peer.apiText }, value: { $0.peer.api }),
         .init("answered") { $0.peer.status != nil },
         .init("leader") { $0.peer.isLeader },
         .init("role", title: "role", cell: { $0.peer.roleText }, value: { $0.peer.status?.raft.role }),
@@ -74,7 +74,7 @@ extension ClusterView {
 }
 
 extension PeerView {
-    var apiText: String { report.target.api?.place ?? "?" }
+    var apiText: String { api?.place ?? "?" }
 
     fileprivate var roleText: String? {
         status.map { isJoining ? "joining" : printable($0.raft.role.rawValue, limit: 16) }

@@ -33,7 +33,12 @@ public struct StatusScreen: Sendable {
             lines += causes.merged.flatMap { paragraph($0, in: region) } + region.notices.flatMap(bullet)
             if !table.showsVersions, let versions = region.versions { lines += bullet(versions) }
             for fact in facts(region, view) { lines += bullet(fact) }
-            if let readiness = region.readiness, readiness.isReady { lines += bullet(readiness.text) }
+            if let readiness = region.readiness, readiness.isReady {
+                lines += bullet(readiness.text)
+                if readiness.kind == .planned, region.superseded != nil {
+                    lines += bullet("to fail back: " + shell("prodha failover --region \(region.label)"))
+                }
+            }
         }
         return lines
     }
@@ -141,7 +146,7 @@ extension LossDocument.Superseded {
         let base = base.map { " and went on from block \($0.blockNum)" } ?? ""
         let head = head.map { " its own last one is block \($0.blockNum);" } ?? ""
         return "it was superseded: \(printable(by, limit: 64)) is active since epoch \(epoch)\(base);\(head) "
-            + "prodha history --loss lists the blocks that only this region has"
+            + "to list the blocks that only this region has: prodha history --loss"
     }
 }
 

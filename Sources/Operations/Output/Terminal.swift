@@ -54,6 +54,12 @@ public struct Terminal: Hashable, Sendable {
 
     public var width: Int { size?.columns ?? (kind == .none ? Self.unlimited : Self.defaultWidth) }
 
+    /// Whether the reader of a pipe has ended, or the terminal has hung up.
+    public var isClosed: Bool {
+        var stream = pollfd(fd: descriptor, events: 0, revents: 0)
+        return poll(&stream, 1, 0) > 0
+    }
+
     /// The current size, if this is a terminal that reports one.
     public var size: (rows: Int, columns: Int)? {
         guard kind != .none else { return nil }

@@ -10,6 +10,8 @@ import Vocabulary
 public enum TerminalText {
     /// Moves to the start of the line, and erases it.
     public static let clearLine = own("\r\u{1b}[K")
+    /// Moves to the top of the screen, and erases it. The terminal's scrollback stays.
+    public static let clearScreen = own("\u{1b}[H\u{1b}[2J")
 
     private static let secret = padded(UInt64.random(in: 0 ... .max), 16, radix: 16).unicodeScalars
     /// Unicode's pictures of the C0 controls are at this distance from them.

@@ -49,18 +49,51 @@ private func shellWords(_ text: String) -> [String] {
     return words.filter { !$0.isEmpty }
 }
 
+/// The number of words in the prodha command that begins these. Two plain words in a row are prose again.
+private func lengthOfCommand(_ words: ArraySlice<String>) -> Int {
+    guard words.first?.drop(while: { $0 == "(" }) == "prodha" else { return 1 }
+    var (length, previous) = (1, "")
+    for (place, word) in words.enumerated().dropFirst() {
+        let isPlain = word.first != "-" && word.allSatisfy { $0.isLowercase || ";,.:)".contains($0) }
+        if place == 1 || !isPlain || previous.first == "-" { length = place + 1 } else if place > length { break }
+        if word.last.map(";,.:)".contains) == true { break }
+        previous = word
+    }
+    return length
+}
+
+/// The parts of a text that a line break must not split. Half of a pasted command may be a command, too: without its last
+/// words, `prodha resume --region west` acts on another region. So a command that fits no line continues with backslashes.
+private func unbreakableParts(_ text: String, room: Int) -> [(text: String, endsLine: Bool)] {
+    var (parts, rest) = ([(text: String, endsLine: Bool)](), shellWords(text)[...])
+    while let first = rest.first {
+        let words = rest.prefix(lengthOfCommand(rest))
+        rest = rest.dropFirst(words.count)
+        var part = first
+        for index in words.indices.dropFirst() {
+            let fits = part.count + 1 + words[index].count + (index == words.indices.last ? 0 : 2) <= room
+            if !fits { parts.append((part + " \\", true)) }
+            part = fits ? part + " " + words[index] : words[index]
+        }
+        parts.append((part, false))
+    }
+    return parts
+}
+
 /// Breaks text between words into lines of at most `width` characters. A longer word is broken too, unless it is quoted
 /// or a path: the operator may copy that into a shell. What is not printable is masked, line breaks too.
 package func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
     let margin = spaces(indent)
     var lines: [String] = []
     var line = ""
-    for var word in shellWords(printable(text, limit: .max)) {
+    var isFull = false
+    for (var word, endsLine) in unbreakableParts(printable(text, limit: .max), room: width - indent) {
         let mayBreak = word.unicodeScalars.first != "/" && word.unicodeScalars.count { $0 == "'" } < 2
-        if !line.isEmpty, line.count + 1 + word.count > width {
+        if !line.isEmpty, isFull || line.count + 1 + word.count > width {
             lines.append(line)
             line = ""
         }
+        isFull = endsLine
         let start = line.isEmpty ? (lines.isEmpty ? "" : margin) : line + " "
         while mayBreak, start.count + word.count > width, word.count > 1, line.isEmpty, width > indent + 1 {
             lines.append(margin + word.prefix(width - indent))

@@ -13,6 +13,8 @@ struct ConsolePrompt: Hashable, Sendable {
     let state: String?
     /// `?12s`, or `?` when the peer has never answered.
     let age: String?
+    /// `ALARM`, and the regions in trouble, like `!east`.
+    let marks: [String]
     let isEnabled: Bool
     /// The width in columns, including the trailing space.
     let length: Int
@@ -36,6 +38,8 @@ struct ConsolePrompt: Hashable, Sendable {
         head = take { $0.hasPrefix("#") && Int($0.dropFirst()) != nil }.flatMap { Int($0.dropFirst()) }
         state = take { $0 != "enabled" && $0.allSatisfy { $0.isLowercase || $0 == "_" } }
         age = take { $0.hasPrefix("?") }
+        marks = Array(words.prefix { $0 == "ALARM" || $0.hasPrefix("!") })
+        words.removeFirst(marks.count)
         isEnabled = take { $0 == "enabled" } != nil
         guard words.isEmpty else { return nil }
         length = line[...end].count + 1
@@ -49,9 +53,9 @@ final class ConsoleSession: Sendable {
 
     private init(_ terminal: PseudoTerminal) { self.terminal = terminal }
 
-    /// The variables of a session whose home is `directory`.
+    /// The variables of a session whose home is `directory`. It has no pager, which would wait for keys of its own.
     static func environment(_ directory: URL) -> [String: String] {
-        ["XDG_STATE_HOME": directory.appending(path: "state").path]
+        ["XDG_STATE_HOME": directory.appending(path: "state").path, "PRODHA_PAGER": ""]
     }
 
     /// Starts a session with `directory` as its home.

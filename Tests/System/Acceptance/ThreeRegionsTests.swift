@@ -125,7 +125,7 @@ extension Acceptance {
                         let words = status.everything.split(whereSeparator: \.isWhitespace).joined(separator: " ")
                         return status.ending == .exit(2)
                             && words.contains("ALARM: 2 regions are active: ")
-                            && ["east", "west"].allSatisfy { words.contains("\($0) (epoch 1, active since 1)") }
+                            && ["east", "west"].allSatisfy { words.contains("\($0) (activated at epoch 1)") }
                     }
                 }
                 try #require(try await regions.producers().isEmpty)

@@ -212,7 +212,7 @@ import Testing
         // These need a file or two regions, and have tests of their own.
         #expect(
             Set(Check.all.map(\.name)).subtracting(Self.spoiled.map(\.check)) == [
-                "local_peer", "region_switch", "timings", "abandoned_block",
+                "local_peer", "regions_answer", "region_switch", "timings", "abandoned_block",
             ])
     }
 

@@ -112,7 +112,9 @@ private func reports(of fixtures: PeerFixture...) -> [StatusReply] { fixtures.ma
         #expect(try grammar.command("st").name == "status")
         #expect(try grammar.command("log").name == "log")
         #expect(throws: CommandError.usage("t can be transfer, timing")) { try grammar.command("t") }
-        #expect(throws: CommandError.usage("there is no command ; help lists all")) { try grammar.command("") }
+        #expect(throws: CommandError.usage("there is no command ; help lists all, and other programs need a shell")) {
+            try grammar.command("")
+        }
         let transfer = try grammar.command("transfer")
         #expect(try transfer.expanded(["--t", "2", "--reg=east"]) == ["--to", "2", "--region=east"])
         #expect(throws: CommandError.self) { try transfer.expanded(["--re", "x"]) }

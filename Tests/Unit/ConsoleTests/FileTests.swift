@@ -103,6 +103,27 @@ private func folder() throws -> String {
         #expect(mode == 0o600)
     }
 
+    @Test func privateKeysReachNeitherTranscriptNorHistory() throws {
+        let folder = try folder()
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let transcript = try Transcript(folder + "/t", secrets: []) { _ in }
+        let keys = [
+            "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3", "PVT_K1_2bfGi9rYsXQSXXTvJbDA", "PVT_BLS_sT3-bp_9",
+        ]
+        let body = [String(repeating: "MHcCAQEE", count: 8), "oUQDQg=="]
+        let id = String(repeating: "5a", count: 32)
+        for key in keys {
+            transcript.note(.typed, "pause --reason key=\(key)\n")
+            #expect(!LineHistory.isKept("pause --reason key=\(key)", isCommand: true, secrets: []))
+        }
+        for line in ["-----BEGIN EC PRIVATE KEY-----"] + body + ["status", "find \(id)"] {
+            transcript.note(.typed, line + "\n")
+        }
+        let text = try String(contentsOfFile: folder + "/t", encoding: .utf8)
+        #expect(!(keys + body).contains(where: text.contains), "\(text)")
+        #expect(text.contains("> status\n") && text.contains(id), "\(text)")
+    }
+
     @Test func aFullDiskIsReportedOnceAndStopsNothing() throws {
         let warnings = Counter()
         let transcript = try Transcript("/dev/full", secrets: []) { _ in warnings.count() }

@@ -33,6 +33,21 @@ import Testing
         #expect(prompt(.leader(), isEnabled: true) == "east/2 LEADER #1034 ok enabled> ")
     }
 
+    @Test func aStandbyShowsTheChainsHeadAndTroubleInAnyRegion() {
+        func prompt(east: [StatusReply]) -> String {
+            let (west, now) = (standby("west"), ContinuousClock.now)
+            let last = west[0].answer.map { LastStatus(status: $0.status, at: now) }
+            return Prompt(west[0].target, last, in: view(west + east), now: now, isEnabled: false).text { text, _ in
+                text
+            }
+        }
+        let east = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.report)
+        #expect(prompt(east: east) == "west/1 LEADER #1034 standby> ")
+        #expect(prompt(east: [missing(1)] + east.dropFirst()) == "west/1 LEADER #1034 standby !east> ")
+        #expect(prompt(east: (1...3).map { missing($0) }) == "west/1 LEADER #1000 standby !east:unreachable> ")
+        #expect(prompt(east: [PeerFixture.leader(1).report] + east.dropFirst()).contains(" ALARM "))
+    }
+
     @Test func aStaleStatusIsShownWithItsAge() {
         #expect(prompt(.leader(), age: .seconds(12)) == "east/2 LEADER #1034 ?12s> ")
         #expect(prompt(.leader(), age: .seconds(3)) == "east/2 LEADER #1034 ok> ")
@@ -69,6 +84,19 @@ import Testing
         ].map(\.report)
         #expect(
             events(well, new) == ["east: peer 1 leads now (was peer 2), term 8", "east: peer 1 holds the lease"])
+    }
+
+    @Test func anAlarmEndsOnlyIfAllRegionsShowThat() {
+        let both =
+            well
+            + [PeerFixture.follower(1), .leader(), .follower(3)].map { peer in
+                var peer = peer
+                peer.region = "west"
+                return peer.report
+            }
+        #expect(events(both, well + standby("west")).contains("the alarm has ended: east is active, west is standby"))
+        let silent = events(both, well + (1...3).map { missing($0, region: "west") })
+        #expect(silent.first?.hasPrefix("the alarm can no longer be checked") == true, "\(silent)")
     }
 
     @Test func aLostLeaseIsReported() {
@@ -128,6 +156,22 @@ import Testing
             }
         }
         #expect(lines == ["13 finding_began peers_answer", "23 finding_ended peers_answer"])
+    }
+
+    @Test func aLostRegionIsAnnouncedWithItsCommandOnceNobodyHearsIt() {
+        var watcher = Watcher()
+        let start = ContinuousClock.now
+        let remedies = (0..<20).flatMap { second in
+            let heard = StatusDocument.OtherRegion(name: "east", ageMS: Milliseconds(Double(second) * 1000))
+            let west = standby("west").map { report in
+                guard var answer = report.answer else { return report }
+                answer.status.regions = [heard]
+                return StatusReply(target: report.target, outcome: .success(answer))
+            }
+            let round = Inspection(reports: west + (1...3).map { missing($0) })
+            return watcher.events(after: round, at: start + .seconds(second)).compactMap(\.finding?.remedy)
+        }
+        #expect(remedies.map { $0.contains("--force") } == [false, true], "\(remedies)")
     }
 
     @Test func aPeerThatIsSlowOnceHasNotGone() {

@@ -215,7 +215,7 @@ import Testing
         let alarm = try #require(regions.view.alarms.last)
         #expect(
             alarm
-                == "2 regions are active: east (epoch 3, active since 3) and west (epoch 1000000, active since 1000000); "
+                == "2 regions are active: east (activated at epoch 3) and west (activated at epoch 1000000); "
                 + "west is right, east must stop and does so on hearing of it")
         regions.eachOfWest { $0.activatedEpoch = 3 }
         #expect(try #require(regions.view.alarms.last).contains("none of east and west is newer, so they stop"))

@@ -584,7 +584,7 @@ let flaws: [Flaw] = [
         #expect(Preflight(regions.view.regions, to: "west", kind: .forced).refusals.map(\.check.name) == ["reachable"])
         #expect(
             regions.view.alarms.contains {
-                $0.contains("east is right, west must stop")
+                $0.contains("east is right, west makes no blocks")
             }, "\(regions.view.alarms)")
     }
 }

@@ -239,8 +239,8 @@ let situations: [Situation] = [
         "the same, in answers that lie further apart than a lease",
         reports(of: .leader(1) { $0.term = 6 }, .leader { $0.later = 1900 }, .follower(3)), .degraded,
         "several_may_produce",
-        "ALARM: 2 peers say that they may produce: peer 1 (term 6) and peer 2 (term ...; east may fork, they "
-            + "disagree about the leader"),
+        "ALARM: 2 peers say that they may produce: peer 1 (term 6) and peer 2 (term 7), but the answers are 1.9 s "
+            + "apart: look again"),
     .init(
         "two leases, one of which may not produce",
         reports(
@@ -399,8 +399,7 @@ let situations: [Situation] = [
                 $0.active = false
             },
             .follower(3) { $0.active = false }), .degraded, "producing",
-        "ALARM: peer 1 says that it may produce, yet it does not lead, it holds no ...; east is producing: "
-            + "peer 1 still may, though peer 2 leads now"),
+        "ALARM: peer 1 says that it may produce, yet it does not lead, it holds no lease and its region is standby"),
     .init(
         "one height with two committed blocks",
         reports(of: .follower(1) { $0.headID = "0000040aff" }, .leader(), .follower(3)), .degraded, "producing",

@@ -15,6 +15,7 @@ public struct AddMemberAct: Act {
     }
 
     public var name: String { "member-add" }
+    public var namedPeer: PeerName? { replaced }
     public var endpoint: OperatorEndpoint<MemberAddRequest, MembersDocument> { Endpoints.addMember }
 
     public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? {
@@ -81,7 +82,7 @@ extension ActRunner {
         var hasShownLines = false
         var unknown = 0
         while true {
-            let region = inspector.clusterView().region(named: region)
+            let region = inspector.clusterView().region(named: outcome.region)
             var text = region?.synopsis ?? "no peer answers"
             if let region, let status = region.leaderStatus {
                 let members = MembersDocument(status)
@@ -146,7 +147,7 @@ extension ActRunner {
             added.message += ". Peer \(printable(old)) stays until then: give the same command again to go on"
             return added
         }
-        let view = inspector.clusterView()
+        let (view, region) = (inspector.clusterView(), added.region ?? region)
         if let region = view.region(named: region), region.leaderStatus != nil, region.peer(named: old) == nil {
             added.message =
                 "peer \(new.id) has its vote, and there is no peer \(printable(old)) in \(region.label); nothing was done"

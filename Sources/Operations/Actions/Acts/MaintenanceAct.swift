@@ -13,6 +13,7 @@ public struct MaintenanceAct: Act {
     }
 
     public var name: String { "maintenance" }
+    public var namedPeer: PeerName? { peer }
     public var endpoint: OperatorEndpoint<MaintenanceRequest, MaintenanceDocument> { Endpoints.maintenance }
 
     public func change(in region: RegionView) throws(CommandError) -> MaintenanceRequest {

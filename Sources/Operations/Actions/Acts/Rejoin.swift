@@ -13,12 +13,13 @@ extension ActQuestion {
 extension ActRunner {
     /// Lets superseded peers set their data aside and join the survivor.
     /// - Parameter peer: nil for all that answer and know that they are superseded.
-    public func rejoin(_ peer: PeerName?, region name: String?, _ metadata: RequestMetadata, waitMS: Int64)
+    public func rejoin(_ peer: PeerName?, region given: String?, _ metadata: RequestMetadata, waitMS: Int64)
         -> ActOutcome
     {
         var run = OwnPeerRun(metadata: metadata)
         do throws(CommandError) {
-            var region = try inspect(name, &run)
+            var region = try inspect(given, &run, peer: peer)
+            let name = region.name
             // A peer that has just started needs a moment to hear of the survivor.
             if peer == nil, region.obsoletePeers.isEmpty, region.leader == nil,
                 waitUntil(name, { !$0.obsoletePeers.isEmpty })
@@ -29,7 +30,10 @@ extension ActRunner {
                 peer.map { peer in region.respondents.filter { $0.id == region.peer(named: peer) } }
                 ?? region.obsoletePeers
             guard !peers.isEmpty else {
-                if let peer { throw .usage("no peer \(printable(peer)) of \(region.label) answers") }
+                if let peer {
+                    let id = try region.id(ofPeer: peer)
+                    throw .unreachable("nothing was done: peer \(id) of \(region.label) does not answer")
+                }
                 return region.leader == nil
                     ? run.outcome(
                         .refused, "no_survivor", "nothing was done: no peer that answers has heard of a survivor")

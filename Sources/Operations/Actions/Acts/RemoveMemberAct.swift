@@ -17,6 +17,7 @@ public struct RemoveMemberAct: Act {
     }
 
     public var name: String { "member-remove" }
+    public var namedPeer: PeerName? { peer }
     public var endpoint: OperatorEndpoint<MemberRemoveRequest, MembersDocument> { Endpoints.removeMember }
     public var peerThatMustNotLead: PeerName? { peer }
 

@@ -16,6 +16,7 @@ public struct SetMemberAct: Act {
     }
 
     public var name: String { "member-set" }
+    public var namedPeer: PeerName? { peer }
     public var endpoint: OperatorEndpoint<MemberSetRequest, MembersDocument> { Endpoints.setMember }
     public var peerThatMustNotLead: PeerName? { isWitness == true ? peer : nil }
 

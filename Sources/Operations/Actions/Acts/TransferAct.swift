@@ -14,6 +14,7 @@ public struct TransferAct: Act {
     }
 
     public var name: String { "transfer" }
+    public var namedPeer: PeerName? { peer }
     public var endpoint: OperatorEndpoint<TransferRequest, TransferDocument> { Endpoints.transfer }
 
     public func change(in region: RegionView) throws(CommandError) -> TransferRequest {

@@ -5,7 +5,7 @@ alarms: []
 concerns: []
 regions:
   - name: east
-    verdict: well
+    verdict: degraded
     headline: "east is standby, peer 2 leads, 3 of 3 up"
     state: standby
     reason: region_standby
@@ -443,7 +443,14 @@ regions:
         error: null
     sites: []
     chain: null
-    findings: []
+    findings:
+      - check: regions_answer
+        severity: warning
+        peer: null
+        text: "region west gives no status here"
+        remedy: "other regions heard it within seconds, so look again; if it stays, check this machine's way to it"
+        cause: null
+        expected: false
   - name: west
     verdict: unreachable
     headline: "west is unreachable, so whether it produces is unknown, peers 1 and 2 unreachable (no answer within 2000 ms), peer 3 unreachable (connection refused)"

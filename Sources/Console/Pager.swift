@@ -1,0 +1,45 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Operations
+import POSIX
+
+/// The program that shows a result which is longer than the screen.
+struct Pager {
+    private let command: String
+    private let environment: [String: String]
+
+    /// Nil if the operator has switched it off with an empty variable.
+    init?(environment: [String: String]) {
+        command = environment["PRODHA_PAGER"] ?? environment["PAGER"] ?? "less"
+        guard !command.trimmed.isEmpty else { return nil }
+        // R passes colours on, and X leaves the text on the screen, where its commands can be copied.
+        self.environment = environment.merging(["LESS": "FRX"]) { own, _ in own }
+    }
+
+    /// Whether the text and a prompt below it need more rows than there are.
+    static func isLong(_ text: String, rows: Int, columns: Int) -> Bool {
+        let lines = TerminalText.plain(text).split(separator: "\n", omittingEmptySubsequences: false)
+        return rows > 1 && lines.reduce(0) { $0 + max(1, ($1.count + columns - 1) / columns) } > rows
+    }
+
+    /// Blocks until the operator has left the pager. Returns false if it could not be run.
+    func show(_ text: String) -> Bool {
+        var ends: [Int32] = [0, 0]
+        guard pipe(&ends) == 0 else { return false }
+        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
+        // Without the trap, ^C would end the shell and leave the pager on the terminal.
+        let process = try? spawn(
+            ["/bin/sh", "-c", "trap : INT; " + command], environment: environment, isolation: .none,
+            input: .descriptor(ends[0]), output: .descriptor(STDOUT_FILENO), errors: .file("/dev/null", flags: O_WRONLY)
+        )
+        close(ends[0])
+        // It fails if the operator quits early.
+        try? StandardOutput.write(text, to: ends[1])
+        close(ends[1])
+        guard let process else { return false }
+        var status: Int32 = 0
+        while waitpid(process, &status, 0) < 0, errno == EINTR {}
+        // The shell's exit codes for a program that it cannot run, or cannot find.
+        return ![126, 127].contains(status >> 8 & 0xff)
+    }
+}
