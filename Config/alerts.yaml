@@ -384,7 +384,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: p2p peer down"
           description: "prodha doctor has the finding. Expected: all of nodeos.p2p.peers are linked."
-          action: "start that node, or repair the network to it. Only if it is gone for good, unlike the gate of a region that will return: on its machine, take it out of nodeos.p2p.peers in its file, then: systemctl reload prodha@{{ $labels.peer }}. If the local nodeos closes the link, give it max-clients = 0"
+          action: "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: on its machine, take it out of nodeos.p2p.peers in its file, then: systemctl reload prodha@{{ $labels.peer }}. If the local nodeos closes the link, give it max-clients = 0"
       - alert: ProdhaLinkPastGate
         expr: prodha_check_failed{check="p2p_gate"} == 1
         for: 1m
