@@ -24,6 +24,8 @@ let layers: [Target] = [
     .target(name: "Checks", dependencies: ["API"]),
     .target(name: "Raft", dependencies: [product("DequeModule", "swift-collections")]),
     .target(name: "Antelope", dependencies: ["Vocabulary", product("Crypto", "swift-crypto")]),
+    .target(
+        name: "ChainFiles", dependencies: ["API", "Antelope", "POSIX", "Vocabulary", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
     .target(
         name: "Keys",
@@ -113,8 +115,8 @@ let layers: [Target] = [
     .target(
         name: "Node",
         dependencies: [
-            "AMQP", "API", "Antelope", "Checks", "Configuration", "Gate", "HTTP", "Keys", "Leadership", "NodeosAPI",
-            "POSIX",
+            "AMQP", "API", "Antelope", "ChainFiles", "Checks", "Configuration", "Gate", "HTTP", "Keys", "Leadership",
+            "NodeosAPI", "POSIX",
             "Pacing", "ProducerHA", "Queue", "Raft", "RegionRules", "Slots", "Storage", "Transactions", "Transport",
             "Vocabulary",
             product("DequeModule", "swift-collections"),
@@ -135,8 +137,8 @@ let layers: [Target] = [
     .target(
         name: "Setup",
         dependencies: [
-            "API", "Antelope", "Checks", "Configuration", "HTTP", "Keys", "NodeosAPI", "Operations", "POSIX",
-            "Vocabulary",
+            "API", "Antelope", "ChainFiles", "Checks", "Configuration", "HTTP", "Keys", "NodeosAPI", "Operations",
+            "POSIX", "Vocabulary",
             product("Crypto", "swift-crypto"), product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
         ]),
@@ -337,7 +339,8 @@ let tests: [Target] = [
     .testTarget(
         name: "SetupTests",
         dependencies: [
-            "Checks", "Configuration", "Keys", "NodeosAPI", "Operations", "POSIX", "Setup", "Vocabulary",
+            "API", "Antelope", "ChainFiles", "Checks", "Configuration", "Keys", "NodeosAPI", "Operations", "POSIX",
+            "Setup", "Vocabulary",
             product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"),
         ]),
@@ -355,7 +358,7 @@ for target in compiled {
 }
 
 // No block waits for these layers, and their code is a large part of an idle peer's memory.
-let small: Set = ["API", "Checks", "Configuration", "Console", "Operations", "Setup", "prodha"]
+let small: Set = ["API", "ChainFiles", "Checks", "Configuration", "Console", "Operations", "Setup", "prodha"]
 for target in layers where small.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Osize"], .when(configuration: .release)))
 }

@@ -336,7 +336,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos down"
           description: "prodha doctor has the finding. Expected: nodeos answers."
-          action: "on its machine, start nodeos, or restart it if it hangs; if it runs, correct nodeos.http in its file, then: systemctl restart prodha@{{ $labels.peer }}. If nodeos does not start, its log says why: for example a full disk, a full state database, or a dirty database, which needs a snapshot or --replay-blockchain"
+          action: "on its machine, start nodeos, or restart it if it hangs; if it runs, correct nodeos.http in its file, then: systemctl restart prodha@{{ $labels.peer }}. If nodeos does not start, its log says why: for example a full disk or a full state database. After a crash or a power failure its database is dirty; then run: prodha reinit"
       - alert: ProdhaNodeosWrong
         expr: prodha_check_failed{check="nodeos_fits"} == 1
         for: 1m
@@ -352,7 +352,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: diverged"
           description: "prodha doctor has the finding. Expected: nodeos is on the group's branch."
-          action: "if this lasts, restore nodeos on its machine from a snapshot of the chain"
+          action: "if this lasts, on its machine: prodha reinit"
       - alert: ProdhaNodeosBehind
         expr: prodha_check_failed{check="nodeos_head"} == 1
         for: 1m
@@ -360,7 +360,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos behind"
           description: "prodha doctor has the finding. Expected: nodeos is at the chain's head."
-          action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still, restart nodeos on its machine"
+          action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still, restart nodeos on its machine, and if that does not help: prodha reinit"
       - alert: ProdhaP2PNodeUnreached
         expr: prodha_check_failed{check="p2p_node"} == 1
         for: 1m

@@ -6,7 +6,7 @@ public enum Endpoints {
     /// Limit for a packed block.
     public static let maxBlockBytes = 8 << 20
 
-    public static let all: [any AnyEndpoint] = reads + ofBlocks + ofOperators + ofTaurus + checks
+    public static let all: [any AnyEndpoint] = reads + ofBlocks + ofSnapshots + ofOperators + ofTaurus + checks
 
     // MARK: - The peer and its group
 
@@ -51,6 +51,16 @@ public enum Endpoints {
     /// A region that has lost blocks compares them with these. It has no token for this region, and gets only ids.
     public static let regionOutline = ReadEndpoint<BlockOutlineDocument>(
         [.get], "/v1/prodha/region/outline", needs: .nothing)
+
+    // MARK: - Snapshots of nodeos
+
+    static let ofSnapshots: [any AnyEndpoint] = [snapshots, snapshotContent, blockID]
+
+    public static let snapshots: ReadEndpoint<SnapshotsDocument> = .read("/v1/prodha/snapshots")
+    /// A snapshot has the whole state of a chain, which may be private.
+    public static let snapshotContent = ReadEndpoint<OtherContent>(
+        [.get], "/v1/prodha/snapshots/content", needs: .operating)
+    public static let blockID: ReadEndpoint<BlockIDDocument> = .read("/v1/prodha/block_id", needs: .inspecting)
 
     // MARK: - The calls of EOSIO-Taurus
 

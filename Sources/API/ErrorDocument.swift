@@ -63,6 +63,8 @@ extension ErrorKind {
         "member_refused", 409, "The members cannot change in this way; nothing was done.")
     public static let maintenanceRefused = Self(
         "maintenance_refused", 409, "No other peer could lead; nothing was done; make one available first.")
+    public static let snapshotRefused = Self(
+        "snapshot_refused", 409, "This peer's nodeos must not make a snapshot now; nothing was done.")
     public static let transferFailed = Self(
         "transfer_failed", 409, "That peer did not take over in time; check prodha status.")
     public static let unknownPeer = Self("unknown_peer", 409, "The group has no such peer; nothing was done.")
@@ -88,7 +90,8 @@ extension ErrorKind {
             malformedRequest, malformedBlock, unauthorized, forbidden, misdirected, notFound, blockNotFound,
             methodNotAllowed, requestTimeout, waitTimeout, transactionUnknown, bodyTooLarge, headersTooLarge, notLeader,
             noQuorum, epochChanged, busy, switchRunning, noSuchSwitch, otherRegionActive, otherRegionSilent,
-            baseRefused, transferRefused, maintenanceRefused, memberRefused, transferFailed, unknownPeer,
+            baseRefused, transferRefused, maintenanceRefused, memberRefused, snapshotRefused, transferFailed,
+            unknownPeer,
             outcomeUnknown, internalError, overloaded, tooManyConnections, unhealthy, peerUnreachable, peerSilent,
         ] + CommitBlockReason.known.map(\.error)
 }

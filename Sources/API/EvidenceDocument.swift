@@ -30,6 +30,8 @@ extension StatusDocument {
         /// The authorities that have issued this peer's certificates.
         public var authorities: [Certificate] = []
         @Nullable public var files: Files?
+        /// Null when no nodeos is attached, and from peers up to version 0.3.0.
+        @Nullable public var snapshots: Snapshots?
         /// Null when no nodeos is attached.
         @Nullable public var chain: Chain?
 

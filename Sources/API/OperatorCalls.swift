@@ -5,7 +5,7 @@
 extension Endpoints {
     static let ofOperators: [any AnyEndpoint] = [
         transfer, maintenance, addMember, removeMember, setMember, survive, rejoin, pause, resume, deactivate, activate,
-        rebase, confirm, beginSwitch, endSwitch, discardLoss,
+        rebase, confirm, beginSwitch, endSwitch, discardLoss, createSnapshot, reportReinit,
     ]
 
     public static let transfer = OperatorEndpoint<TransferRequest, TransferDocument>("transfer")
@@ -27,6 +27,9 @@ extension Endpoints {
     public static let endSwitch = OperatorEndpoint<SwitchEndRequest, RegionDocument>("region/switch/end")
 
     public static let discardLoss = OperatorEndpoint<LossDiscardRequest, LossDiscardDocument>("loss/discard")
+
+    public static let createSnapshot = OperatorEndpoint<SnapshotRequest, SnapshotsDocument>("snapshots/create")
+    public static let reportReinit = OperatorEndpoint<ReinitResult, ReinitResult>("reinit/report")
 }
 
 /// A request whose body has the members of `Change` and of `RequestMetadata`.

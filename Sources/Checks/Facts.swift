@@ -99,7 +99,7 @@ public enum Margin {
     static let nodeosClock = -5000.0...1000.0
     public static let certificate = Milliseconds(14 * 86_400_000)
     /// nodeos's default `resource-monitor-space-threshold`, in percent.
-    static let diskThreshold = 90
+    public static let diskThreshold = 90
     /// How many percent earlier the warning comes, as in nodeos's own log.
     static let diskWarning = 5
     /// nodeos's default `chain-state-db-guard-size-mb`: it stops when less is free.

@@ -180,7 +180,7 @@ public struct Whereabouts: Hashable, Sendable {
     var address: String?
     /// `{service}`: its systemd unit.
     var service: String?
-    /// `{file}`: its configuration file.
+    /// `{file}`: its configuration file. `{config}` is the option `--config`, unless commands find the file without it.
     var file: String?
     /// `{region}`: the option `--region`, which is left out if there is only one.
     var region: String?
@@ -198,6 +198,10 @@ public struct Whereabouts: Hashable, Sendable {
             "{service}": service.map { shell("\($0.prefix(200))") } ?? "prodha@\(peer)",
             "{region}": region.map { shell(" --region \($0.prefix(200))") } ?? "",
             "{file}": file.map { shell("\($0.prefix(1000))") } ?? "its file",
+            "{config}": file.flatMap {
+                $0.hasPrefix("/etc/prodha/group.") ? nil : shell(" --config \($0.prefix(1000))")
+            }
+                ?? "",
         ]
     }
 

@@ -5,7 +5,7 @@ import API
 // The checks of a region as a whole.
 
 extension Check {
-    public static let ofGroup: [Check] = [oneGroup, oneProcess] + surveyed + chain + redundancy
+    public static let ofGroup: [Check] = [oneGroup, oneProcess] + surveyed + chain + redundancy + [snapshots]
 
     /// Peers that lose their data begin a group of their own if they are a quorum and reach nobody who has it.
     private static let oneGroup = Check(
@@ -62,7 +62,8 @@ extension Check {
         Check(
             "abandoned_block", .fault, label: "abandoned block",
             promise: "a running nodeos can go on from the committed block",
-            remedy: "bring back the peer that made the committed block, or restore this nodeos from a snapshot",
+            remedy:
+                "bring back the peer that made the committed block, or on the machine of this nodeos: prodha reinit",
             alert: nil
         ) { $0.withSurvey(\.abandonedBlock) },
         regionSwitch,

@@ -128,8 +128,9 @@ extension Check {
         "nodeos_answers", .fault, label: "nodeos down", promise: "nodeos answers",
         remedy:
             "on {host}, start nodeos, or restart it if it hangs; if it runs, correct nodeos.http in {file}, then: systemctl restart {service}. "
-            + "If nodeos does not start, its log says why: for example a full disk, a full state database, or a dirty database, which "
-            + "needs a snapshot or --replay-blockchain", alert: Alert("ProdhaNodeosDown"),
+            + "If nodeos does not start, its log says why: for example a full disk or a full state database. After a crash "
+            + "or a power failure its database is dirty; then run: prodha reinit{config}",
+        alert: Alert("ProdhaNodeosDown"),
         explainedBy: [.own("disk_space", "state_space")]
     ) { facts in
         guard let nodeos = facts.status.nodeos else { return .skipped("no nodeos is attached") }
@@ -186,7 +187,7 @@ extension Check {
         },
         Check(
             "nodeos_branch", .fault, label: "diverged", promise: "nodeos is on the group's branch",
-            remedy: "if this lasts, restore nodeos on {host} from a snapshot of the chain",
+            remedy: "if this lasts, on {host}: prodha reinit{config}",
             alert: Alert("ProdhaNodeosDiverged"),
             explainedBy: [
                 .split, .anywhere("abandoned_block"), .own("nodeos_fits", "clock", "disk_writes", "log", "p2p_node"),
@@ -203,7 +204,7 @@ extension Check {
         Check(
             "nodeos_head", .fault, label: "nodeos behind", promise: "nodeos is at the chain's head",
             remedy:
-                "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still, restart nodeos on {host}",
+                "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still, restart nodeos on {host}, and if that does not help: prodha reinit{config}",
             alert: Alert("ProdhaNodeosBehind"),
             explainedBy: [
                 .split,

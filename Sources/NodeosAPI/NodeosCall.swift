@@ -69,6 +69,19 @@ extension NodeosCall<Void> {
     }
 }
 
+extension NodeosCall<String> {
+    /// The path of the new file. nodeos does nothing else while it writes, and answers when the block is irreversible.
+    public static var createSnapshot: Self {
+        Self(api: .producer, name: "create_snapshot", timeout: .hours(1)) { json in
+            var scanner = JSONScanner(json)
+            guard let path = try scanner.strings(named: "snapshot_name")["snapshot_name"] else {
+                throw NodeosFailure.garbage("it names no file")
+            }
+            return path
+        }
+    }
+}
+
 extension NodeosCall<Checksum256> {
     /// A digest of the whitelists and blacklists. nodeos writes them sorted.
     public static var blockLists: Self {

@@ -77,7 +77,7 @@ public struct CanProduceReason: Word {
         "The local nodeos is catching up; for many blocks it needs p2p links.")
     public static let nodeosDiverged = Self(
         "nodeos_diverged", .trouble, clause: "but its nodeos is on another branch",
-        "The local nodeos is on another branch; if this lasts, restore it from a snapshot.")
+        "The local nodeos is on another branch; if this lasts, restore it with prodha reinit.")
     public static let nodeosWrongChain = Self(
         "nodeos_wrong_chain", .trouble, clause: "but its nodeos is on another chain",
         "The local nodeos is on another chain; check nodeos.http.")

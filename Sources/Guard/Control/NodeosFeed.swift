@@ -232,8 +232,8 @@ extension NodeosControl {
         isForked = true
         guard let info, height > 1, height - 1 > info.irreversible.blockNumber else {
             feedProblem = """
-                nodeos's chain has left the group's at or below its last irreversible block, which it never undoes: start \
-                it again from a snapshot of a healthy nodeos
+                nodeos's chain has left the group's at or below its last irreversible block, which it never undoes: \
+                restore it with prodha reinit
                 """
             feed?.step = .idle(until: now + Self.longRetryDelay)
             return

@@ -33,7 +33,7 @@ extension BaseObjection {
         case .discardsOwnBlock(let block), .discardsOtherRegionsBlock(let block), .overtaken(_, let block):
             """
             the region cannot start: block \(block.blockNumber) is committed, and no quorum of its nodeos has it. Link them to \
-            a node that has it, or start them from a snapshot of that node
+            a node that has it, or restore them with prodha reinit --from a snapshot of that node
             """
         case .rivalsProvisionalBlock(let height):
             """
@@ -46,7 +46,7 @@ extension BaseObjection {
         case .nodeosIsAhead(let head):
             """
             the region cannot start below block \(head.height), which \(head.source) has. Link the other nodeos to it. If \
-            its blocks are not the chain's, restore it from a snapshot, or stop its peer
+            its blocks are not the chain's, restore it with prodha reinit, or stop its peer
             """
         case .chainIsLonger(let head):
             """

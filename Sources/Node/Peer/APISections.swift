@@ -17,6 +17,7 @@ extension RunningPeer {
             SurvivorAPI(group: node, attachment: attachment, survivors: survivors, members: { members.members }),
             RegionAPI(group: node, regions: regions, bootstrap: bootstrap),
             LossAPI(group: node, losses: losses),
+            SnapshotAPI(group: node, attachment: attachment, live: live),
         ]
         let admission = Admission(group: node, live: live, traffic: apiTraffic)
         return NodeAPI(sections, admission: admission, attachment: attachment, beacon: regions.beacon)

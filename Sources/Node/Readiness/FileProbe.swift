@@ -2,6 +2,7 @@
 
 import API
 import Antelope
+import ChainFiles
 import Configuration
 import FoundationEssentials
 import Glibc
@@ -30,6 +31,7 @@ struct FileProbe: Sendable {
     private(set) var authorities: [StatusDocument.Certificate] = []
     private(set) var disk: StatusDocument.Disk?
     private(set) var nodeosDisks: [StatusDocument.Disk] = []
+    private(set) var snapshots: StatusDocument.Snapshots?
     /// The contents of the files when the peer read them, by key.
     private var loaded: [String: Checksum256] = [:]
     private var last: (input: Input, stamps: [String: [Int]])?
@@ -40,6 +42,10 @@ struct FileProbe: Sendable {
         disk = Self.disk(of: input.running.dataDirectory) ?? disk
         nodeosDisks = input.running.nodeos.dataDirectories.map {
             Self.disk(of: $0) ?? .init(freeBytes: 0, totalBytes: 0, path: $0)
+        }
+        if input.running.nodeos.http != nil {
+            let kept = SnapshotStore(dataDirectory: input.running.dataDirectory).snapshots
+            snapshots = .init(count: kept.count, newest: kept.first?.blockTime)
         }
         if let last, last.input == input, last.stamps.allSatisfy({ Self.stamp($0.key) == $0.value }) { return }
         let named = input.running.namedFiles

@@ -38,6 +38,7 @@ extension PeerSnapshot {
         evidence.services = configuration.remoteServices
         evidence.authorities = probes.files.authorities
         evidence.files = probes.files.files
+        evidence.snapshots = probes.files.snapshots
         evidence.chain = nodeos?.evidence
         return evidence
     }

@@ -303,8 +303,9 @@ public struct Preflight: Sendable {
             troubles.count == 1 && readiness.attached.count >= quorum
                 ? "\(new.label): \(troubles[0])"
                 : "\(counted(ready.count, "nodeos", "nodeos")) of \(new.label) stand ready, and the quorum is \(quorum)\(why)",
-            "bring them up and let them catch up; one that does not, or is on another branch, must be restarted from a "
-                + "snapshot" + (isAccepted || ready.isEmpty ? "" : "; to switch without a spare, give --accept-faults"),
+            "bring them up and let them catch up; one that does not, or is on another branch, must be restored with "
+                + "prodha reinit"
+                + (isAccepted || ready.isEmpty ? "" : "; to switch without a spare, give --accept-faults"),
             as: isAccepted ? .warning : .fault)
     }
 

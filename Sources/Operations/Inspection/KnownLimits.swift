@@ -34,7 +34,8 @@ extension RegionView {
         return Symptom(
             "the nodeos of \(names) holds an abandoned block \(block), and Leap leaves it only for block \(UInt64(block) + 1), "
                 + "which no running nodeos can make",
-            remedy: "bring back the peer that made the committed block \(block), or restore this nodeos from a snapshot"
+            remedy:
+                "bring back the peer that made the committed block \(block), or on the machine of this nodeos: prodha reinit"
         )
     }
 }

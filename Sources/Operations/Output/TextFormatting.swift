@@ -5,14 +5,14 @@ import API
 // Helpers that format numbers, lists and paragraphs for command output.
 
 /// The fields of a TSV line. Nil is an empty field.
-typealias TSVRow = [(any CustomStringConvertible)?]
+package typealias TSVRow = [(any CustomStringConvertible)?]
 
 /// Tabs and line breaks within a field are replaced, because they would end it.
 func tsvRow(_ fields: TSVRow) -> String {
     fields.map { printable($0?.description ?? "", limit: .max) }.joined(separator: "\t") + "\n"
 }
 
-func tsvTable(_ header: [String], _ rows: [TSVRow]) -> String { tsvRow(header) + rows.map(tsvRow).joined() }
+package func tsvTable(_ header: [String], _ rows: [TSVRow]) -> String { tsvRow(header) + rows.map(tsvRow).joined() }
 
 /// "0.8 s": a production gap.
 func tenths(_ milliseconds: Double) -> String {

@@ -122,7 +122,7 @@ extension Guarded {
                     let screen = try await Program.run(
                         ["status", "--config", machine.peer.configurationFile.path], in: machine.peer.directory)
                     return status["reachable"]?.bool == false && status["condition"]?.string == "unreachable"
-                        && screen.output.contains("--replay-blockchain")
+                        && screen.output.contains("reinit")
                 }
                 try await chain.advances()
                 try await machine.restart(.nodeos)

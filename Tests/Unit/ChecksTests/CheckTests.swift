@@ -118,6 +118,10 @@ import Testing
             Group { $0.peers[0].evidence?.links = [.init(peer: 3, copies: ["10.0.0.3:1", "10.0.0.9:2"])] }
         ),
         ("independent", "only usable finalizer key", Group { $0.everywhere { $0.nodeos?.finalizerActivation = nil } }),
+        (
+            "snapshots", "no peer keeps a snapshot",
+            Group { $0.everywhere { $0.evidence?.snapshots = .init(count: 0, newest: nil) } }
+        ),
         ("safety", "may produce", Group { $0.peers[0].production.canProduce = true }),
         (
             "production", "cannot produce",

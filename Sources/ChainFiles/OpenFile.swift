@@ -1,0 +1,142 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+// ChainFiles reads the files that nodeos writes, and keeps snapshots for the daemon and the commands. Every call blocks.
+
+import Glibc
+import POSIX
+
+public struct ChainFileError: Error, Hashable, Sendable, CustomStringConvertible {
+    public let description: String
+
+    public init(_ description: String) { self.description = description }
+
+    /// With the text of `errno`.
+    static func cannot(_ verb: String, _ path: String) -> Self { Self("cannot \(verb) \(path): \(errorText())") }
+}
+
+/// A regular file, which is closed with the last reference to it.
+public final class OpenFile: Sendable {
+    public let path: String
+    /// When it was opened.
+    public let size: UInt64
+    let descriptor: Int32
+
+    public convenience init(reading path: String) throws(ChainFileError) { try self.init(path, flags: O_RDONLY) }
+
+    /// Fails if the file exists.
+    public convenience init(creating path: String) throws(ChainFileError) {
+        try self.init(path, flags: O_RDWR | O_CREAT | O_EXCL)
+    }
+
+    init(_ path: String, flags: Int32) throws(ChainFileError) {
+        // Opening a pipe would wait for its other end.
+        let descriptor = open(path, flags | O_CLOEXEC | O_NONBLOCK, 0o640)
+        guard descriptor >= 0 else { throw .cannot("open", path) }
+        var status = stat()
+        guard fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
+            close(descriptor)
+            throw ChainFileError("\(path) is not a regular file")
+        }
+        (self.path, self.descriptor, size) = (path, descriptor, UInt64(status.st_size))
+    }
+
+    deinit { close(descriptor) }
+
+    /// Returns the number of bytes, which is less than the buffer's size only at the end of the file.
+    public func read(into buffer: UnsafeMutableRawBufferPointer, at offset: UInt64) throws(ChainFileError) -> Int {
+        var done = 0
+        while let start = buffer.baseAddress, done < buffer.count, offset < UInt64(off_t.max / 2) {
+            let count = pread(descriptor, start + done, buffer.count - done, off_t(offset) + off_t(done))
+            if count == 0 { break }
+            guard count > 0 || errno == EINTR else { throw .cannot("read", path) }
+            done += max(0, count)
+        }
+        return done
+    }
+
+    /// Fewer at the end of the file, and none after an error.
+    public func bytes(at offset: UInt64, count: Int) -> [UInt8] {
+        [UInt8](unsafeUninitializedCapacity: count) { buffer, length in
+            length = (try? read(into: .init(start: buffer.baseAddress, count: count), at: offset)) ?? 0
+        }
+    }
+
+    /// nodeos writes all numbers in little-endian order.
+    func number<Value: FixedWidthInteger & BitwiseCopyable>(at offset: UInt64, as _: Value.Type) -> Value? {
+        let bytes = bytes(at: offset, count: MemoryLayout<Value>.size)
+        guard bytes.count == MemoryLayout<Value>.size else { return nil }
+        return Value(littleEndian: bytes.withUnsafeBytes { $0.loadUnaligned(as: Value.self) })
+    }
+
+    public func write(_ bytes: [UInt8], at offset: UInt64) throws(ChainFileError) {
+        var done = 0
+        while done < bytes.count {
+            let count = bytes[done...].withUnsafeBytes {
+                pwrite(descriptor, $0.baseAddress, $0.count, off_t(offset) + off_t(done))
+            }
+            guard count > 0 || errno == EINTR else { throw .cannot("write", path) }
+            done += max(0, count)
+        }
+    }
+
+    public func sync() throws(ChainFileError) {
+        guard fdatasync(descriptor) == 0 else { throw .cannot("write", path) }
+    }
+
+    func truncate(to size: UInt64) throws(ChainFileError) {
+        guard ftruncate(descriptor, off_t(size)) == 0 else { throw .cannot("write", path) }
+    }
+}
+
+/// The names in a folder, sorted. Empty if it cannot be read.
+public func fileNames(in folder: String) -> [String] {
+    guard let stream = opendir(folder) else { return [] }
+    defer { closedir(stream) }
+    var names: [String] = []
+    while let entry = readdir(stream) {
+        let name = withUnsafeBytes(of: entry.pointee.d_name) { bytes in
+            String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
+        }
+        if name != ".", name != ".." { names.append(name) }
+    }
+    return names.sorted()
+}
+
+/// The file system that holds a path, or would hold it.
+public struct DiskRoom: Hashable, Sendable {
+    /// What stays free at least, for nodeos's next blocks and the peer's log.
+    private static let reserve: UInt64 = 64 << 20
+
+    public var device: UInt64
+    public var freeBytes: UInt64
+    public var totalBytes: UInt64
+
+    public init(device: UInt64, freeBytes: UInt64, totalBytes: UInt64) {
+        (self.device, self.freeBytes, self.totalBytes) = (device, freeBytes, totalBytes)
+    }
+
+    /// - Parameter path: an absolute one.
+    public init(of path: String) throws(ChainFileError) {
+        var (parts, status, space) = (path.split(separator: "/"), stat(), statvfs())
+        var place: String { "/" + parts.joined(separator: "/") }
+        while stat(place, &status) != 0, !parts.isEmpty { parts.removeLast() }
+        guard statvfs(place, &space) == 0 else { throw .cannot("measure the disk of", path) }
+        let unit = UInt64(space.f_frsize)
+        self.init(
+            device: UInt64(status.st_dev), freeBytes: UInt64(space.f_bavail) &* unit,
+            totalBytes: UInt64(space.f_blocks) &* unit)
+    }
+
+    /// How many bytes can be written before nodeos stops itself.
+    /// - Parameter threshold: nodeos's `resource-monitor-space-threshold`, in percent.
+    public func usableBytes(threshold: Int) -> UInt64 {
+        let kept = totalBytes / 100 * UInt64(100 - min(max(threshold, 0), 100)) + Self.reserve
+        return freeBytes - min(freeBytes, kept)
+    }
+}
+
+/// "12 MiB", rounded up.
+public func sizeText(_ bytes: UInt64) -> String {
+    let (shift, unit) = bytes < 10 << 30 ? (20, "MiB") : (30, "GiB")
+    return "\(bytes == 0 ? 0 : (bytes - 1) >> shift + 1) \(unit)"
+}

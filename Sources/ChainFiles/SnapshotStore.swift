@@ -1,0 +1,114 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import Glibc
+import POSIX
+
+/// The snapshots of nodeos in a peer's data directory: `snapshot-ID.bin`, and its `KeptSnapshot` as `snapshot-ID.json`.
+/// The record is written last and deleted first, so every listed snapshot is whole.
+public struct SnapshotStore: Sendable {
+    /// The most snapshots that can be kept.
+    public static let capacity = 100
+    private static let longestRecord = 4096
+
+    public let folder: String
+
+    public init(folder: String) { self.folder = folder }
+
+    public init(dataDirectory: String) {
+        let whole = realpath(dataDirectory, nil)
+        defer { free(whole) }
+        folder = (whole.map { String(cString: $0) } ?? dataDirectory) + "/snapshots"
+    }
+
+    public func path(of block: BlockID) -> String { "\(folder)/snapshot-\(block.hex).bin" }
+
+    /// Nil unless a record lies beside the file.
+    public static func record(of path: String) -> KeptSnapshot? {
+        guard path.hasSuffix(".bin"), let file = try? OpenFile(reading: recordPath(of: path)) else { return nil }
+        return try? KeptSnapshot(json: file.bytes(at: 0, count: longestRecord))
+    }
+
+    private static func recordPath(of path: String) -> String { path.dropLast("bin".count) + "json" }
+
+    /// The newest first.
+    public var snapshots: [KeptSnapshot] {
+        let records = blocks.suffix(2 * Self.capacity).compactMap { block -> KeptSnapshot? in
+            Self.record(of: path(of: block)).flatMap { $0.blockID == block.hex ? $0 : nil }
+        }
+        return records.sorted { $0.blockTime > $1.blockTime }
+    }
+
+    private var blocks: [BlockID] {
+        fileNames(in: folder).compactMap { name in
+            let block = BlockID(hex: name.dropFirst("snapshot-".count).prefix(64))
+            return block.flatMap { path(of: $0) == "\(folder)/\(name)" ? $0 : nil }
+        }
+    }
+
+    /// - Parameter threshold: see `DiskRoom.usableBytes`.
+    public func requireRoom(for bytes: UInt64, threshold: Int) throws(ChainFileError) {
+        let usable = try DiskRoom(of: folder).usableBytes(threshold: threshold)
+        guard bytes <= usable else {
+            throw ChainFileError(
+                "a snapshot needs \(sizeText(bytes)) in \(folder), and only \(sizeText(usable)) can be used; free some space"
+            )
+        }
+    }
+
+    /// Copies a file that nodeos has written. The caller deletes the original.
+    public func add(
+        _ source: OpenFile, chain: Checksum256, isRequested: Bool, threshold: Int, progress: (UInt64) -> Void = { _ in }
+    ) throws(ChainFileError) -> KeptSnapshot {
+        let content = try SnapshotFile(source)
+        guard content.isOf(chain: chain) else { throw ChainFileError("\(source.path) is of another chain") }
+        try requireRoom(for: source.size, threshold: threshold)
+        let lock = try lock()
+        defer { close(lock) }
+        let (part, target) = ("\(folder)/incomplete", path(of: content.block))
+        unlink(part)
+        defer { unlink(part) }
+        var writer = SnapshotWriter(to: try OpenFile(creating: part))
+        try writer.append(contentsOf: source, progress: progress)
+        let record = KeptSnapshot(
+            blockNum: content.block.blockNumber, blockID: content.block.hex, blockTime: content.blockTime,
+            chainID: chain.description, format: content.format, bytes: writer.bytes, sha256: try writer.finish(),
+            requested: isRequested)
+        guard rename(part, target) == 0 else { throw .cannot("write", target) }
+        let file = try OpenFile(creating: part)
+        try file.write(record.json(), at: 0)
+        try file.sync()
+        guard rename(part, Self.recordPath(of: target)) == 0, fsync(lock) == 0 else { throw .cannot("write", target) }
+        return record
+    }
+
+    /// Deletes all but the newest `count` of those that `isCounted` selects, and any file that never got its record.
+    @discardableResult
+    public func keepNewest(_ count: Int, where isCounted: (KeptSnapshot) -> Bool = { _ in true })
+        throws(ChainFileError) -> [KeptSnapshot]
+    {
+        let lock = try lock()
+        defer { close(lock) }
+        let old = Array(snapshots.filter(isCounted).dropFirst(count))
+        for block in blocks {
+            let (file, record) = (path(of: block), Self.recordPath(of: path(of: block)))
+            let isUnfinished = access(record, F_OK) != 0 && errno == ENOENT
+            guard isUnfinished || old.contains(where: { $0.blockID == block.hex }) else { continue }
+            guard isUnfinished || unlink(record) == 0, unlink(file) == 0 else { throw .cannot("delete", file) }
+        }
+        return old
+    }
+
+    /// The daemon and `prodha snapshot` both write here.
+    private func lock() throws(ChainFileError) -> Int32 {
+        guard mkdir(folder, 0o750) == 0 || errno == EEXIST else { throw .cannot("write", folder) }
+        let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw .cannot("open", folder) }
+        guard lockFile(descriptor) else {
+            close(descriptor)
+            throw ChainFileError("another snapshot is being written to \(folder); wait for its end")
+        }
+        return descriptor
+    }
+}

@@ -1,0 +1,97 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import ChainFiles
+import Checks
+import HTTP
+import NIOCore
+import NodeosAPI
+import ProducerHA
+
+/// The routes that `prodha reinit` and `prodha snapshot` use. A caller names a snapshot by its block's id, never by a path.
+struct SnapshotAPI: APISection {
+    let group: any Group
+    private let attachment: NodeosAttachment?
+    private let live: LiveSettings
+    private let store: SnapshotStore
+    private let maker: SnapshotMaker
+
+    init(group: any Group, attachment: NodeosAttachment?, live: LiveSettings) {
+        (self.group, self.attachment, self.live) = (group, attachment, live)
+        store = SnapshotStore(dataDirectory: group.settings.atStart.dataDirectory)
+        maker = SnapshotMaker(group, store: store)
+    }
+
+    var routes: [ServedEndpoint] {
+        [
+            serve(Endpoints.snapshots, by: { _ in list() }),
+            serve(Endpoints.snapshotContent, by: content),
+            serve(Endpoints.blockID, by: blockID),
+            operation(Endpoints.createSnapshot, create),
+            operation(Endpoints.reportReinit, report),
+        ]
+    }
+
+    private func list() -> Answer<SnapshotsDocument> {
+        let (chain, creation) = (group.replica.state.chainID?.description, maker.creation)
+        return Workers.snapshotLoop.submit { [store] in
+            .document(.init(folder: store.folder, chainID: chain, snapshots: store.snapshots, creation: creation))
+        }.hop(to: group.eventLoop)
+    }
+
+    private func content(_ request: Request) throws -> Answer<OtherContent> {
+        guard let block = request.query["block_id"].flatMap({ BlockID(hex: $0) }) else {
+            throw Rejection.malformed("give block_id=, that of a kept snapshot")
+        }
+        let offset = try request.number("offset") ?? 0
+        return Workers.snapshotLoop.submit { [path = store.path(of: block)] in
+            guard let file = try? OpenFile(reading: path) else {
+                return .error(.notFound, message: "this peer keeps no snapshot of that block")
+            }
+            var part = ByteBuffer()
+            try part.writeWithUnsafeMutableBytes(minimumWritableBytes: SnapshotsDocument.partBytes) {
+                try file.read(into: .init(rebasing: $0.prefix(SnapshotsDocument.partBytes)), at: offset)
+            }
+            return .other(Response(status: .ok, headers: ["content-type": "application/octet-stream"], body: part))
+        }.hop(to: group.eventLoop)
+    }
+
+    private func blockID(_ request: Request) throws -> Answer<BlockIDDocument> {
+        guard let number = request.query["num"].flatMap({ UInt32($0) }) else {
+            throw Rejection.malformed("give num=, a block number")
+        }
+        let none = group.eventLoop.makeSucceededFuture(String?.none)
+        let inLog = group.replica.hasOtherProducers ? none : group.committedBlock(number).map { $0?.block.id.hex }
+        var inNodeos = none
+        // A block above the irreversible one may be uncommitted, or on a fork.
+        if let attachment, attachment.status.condition == .well, let final = attachment.status.irreversible,
+            number <= final.blockNumber
+        {
+            // A nodeos that has started from a snapshot has no earlier block, and not even that one.
+            let known = number == final.blockNumber ? final.hex : nil
+            inNodeos = attachment.client.api.send(.blockInfo(at: number)).map { $0.id.hex }.recover { _ in known }
+        }
+        return inLog.and(inNodeos).map { .document(BlockIDDocument(inLog: $0, inNodeos: $1)) }
+    }
+
+    private func create(_ body: SnapshotRequest, _ act: OperatorAct) throws -> Answer<SnapshotsDocument> {
+        guard let attachment, attachment.status.condition == .well, let chain = attachment.status.chainID else {
+            throw Rejection(.snapshotRefused, "this peer has no healthy nodeos; nothing was done")
+        }
+        // The caller has chosen a follower, but leadership may have moved since.
+        guard !group.isLeader || group.replica.state.region.activity != .active || body.allowLeader == true else {
+            throw Rejection(.snapshotRefused, "this peer leads, so a snapshot would cost blocks; nothing was done")
+        }
+        let threshold = live.configuration.nodeos.diskThreshold ?? Margin.diskThreshold
+        maker.begin(with: attachment.client.api, chain: chain, threshold: threshold, act)
+        return list()
+    }
+
+    private func report(_ result: ReinitResult, _: OperatorAct) -> Answer<ReinitResult> {
+        group.announce(
+            .nodeos, printable(result.message, limit: ReinitResult.longestMessage),
+            ["reinit": .string(result.restored ? "restored" : "failed")], level: result.restored ? .notice : .warning)
+        return answer(.document(result))
+    }
+}
