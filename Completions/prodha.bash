@@ -173,13 +173,13 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    status|doctor|history|log|bundle|console|setup|validate|activate|deactivate|member|key|certificate|transfer|maintenance|pause|resume|after-turn|stop-nodeos|failover|confirm|discard-loss|survive|rejoin|run|reload|demo|bench|help)
+    status|doctor|history|log|bundle|console|setup|validate|activate|deactivate|member|key|certificate|transfer|maintenance|pause|resume|snapshot|after-turn|stop-nodeos|reinit|failover|confirm|discard-loss|survive|rejoin|run|reload|demo|bench|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'status doctor history log bundle console setup validate activate deactivate member key certificate transfer maintenance pause resume after-turn stop-nodeos failover confirm discard-loss survive rejoin run reload demo bench help' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'status doctor history log bundle console setup validate activate deactivate member key certificate transfer maintenance pause resume snapshot after-turn stop-nodeos reinit failover confirm discard-loss survive rejoin run reload demo bench help' -- "${cur}"))
         ;;
     esac
 }
@@ -474,7 +474,7 @@ _prodha_setup() {
     repeating_flags=()
     non_repeating_flags=(--sole-producer --start --remote-prometheus --dry-run --yes -y --version -h --help)
     repeating_options=(--nodeos-config --nodeos-script --nodeos-arguments --accept --witness --keep-key)
-    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --update --install --new-key --directory --output -o)
+    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --update --install --restart --new-key --directory --output -o)
     __prodha_offer_flags_options -1
 
     # Offer option value completions
@@ -524,6 +524,9 @@ _prodha_setup() {
         ;;
     '--install')
         __prodha_add_completions -o plusdirs -fX '!*.@(tar)'
+        return
+        ;;
+    '--restart')
         return
         ;;
     '--new-key')
@@ -1359,6 +1362,51 @@ _prodha_resume() {
     esac
 }
 
+_prodha_snapshot() {
+    repeating_flags=()
+    non_repeating_flags=(--list --force --no-color --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--keep --self --config --peer --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--keep')
+        return
+        ;;
+    '--self')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion snapshot -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+}
+
 _prodha_after-turn() {
     repeating_flags=()
     non_repeating_flags=(--version -h --help)
@@ -1378,6 +1426,71 @@ _prodha_stop-nodeos() {
     case "${positional_number}" in
     1)
         __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
+        return
+        ;;
+    esac
+}
+
+_prodha_reinit() {
+    repeating_flags=()
+    non_repeating_flags=(--dry-run --yes -y --allow-leader --replace-block-log --force --if-dirty --no-color --version -h --help)
+    repeating_options=()
+    non_repeating_options=(--from --nodeos-url --nodeos-config --nodeos-command --stop --restart --wait --self --config --peer --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--from')
+        __prodha_add_completions -f
+        return
+        ;;
+    '--nodeos-url')
+        return
+        ;;
+    '--nodeos-config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
+        return
+        ;;
+    '--nodeos-command')
+        return
+        ;;
+    '--stop')
+        return
+        ;;
+    '--restart')
+        return
+        ;;
+    '--wait')
+        return
+        ;;
+    '--self')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion reinit -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
         return
         ;;
     esac

@@ -15,9 +15,9 @@ LICENSEDIR ?= $(DOCDIR)
 # The program to install.
 PROGRAM ?= .build-static/prodha
 
-UNIT := prodha@.service
+UNITS := $(wildcard Config/*.service Config/*.timer)
 WEBHOOK := Packaging/notify-webhook
-SYSTEM := Config/$(UNIT) Config/prodha.sysusers Config/prodha.tmpfiles
+SYSTEM := $(UNITS) Config/prodha.sysusers Config/prodha.tmpfiles
 
 PAGES := README.md $(wildcard Documentation/*.md)
 # The pages are installed side by side, with Config as examples. A link to anything else in the sources becomes plain text.
@@ -34,7 +34,7 @@ INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha $(WEBHOOK):$(PREFIX)/share/prodha/$(
     $(foreach file,$(PAGES) $(wildcard Documentation/*.svg),$(file):$(DOCDIR)/$(notdir $(file))) \
     $(if $(LICENSEDIR),LICENSE:$(LICENSEDIR)/LICENSE) \
     $(foreach file,$(wildcard $(dir $(PROGRAM))third-party-notices),$(file):$(DOCDIR)/third-party-notices) \
-    Config/$(UNIT):$(UNITDIR)/$(UNIT) \
+    $(foreach file,$(UNITS),$(file):$(UNITDIR)/$(notdir $(file))) \
     Config/prodha.sysusers:$(SYSUSERSDIR)/prodha.conf \
     Config/prodha.tmpfiles:$(TMPFILESDIR)/prodha.conf
 
@@ -46,7 +46,7 @@ install: $(PROGRAM)
 	    echo "$(DESTDIR)$${pair##*:}"; \
 	    install -D -m $$mode "$${pair%%:*}" "$(DESTDIR)$${pair##*:}"; \
 	done
-	@sed -i 's|^\(Exec[A-Z][a-z]*\)=/usr/bin/|\1=$(PREFIX)/bin/|' "$(DESTDIR)$(UNITDIR)/$(UNIT)"
+	@sed -i 's|^\(Exec[A-Z][a-z]*\)=/usr/bin/|\1=$(PREFIX)/bin/|' $(foreach file,$(UNITS),"$(DESTDIR)$(UNITDIR)/$(notdir $(file))")
 	@cd "$(DESTDIR)$(DOCDIR)" && sed -i -E $(RELINK) $(notdir $(PAGES))
 
 uninstall:

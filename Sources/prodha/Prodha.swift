@@ -35,12 +35,13 @@ struct Prodha: ParsableCommand {
                 name: "Maintenance",
                 subcommands: [
                     TransferCommand.self, MaintenanceCommand.self, PauseCommand.self, ResumeCommand.self,
-                    AfterTurnCommand.self, StopNodeosCommand.self,
+                    SnapshotCommand.self, AfterTurnCommand.self, StopNodeosCommand.self,
                 ]),
             CommandGroup(
                 name: "Failover and recovery",
                 subcommands: [
-                    FailoverCommand.self, ConfirmCommand.self, DiscardLossCommand.self, SurviveCommand.self,
+                    ReinitCommand.self, FailoverCommand.self, ConfirmCommand.self, DiscardLossCommand.self,
+                    SurviveCommand.self,
                     RejoinCommand.self,
                 ]),
             CommandGroup(name: "Service", subcommands: [RunCommand.self, ReloadCommand.self]),

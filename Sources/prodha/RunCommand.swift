@@ -66,11 +66,7 @@ struct RunCommand: ParsableCommand {
 
     private func file() throws -> String {
         guard let name = instance, selfID == nil else { return try config ?? usualFile() }
-        let folder = UsualFile.groupFolder(name)
-        guard config == nil, UsualFile.isGroupName(name), let file = try? UsualFile.find(in: folder) else {
-            throw ValidationError("--self \(name) is neither a peer's id nor, without --config, a group in \(folder)")
-        }
-        return file
+        return try groupFile(named: name, unless: config)
     }
 
     func run() throws {

@@ -3,6 +3,7 @@
 import API
 import Configuration
 import Glibc
+import Setup
 
 /// The user that a peer runs as. root can read every file, so `prodha validate` repeats its checks as this user.
 struct ServiceUser {
@@ -10,25 +11,24 @@ struct ServiceUser {
     static let usualName = "prodha"
 
     let name: String
-    private let user: uid_t
-    private let group: gid_t
+    private let account: Account
 
     /// Nil if there is no such user.
     init?(named name: String) {
-        guard let entry = getpwnam(name)?.pointee else { return nil }
-        self.name = name
-        user = entry.pw_uid
-        group = entry.pw_gid
+        guard let account = Account(named: name) else { return nil }
+        (self.name, self.account) = (name, account)
     }
 
-    var isThisProcess: Bool { geteuid() == user }
+    var isThisProcess: Bool { geteuid() == account.user }
 
     /// The errors that `check` finds in a configuration file when this user runs it. Nil if this process cannot act as
     /// the user.
     /// - Parameter isCertain: whether this user is known to run the file. If not, the findings are warnings, and a file
     ///   that the user cannot even read is taken to be somebody else's.
     func findings(in file: String, isCertain: Bool, check: () -> [Diagnostic]) -> [Diagnostic]? {
-        let errors = acting { isCertain || access(file, R_OK) == 0 ? check().filter { $0.severity == .error } : [] }
+        let errors = account.acting {
+            isCertain || access(file, R_OK) == 0 ? check().filter { $0.severity == .error } : []
+        }
         // An error that root does not get comes from a missing permission.
         let errorsOfRoot = errors?.isEmpty == false ? check() : []
         return errors?.map { error in
@@ -41,21 +41,5 @@ struct ServiceUser {
             }
             return finding
         }
-    }
-
-    /// Runs `body` with the user's real and effective ids and groups. The saved id stays root's, for the way back.
-    private func acting<Value>(_ body: () -> Value) -> Value? {
-        guard getuid() == 0, geteuid() == 0 else { return nil }
-        var groups = [gid_t](repeating: 0, count: Int(max(getgroups(0, nil), 0)))
-        guard getgroups(Int32(groups.count), &groups) >= 0, initgroups(name, group) == 0 else { return nil }
-        let (realGroup, effectiveGroup) = (getgid(), getegid())
-        defer {
-            let isBack =
-                seteuid(0) == 0 && setreuid(0, 0) == 0 && setregid(realGroup, effectiveGroup) == 0
-                && setgroups(groups.count, groups) == 0
-            precondition(isBack, "cannot act as root again")
-        }
-        guard setregid(group, group) == 0, setreuid(user, 0) == 0, seteuid(user) == 0 else { return nil }
-        return body()
     }
 }

@@ -123,6 +123,12 @@ struct SetupCommand: Command {
 
     @Option(
         help: ArgumentHelp(
+            "With --start: the shell command that restarts nodeos, if its script alone does not.", valueName: "command")
+    )
+    var restart: String?
+
+    @Option(
+        help: ArgumentHelp(
             "Add the signing key in this file to the archives; a missing file gets a new key. For a keosd, give the public key.",
             valueName: "file"), completion: .file())
     var newKey: String?
@@ -167,6 +173,7 @@ struct SetupCommand: Command {
                     + "without the arguments of a new group: the archives in the folder have the rest")
         }
         if start, install == nil { throw ValidationError("--start needs --install") }
+        if restart != nil, !start { throw ValidationError("--restart needs --start") }
         if update != nil, dryRun { throw ValidationError("--update has no --dry-run") }
         if ["active", "owner"].contains(finalizerPermission) {
             throw ValidationError("--finalizer-permission gets a new key, so name a new permission, such as finkeys")
@@ -191,7 +198,7 @@ struct SetupCommand: Command {
             defer { line.clear() }
             return try keys.keep(keepKey, isUnchecked: accept.contains(.uncheckedKeys), progress: line.show)
         }
-        if let install, start { return try MachineStart(install).run(isDryRun: dryRun) }
+        if let install, start { return try MachineStart(install, restartCommand: restart).run(isDryRun: dryRun) }
         if let install { return try ArchiveInstallation.run(install, isDryRun: dryRun) }
         if let update { return try GroupFile.update(from: update) }
         var change = try FolderChange(SetupFolder(directory))

@@ -6,37 +6,74 @@ import Vocabulary
 
 /// Runs the commands that setup would otherwise print for the operator.
 enum MachineShell {
+    /// A child process that is not waited for.
+    struct Job {
+        let id: pid_t
+
+        /// Whether it has succeeded; nil while it runs. The answer comes once.
+        func result() -> Bool? {
+            var status: Int32 = -1
+            return waitpid(id, &status, WNOHANG) == 0 ? nil : status == 0
+        }
+    }
+
     /// Longer than nodeos may take to stop.
-    private static let timeout = Duration.seconds(NodeosService.stopTimeout + 60)
+    static let timeout = Duration.seconds(NodeosService.stopTimeout + 60)
     private static let interval: useconds_t = 10_000
+    /// What a pipe holds. The command's output is read after its end.
+    private static let longestOutput = 64 << 10
 
     /// Shows each command and its output on standard error, and stops at the first that fails.
     static func run(_ commands: [ShellCommand]) throws(CommandError) {
         for command in commands {
-            Invocation.current.sink.writeError(line: "+ \(command)")
-            guard try succeeds(command) else { throw failure("`\(command)` has failed") }
+            guard try wait(for: begin(command), command) else { throw failure("`\(command)` has failed") }
         }
     }
 
-    /// The command gets a session of its own, so that neither ^C nor a logout reaches a nodeos that it starts.
+    /// Shows the command, and returns at once.
+    static func begin(_ command: ShellCommand) throws(CommandError) -> Job {
+        Invocation.current.sink.writeError(line: "+ \(command)")
+        return try start(command)
+    }
+
     static func succeeds(_ command: ShellCommand) throws(CommandError) -> Bool {
-        let child: pid_t
+        try wait(for: start(command), command)
+    }
+
+    /// Nil if the command fails.
+    static func output(of command: ShellCommand) -> String? {
+        var ends: [Int32] = [-1, -1]
+        guard pipe(&ends) == 0 else { return nil }
+        defer { for end in ends { close(end) } }
+        guard fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0, fcntl(ends[1], F_SETFL, O_NONBLOCK) == 0,
+            (try? wait(for: start(command, output: ends[1]), command)) == true
+        else { return nil }
+        var bytes = [UInt8](repeating: 0, count: longestOutput)
+        let count = read(ends[0], &bytes, longestOutput)
+        return String(decoding: bytes.prefix(max(0, count)), as: UTF8.self)
+    }
+
+    /// The command gets a session of its own, so that neither ^C nor a logout reaches a nodeos that it starts.
+    private static func start(_ command: ShellCommand, output: Int32 = STDERR_FILENO) throws(CommandError) -> Job {
         do {
-            child = try spawn(
-                ["bash", "-c", command.description], environment: Invocation.current.environment, isolation: .session,
-                output: .descriptor(STDERR_FILENO))
+            return Job(
+                id: try spawn(
+                    ["bash", "-c", command.description], environment: Invocation.current.environment,
+                    isolation: .session, output: .descriptor(output), errors: .descriptor(STDERR_FILENO)))
         } catch {
             throw failure("cannot run bash: \(error)")
         }
+    }
+
+    private static func wait(for job: Job, _ command: ShellCommand) throws(CommandError) -> Bool {
         let deadline = ContinuousClock.now + timeout
-        var status: Int32 = -1
-        while waitpid(child, &status, WNOHANG) == 0 {
+        while true {
+            if let hasSucceeded = job.result() { return hasSucceeded }
             guard ContinuousClock.now < deadline, !Invocation.current.isStopped else {
-                throw failure("`\(command)` still runs, as process \(child)")
+                throw failure("`\(command)` still runs, as process \(job.id)")
             }
             usleep(interval)
         }
-        return status == 0
     }
 
     private static func failure(_ text: String) -> CommandError {

@@ -11,10 +11,18 @@ public struct MachineStart {
 
     private let path: String
     private let archive: MachineArchive
+    private let restartCommand: String?
     var root = UsualFile.folder
+    var restart: NodeosRestart?
 
-    public init(_ path: String) throws(CommandError) {
-        (self.path, archive) = (path, try MachineArchive(reading: path))
+    /// - Parameter restartCommand: restarts nodeos in place of the commands that its script or unit showed.
+    public init(_ path: String, restartCommand: String? = nil) throws(CommandError) {
+        let archive = try MachineArchive(reading: path)
+        (self.path, self.archive, self.restartCommand) = (path, archive, restartCommand)
+        // A plain nodeos that a script has brought back is left to produce as it did before.
+        restart = archive.service?.nodeos.configFile.map {
+            NodeosRestart(configFile: $0, settings: archive.configuration.nodeos, isGuarded: false)
+        }
         guard !archive.hasNodeos || archive.service != nil else {
             throw .badConfiguration(
                 "\(path) does not say how nodeos is restarted, because no --nodeos-script showed that; leave out --start, and "
@@ -34,17 +42,28 @@ public struct MachineStart {
             return report
         }
         let install = [service?.nodeos.install("\(report.directory)/\(MachineArchive.nodeosFile)")].compactMap(\.self)
-        let start = (service?.nodeos.restart(after: "") ?? []) + ["systemctl enable --now \(unit)"]
+        let restarting = service.map { known in
+            restartCommand.map { [ShellCommand(stringLiteral: $0)] } ?? known.nodeos.restart(after: "")
+        }
+        let enable: [ShellCommand] = ["systemctl enable --now \(unit)"]
         report.isChanged = true
         guard !isDryRun else {
-            report.steps = [SetupStep(["It would run:"], on: archive.machine, install + start)]
+            report.steps = [SetupStep(["It would run:"], on: archive.machine, install + (restarting ?? []) + enable)]
             return report
         }
         if let turn = service?.turn, mayProduce(at: turn.url) {
             var end = TurnEnd(of: Set(turn.producers))
             try end.wait(asking: turn.url)
         }
-        try MachineShell.run(install + start)
+        try MachineShell.run(install)
+        do {
+            try restart?.run(restarting ?? [])
+        } catch {
+            throw CommandError(
+                "\(error), and repeat this command. \(unit) was not started", name: error.name, exitCode: error.exitCode
+            )
+        }
+        try MachineShell.run(enable)
         report.summary.append("started \(unit)")
         return report
     }

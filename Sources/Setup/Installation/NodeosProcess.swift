@@ -42,16 +42,31 @@ public struct NodeosProcess {
     /// A zombie has released its files and ports.
     private var isRunning: Bool { read("stat").split(separator: ")").last.map { !$0.hasPrefix(" Z") } ?? false }
 
-    /// As a path that is right here even if the process has other mounts. Nil if it is no nodeos.
-    var configFile: String? {
+    /// Nil if it is no nodeos.
+    var commandLine: NodeosCommandLine? {
         let words = read("cmdline").split(separator: "\0", omittingEmptySubsequences: false).map(String.init)
         guard words[0].lastPathPart.hasPrefix("nodeos") else { return nil }
+        let arguments = words.dropFirst().map { ScriptWord(text: $0, place: SourcePlace(file: words[0])) }
+        return try? NodeosCommandLine(forms: [arguments])
+    }
+
+    /// As a path that is right here even if the process has other mounts. Nil if it is no nodeos.
+    var configFile: String? {
+        guard let commandLine else { return nil }
         let home = read("environ").split(separator: "\0").first { $0.hasPrefix("HOME=") }.map {
             String($0.dropFirst(5))
         }
-        let arguments = words.dropFirst().map { ScriptWord(text: $0, place: SourcePlace(file: words[0])) }
-        let path = (try? NodeosCommandLine(forms: [arguments]))?.configFile(home: home)
-        return path.map { "/proc/\(id)/\($0.hasPrefix("/") ? "root" : "cwd/")\($0)" }
+        return commandLine.configFile(home: home).map { "/proc/\(id)/\($0.hasPrefix("/") ? "root" : "cwd/")\($0)" }
+    }
+
+    /// Its paths are those of a container.
+    var hasOwnRoot: Bool { Self.identity(of: "/proc/\(id)/root") != Self.identity(of: "/") }
+    var workingFolder: String? { target(of: "cwd") }
+    /// Nil if an upgrade has replaced the file.
+    var program: String? { target(of: "exe").flatMap { access($0, X_OK) == 0 ? $0 : nil } }
+
+    private func target(of link: String) -> String? {
+        try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\(id)/\(link)")
     }
 
     /// Empty if the process has ended.
@@ -63,7 +78,7 @@ public struct NodeosProcess {
         return String(decoding: bytes.prefix(count), as: UTF8.self)
     }
 
-    private static func identity(of path: String) -> [UInt]? {
+    static func identity(of path: String) -> [UInt]? {
         var status = stat()
         return stat(path, &status) == 0 ? [status.st_dev, status.st_ino] : nil
     }

@@ -67,6 +67,28 @@ struct NodeosService: Hashable, Sendable, Codable {
         return service.precondition + service.restart(after: "")
     }
 
+    /// Stops nodeos so that its manager does not start it again. Empty if a signal does that.
+    var halt: [ShellCommand] {
+        switch manager {
+        case .unit(let name?, let owner):
+            // After a series of failed starts, systemd would refuse the next one.
+            let systemctl = Self.systemctl(of: owner)
+            return ["\(systemctl) stop \(name)", "\(systemctl) reset-failed \(name) 2> /dev/null || true"]
+        case .container(let engine, let name, _): return ["\(engine) stop -t \(Self.stopTimeout) \(name)"]
+        case .unit, .script, .unknown: return []
+        }
+    }
+
+    /// The unit or the script, as it is now on this machine.
+    var definition: InputFile? {
+        guard case .unit(let name?, let owner) = manager else {
+            return script.flatMap { try? InputFile(reading: $0.path) }
+        }
+        return MachineShell.output(of: "\(Self.systemctl(of: owner)) cat \(name) 2> /dev/null").map {
+            InputFile(name: "/etc/systemd/system/\(name).service", text: $0)
+        }
+    }
+
     /// What the operator must know or do before the commands.
     var remarks: [String] {
         var lines: [String] = []

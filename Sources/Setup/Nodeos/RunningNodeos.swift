@@ -97,10 +97,30 @@ public struct RunningNodeos: Hashable, Sendable {
     static func info(at address: String) throws(CommandError) -> NodeosInfo {
         let url: ServiceURL
         do { url = try ServiceURL(parsing: address) } catch { throw .usage("\(error)") }
+        return try info(at: url)
+    }
+
+    static func info(at url: ServiceURL) throws(CommandError) -> NodeosInfo {
         do {
             return try send(.info, to: url)
         } catch {
             throw .unreachable("cannot ask the nodeos at \(url): \(error); it needs chain_api_plugin")
+        }
+    }
+
+    /// Nil unless nodeos has an irreversible block of that height.
+    static func irreversibleBlock(_ number: UInt32, at url: ServiceURL) -> BlockID? {
+        guard let info = try? info(at: url), number <= info.irreversible.blockNumber else { return nil }
+        return try? send(.blockInfo(at: number), to: url).id
+    }
+
+    /// Returns the path of the new file.
+    static func createSnapshot(_ settings: NodeosSettings) throws(CommandError) -> String {
+        guard let url = settings.producerHTTP ?? settings.http else { throw .usage("there is no nodeos.http") }
+        do {
+            return try send(.createSnapshot, to: url, within: nil)
+        } catch {
+            throw .unreachable("the nodeos at \(url) has made no snapshot: \(error)")
         }
     }
 
@@ -113,10 +133,15 @@ public struct RunningNodeos: Hashable, Sendable {
         }
     }
 
-    private static func send<Answer>(_ call: NodeosCall<Answer>, to url: ServiceURL) throws -> Answer {
+    /// - Parameter limit: nil for the call's own.
+    private static func send<Answer>(
+        _ call: NodeosCall<Answer>, to url: ServiceURL, within limit: TimeAmount? = timeout
+    )
+        throws -> Answer
+    {
         let http = HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next())
         defer { _ = http.close() }
-        return try NodeosClient(url: url, http: http).send(call.within(timeout)).wait()
+        return try NodeosClient(url: url, http: http).send(limit.map(call.within) ?? call).wait()
     }
 }
 

@@ -113,4 +113,8 @@ extension CommandError {
     static func refused(_ reason: String) -> Self {
         Self("nothing was changed: \(reason)", name: "refused", exitCode: OutcomeKind.refused.exitCode)
     }
+
+    static func halfway(_ text: String) -> Self {
+        Self(text, name: OutcomeKind.halfway.rawValue, exitCode: OutcomeKind.halfway.exitCode)
+    }
 }

@@ -19,33 +19,12 @@ struct MachineFiles {
 
     init(group path: String, selfID: Int?, nodeos nodeosPath: String?) throws(CommandError) {
         group = InputFile(name: path, text: String(decoding: contents(ofFile: path) ?? [], as: UTF8.self))
-        let result = ConfigurationLoader.load(
-            file: path, overrides: .init(selfID: selfID), environment: [:], purpose: .tool)
-        guard let configuration = result.configuration, let folder = group.path?.parentFolder else {
-            throw .badConfiguration(
-                result.hasErrors ? "\(path) cannot be used" : "\(path) does not say which peer this is; give --self",
-                findings: result.diagnostics)
-        }
-        guard let signer = configuration.nodeos.signer else {
+        let peer = try PeerFiles(group: path, selfID: selfID, nodeos: nodeosPath)
+        guard let signer = peer.configuration.nodeos.signer else {
             throw .usage("\(path) has no nodeos.signer; only a machine with a nodeos has signing keys")
         }
-        (self.configuration, self.signer, self.folder) = (configuration, signer, folder)
-        let known = try ServiceRecord.read(in: folder)?.nodeos ?? NodeosService()
-        let file = nodeosPath ?? known.configFile ?? ""
-        service = file == known.configFile ? known : nil
-        let remedy = "give --nodeos-config the file that this peer's nodeos reads"
-        guard access(file, R_OK) == 0 else { throw .badConfiguration("cannot read \(file): \(errorText()); \(remedy)") }
-        nodeos = try InputFile(reading: file)
-        guard let url = ProviderLines(nodeos.text).url(ofGate: signer.listen) else {
-            throw .badConfiguration(
-                "\(file) has no signature-provider with this peer's gate, \(signer.listen); \(remedy)")
-        }
-        guard try NodeosProcess.all(reading: file).isEmpty else { return }
-        let other = NodeosProcess.all.first { process in
-            let text = process.configFile.flatMap { try? NodeosConfigFile.text(of: $0) }
-            return text.flatMap { ProviderLines($0).url(ofGate: signer.listen) } == url
-        }
-        if let other { throw .badConfiguration("nodeos, process \(other.id), does not read \(file); \(remedy)") }
+        (configuration, self.signer, folder) = (peer.configuration, signer, peer.folder)
+        (nodeos, service) = (peer.nodeos, peer.service)
     }
 
     var providers: ProviderLines { ProviderLines(nodeos.text) }

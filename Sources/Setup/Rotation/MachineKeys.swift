@@ -53,7 +53,7 @@ public struct MachineKeys {
     // MARK: - Adding
 
     public func add(_ key: AddedKey) throws(CommandError) -> KeyReport {
-        let lock = try lock()
+        let lock = try PeerFiles.lock(files.folder)
         defer { close(lock) }
         let (group, nodeos) = (try files.groupFile(after: .add(key)), files.nodeosFile(after: .add(key)))
         let earlier = contents(ofFile: pendingFile).flatMap { try? JSONDecoder().decode(Pending.self, from: Data($0)) }
@@ -83,7 +83,7 @@ public struct MachineKeys {
                 try wait(options.wait) { $0.fault ?? ($0.hasSigned ? nil : "the key has made no test signature yet") }
                 if pending.endsMaintenance { try peer.setMaintenance(false) }
             } catch {
-                throw Self.halfway("\(error). Until you repeat this command, \(name) may stay in maintenance")
+                throw .halfway("\(error). Until you repeat this command, \(name) may stay in maintenance")
             }
             unlink(pendingFile)
         }
@@ -138,14 +138,13 @@ public struct MachineKeys {
         if let former = pending.formerNodeID, let running, running != former { return }
         try NewFile.update(
             pendingFile, recordJSON(Pending(endsMaintenance: pending.endsMaintenance, formerNodeID: running)))
-        try peer.run(commands)
+        try peer.restartNodeos(with: commands)
         let isTrusted = options.isForced && !hasP2PGate && running == nil
         try wait(options.wait) {
             guard isTrusted || $0.nodeID != nil && $0.nodeID != running else {
                 return "no restarted nodeos " + (hasP2PGate ? "has linked to \(name)" : "reads \(files.nodeos.name)")
             }
-            // The peer's status may still be that of the former process.
-            return (try? peer.chain(about: files.providers.producers)) == nil ? "nodeos does not answer yet" : nil
+            return nil
         }
     }
 
@@ -153,7 +152,7 @@ public struct MachineKeys {
 
     /// nodeos needs no restart, because it asks only for the keys that the chain names.
     public func prune(keeping texts: [String]) throws(CommandError) -> KeyReport {
-        let lock = try lock()
+        let lock = try PeerFiles.lock(files.folder)
         defer { close(lock) }
         let change = KeyChange.keep(try KeyChange.publicKeys(texts))
         let kept = try files.keys(after: change).map(\.publicKey)
@@ -176,7 +175,7 @@ public struct MachineKeys {
             }
             if !removed.isEmpty { try reload { Set($0) == Set(kept) } }
         } catch {
-            throw Self.halfway("\(error). Correct that, and repeat this command")
+            throw .halfway("\(error). Correct that, and repeat this command")
         }
         // This has taken back an unfinished addition.
         if !removed.isEmpty { unlink(pendingFile) }
@@ -186,18 +185,6 @@ public struct MachineKeys {
     }
 
     // MARK: - Steps of both
-
-    private func lock() throws(CommandError) -> Int32 {
-        let descriptor = access(files.folder, W_OK) == 0 ? open(files.folder, O_RDONLY | O_CLOEXEC) : -1
-        guard descriptor >= 0 else {
-            throw .cannotWrite("cannot write \(files.folder): \(errorText()); run this as root")
-        }
-        guard lockFile(descriptor) else {
-            close(descriptor)
-            throw .refused("another prodha key runs on this machine; wait for its end")
-        }
-        return descriptor
-    }
 
     private func reload(until isDone: ([PublicKey]) -> Bool) throws(CommandError) {
         let file = "\(files.folder)/\(files.configuration.file.lastPathPart)"
@@ -219,17 +206,13 @@ public struct MachineKeys {
                 let facts = try peer.facts()
                 guard let text = obstacle(facts) else { return }
                 if isPending(facts) { deadline = min(.now + limit, latest) }
-                throw Self.halfway(text)
+                throw .halfway(text)
             } catch {
                 guard ContinuousClock.now < deadline else { throw error }
                 progress("waiting: \(error)")
             }
             Pause.until(.now + Self.interval)
         }
-    }
-
-    private static func halfway(_ text: String) -> CommandError {
-        CommandError(text, name: OutcomeKind.halfway.rawValue, exitCode: OutcomeKind.halfway.exitCode)
     }
 
     private static func lines(about edits: [InputFile]) -> [String] { edits.map { "updated \($0.name)" } }
@@ -243,8 +226,8 @@ extension MachineKeys {
     ) throws(CommandError) {
         let files = try MachineFiles(group: file, selfID: options.selfID, nodeos: options.nodeosConfig)
         let peer = RunningOwnPeer(
-            id: files.configuration.selfID, nodeosURL: files.configuration.nodeos.http?.description ?? "",
-            nodeosFile: files.nodeos.name, inspector: inspector, who: who, progress: progress)
+            id: files.configuration.selfID, settings: files.configuration.nodeos,
+            nodeosFile: files.nodeos.name, wait: options.wait, inspector: inspector, who: who, progress: progress)
         self.init(files: files, peer: peer, options: options, progress: progress)
     }
 }

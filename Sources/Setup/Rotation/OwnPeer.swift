@@ -2,6 +2,7 @@
 
 import API
 import Checks
+import Configuration
 import Keys
 import Operations
 import Vocabulary
@@ -33,12 +34,15 @@ protocol OwnPeer {
     func chain(about producers: [String]) throws(CommandError) -> RunningNodeos
     func setMaintenance(_ isOn: Bool) throws(CommandError)
     func run(_ commands: [ShellCommand]) throws(CommandError)
+    /// Returns when a new nodeos answers behind the gates.
+    func restartNodeos(with commands: [ShellCommand]) throws(CommandError)
 }
 
 struct RunningOwnPeer: OwnPeer {
     let id: Int
-    let nodeosURL: String
+    let settings: NodeosSettings
     let nodeosFile: String
+    let wait: Duration
     let inspector: Inspector
     let who: String
     let progress: @Sendable (String) -> Void
@@ -80,7 +84,7 @@ struct RunningOwnPeer: OwnPeer {
     }
 
     func chain(about producers: [String]) throws(CommandError) -> RunningNodeos {
-        try RunningNodeos.ask(at: nodeosURL, about: producers)
+        try RunningNodeos.ask(at: settings.http?.description ?? "", about: producers)
     }
 
     func setMaintenance(_ isOn: Bool) throws(CommandError) {
@@ -97,5 +101,10 @@ struct RunningOwnPeer: OwnPeer {
     func run(_ commands: [ShellCommand]) throws(CommandError) {
         progress("")
         try MachineShell.run(commands)
+    }
+
+    func restartNodeos(with commands: [ShellCommand]) throws(CommandError) {
+        progress("")
+        try NodeosRestart(configFile: nodeosFile, settings: settings, isGuarded: true, wait: wait).run(commands)
     }
 }

@@ -17,6 +17,7 @@ struct NodeosCommandLine: Sendable {
     private(set) var moved: [Option] = []
     /// The options that stay on the command line, in any of its forms.
     private(set) var staying: [Option] = []
+    var options: [Option] { moved + staying }
     /// The names of the options that are not the same in all forms.
     private var varying: Set<String> = []
     /// The names of the options that all forms have.
@@ -34,7 +35,7 @@ struct NodeosCommandLine: Sendable {
         "hard-replay-blockchain",
         "replay-blockchain",
     ]
-    private static let ownNames = ownFlags.union([
+    static let ownNames = ownFlags.union([
         "config", "config-dir", "data-dir", "genesis-json", "genesis-timestamp", "logconf", "snapshot",
         "terminate-at-block", "truncate-at-block",
     ])
@@ -56,7 +57,7 @@ struct NodeosCommandLine: Sendable {
     /// - Parameter forms: the arguments, once for each way in which the script may start nodeos.
     init(forms: [[ScriptWord]]) throws(SetupNote) {
         var all: [[Option]] = []
-        for words in forms { all.append(try options(in: words)) }
+        for words in forms { all.append(try read(words)) }
         for (name, options) in Array(all.joined()).grouped(by: \.name) {
             let values = Set(all.map { $0.filter { $0.name == name }.map(\.value) })
             if values.count > 1 { varying.insert(name) }
@@ -82,7 +83,7 @@ struct NodeosCommandLine: Sendable {
         }
     }
 
-    private mutating func options(in words: [ScriptWord]) throws(SetupNote) -> [Option] {
+    private mutating func read(_ words: [ScriptWord]) throws(SetupNote) -> [Option] {
         var (rest, options) = (words[...], [Option]())
         while let word = rest.popFirst() {
             if word.isScriptArgument { passedArguments = word.place }

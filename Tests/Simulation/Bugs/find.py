@@ -35,7 +35,7 @@ QUICK_SECONDS = 0.2
 # Layers that the tests of other layers cover, too.
 TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Gate", "Node", "ProducerHA"], "Slots": ["Node"],
              "RegionRules": ["ProducerHA"], "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks"],
-             "Vocabulary": ["Operations", "Failover"]}
+             "Vocabulary": ["Operations", "Failover"], "ChainFiles": ["Setup"]}
 # Those that need a real nodeos.
 NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.

@@ -32,7 +32,7 @@ struct InstallTests {
     private func place(of file: String) throws -> String {
         let name = file.split(separator: "/").last.map(String.init) ?? file
         switch file {
-        case "Config/prodha@.service": return "usr/lib/systemd/system/\(name)"
+        case _ where file.hasSuffix(".service") || file.hasSuffix(".timer"): return "usr/lib/systemd/system/\(name)"
         case "Config/prodha.sysusers": return "usr/lib/sysusers.d/prodha.conf"
         case "Config/prodha.tmpfiles": return "usr/lib/tmpfiles.d/prodha.conf"
         case "LICENSE", "README.md": return "usr/share/doc/prodha/\(name)"

@@ -107,6 +107,11 @@ import Testing
         try scratch.write("systemctl", "#!/bin/sh\n\(script)\n")
         var (start, invocation) = (try MachineStart("\(scratch.path)/f/east-2.tar"), Invocation.current)
         (start.root, invocation.environment) = (scratch.path, ["PATH": "\(scratch.path):/usr/bin:/bin"])
+        let log = "\(scratch.path)/systemctl.log"
+        start.restart = NodeosRestart(wait: .zero) {
+            let restarts = String(decoding: contents(ofFile: log) ?? [], as: UTF8.self).count(where: \.isNewline)
+            return .init(processes: [restarts < 2 ? 1 : 2], answers: true)
+        }
         let changes = try Invocation.$current.withValue(invocation) {
             let failed = try? start.run().isChanged
             try scratch.write("systemctl.works", "")

@@ -85,6 +85,8 @@ private final class Machine: OwnPeer {
         }
     }
 
+    func restartNodeos(with commands: [ShellCommand]) throws(CommandError) { try run(commands) }
+
     private func keys(isForced: Bool = false) throws -> MachineKeys {
         var options = MachineKeys.Options()
         (options.wait, options.isForced) = (.zero, isForced)

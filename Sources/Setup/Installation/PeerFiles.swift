@@ -1,0 +1,65 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import FoundationEssentials
+import Operations
+import POSIX
+import Vocabulary
+
+/// The configuration of this machine's peer, and what its folder says about nodeos.
+struct PeerFiles {
+    let configuration: Configuration
+    let folder: String
+    /// The `config.ini` of nodeos.
+    let nodeos: InputFile
+    /// Nil if the operator has named another nodeos than the recorded or usual one.
+    let service: NodeosService?
+
+    init(group path: String, selfID: Int?, nodeos nodeosPath: String?) throws(CommandError) {
+        (configuration, folder) = try Self.load(path, selfID: selfID)
+        let known = try ServiceRecord.read(in: folder)?.nodeos ?? NodeosService()
+        let file = nodeosPath ?? known.configFile ?? ""
+        service = file == known.configFile ? known : nil
+        let remedy = "give --nodeos-config the file that this peer's nodeos reads"
+        guard access(file, R_OK) == 0 else { throw .badConfiguration("cannot read \(file): \(errorText()); \(remedy)") }
+        nodeos = try InputFile(reading: file)
+        guard let signer = configuration.nodeos.signer else { return }
+        guard let url = ProviderLines(nodeos.text).url(ofGate: signer.listen) else {
+            throw .badConfiguration(
+                "\(file) has no signature-provider with this peer's gate, \(signer.listen); \(remedy)")
+        }
+        guard try NodeosProcess.all(reading: file).isEmpty else { return }
+        let other = NodeosProcess.all.first { process in
+            let text = process.configFile.flatMap { try? NodeosConfigFile.text(of: $0) }
+            return text.flatMap { ProviderLines($0).url(ofGate: signer.listen) } == url
+        }
+        if let other { throw .badConfiguration("nodeos, process \(other.id), does not read \(file); \(remedy)") }
+    }
+
+    /// Fails on a machine without a nodeos.
+    static func load(_ path: String, selfID: Int?) throws(CommandError) -> (Configuration, folder: String) {
+        let result = ConfigurationLoader.load(
+            file: path, overrides: .init(selfID: selfID), environment: [:], purpose: .tool)
+        guard let configuration = result.configuration, let folder = InputFile(name: path, text: "").path?.parentFolder
+        else {
+            throw .badConfiguration(
+                result.hasErrors ? "\(path) cannot be used" : "\(path) does not say which peer this is; give --self",
+                findings: result.diagnostics)
+        }
+        guard configuration.nodeos.http != nil else {
+            throw .usage("\(path) has no nodeos.http; run this on a machine that has a nodeos")
+        }
+        return (configuration, folder)
+    }
+
+    /// Keeps two commands from restarting one nodeos. The caller closes the descriptor.
+    static func lock(_ folder: String) throws(CommandError) -> Int32 {
+        let descriptor = access(folder, W_OK) == 0 ? open(folder, O_RDONLY | O_CLOEXEC) : -1
+        guard descriptor >= 0 else { throw .cannotWrite("cannot write \(folder): \(errorText()); run this as root") }
+        guard lockFile(descriptor) else {
+            close(descriptor)
+            throw .refused("another prodha key or prodha reinit runs on this machine; wait for its end")
+        }
+        return descriptor
+    }
+}

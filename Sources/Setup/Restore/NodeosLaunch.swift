@@ -1,0 +1,96 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import FoundationEssentials
+import Operations
+import POSIX
+import Vocabulary
+
+/// How the operator's nodeos is run: enough to find its data, and to run it once with a snapshot.
+struct NodeosLaunch: Hashable, Codable {
+    struct Option: Hashable, Codable {
+        var name: String
+        var value: String
+    }
+
+    var program: String
+    var configFolder: String
+    var dataFolder: String
+    var account: Account
+    /// Those of the command line that `SnapshotLoader` passes on. None of them has a key.
+    var options: [Option]
+
+    private static let remedy = "give --nodeos-command the program and its arguments, as `ps -o args=` shows them"
+
+    /// Asks the running nodeos, or else reads its unit or script as they are now.
+    /// - Parameters:
+    ///   - command: the operator's word, which comes first.
+    ///   - earlier: what an interrupted run has found, before it stopped nodeos.
+    static func find(_ files: PeerFiles, command: String?, earlier: Self?) throws(CommandError) -> Self {
+        let process = try NodeosProcess.all(reading: files.nodeos.name).first { !$0.hasOwnRoot }
+        let user = process.flatMap { Account(owning: "/proc/\($0.id)") }
+        if let command {
+            let script = StartScript(InputFile(name: "--nodeos-command", text: command))
+            return try Self(script, files, account: user ?? earlier?.account)
+        }
+        if let process, let program = process.program, let line = process.commandLine {
+            return try Self(program: program, line, from: process.workingFolder, files, account: user)
+        }
+        if let earlier { return earlier }
+        guard let file = files.service?.definition else {
+            throw .usage("nodeos does not run, and no unit or script shows how it is started; \(remedy)")
+        }
+        return try Self(StartScript(file, at: file.path, read: file.neighbour), files, account: nil)
+    }
+
+    init(_ script: StartScript, _ files: PeerFiles, account: Account?) throws(CommandError) {
+        let calls = script.commands.filter { $0.nodeos != nil }
+        guard let call = calls.first, let (launcher, arguments) = call.nodeos, !launcher.isInContainer,
+            let program = call.words.dropLast(arguments.count).compactMap(\.known).last(where: ScriptCommand.isNodeos)
+        else { throw .usage("the program of nodeos is not known, or is in a container; \(Self.remedy)") }
+        let forms = calls.compactMap { $0.nodeos?.arguments }
+        // A variable such as $ARGS has options for one start. It cannot repeat the data directory, if that is written out.
+        let plain = forms.map { words in
+            zip([""] + words.map(\.text), words).filter { $1.isKnown || $0.hasPrefix("-") && !$0.contains("=") }.map(
+                \.1)
+        }
+        let fallback = (try? NodeosCommandLine(forms: plain)).flatMap { $0.value(of: "data-dir") == nil ? nil : $0 }
+        guard let line = (try? NodeosCommandLine(forms: forms)) ?? fallback else {
+            throw .usage("the arguments of nodeos are not known; \(Self.remedy)")
+        }
+        let user =
+            launcher.user?.known ?? script.unit?.user ?? (files.service?.isAssumed == false ? files.service?.user : nil)
+        try self.init(
+            program: program, line, from: call.folder, files, account: account ?? user.flatMap(Account.init(named:)))
+    }
+
+    private init(
+        program: String, _ line: NodeosCommandLine, from folder: String?, _ files: PeerFiles, account: Account?
+    )
+        throws(CommandError)
+    {
+        let usual = account?.home.map { "\($0)/.local/share/eosio/nodeos" }
+        let passed = line.options.filter { SnapshotLoader.passes($0.name, $0.value) }
+        guard let program = program.contains("/") ? program.resolved(in: folder) : program,
+            let data = line.value(of: "data-dir", missing: usual.map { "\($0)/data" })?.resolved(in: folder),
+            let config = line.value(of: "config-dir", missing: usual.map { "\($0)/config" })?.resolved(in: folder),
+            passed.allSatisfy(\.isKnown),
+            let account = account ?? Account(owning: data) ?? Account(owning: files.nodeos.name)
+        else { throw .usage("the folders of nodeos are not known; \(Self.remedy)") }
+        // Otherwise these may be the data of another chain.
+        let file = line.value(of: "config", missing: "config.ini")?.resolved(in: config)
+        guard let file, NodeosProcess.identity(of: file) == NodeosProcess.identity(of: files.nodeos.name) else {
+            throw .usage("the command that starts nodeos does not name \(files.nodeos.name); \(Self.remedy)")
+        }
+        (self.program, configFolder, dataFolder, self.account) = (program, config, data, account)
+        options = passed.map { Option(name: $0.name, value: $0.value) }.uniqued()
+    }
+
+    /// All options of nodeos. As there, the command line overrides the file, and adds to its lists.
+    func settings(with file: InputFile) -> [Option] {
+        let written = NodeosConfigFile.options(in: file.text).entries.map { Option(name: $0.name, value: $0.value) }
+        return written.filter { entry in
+            NodeosOptions.known[entry.name]?.isList == true || !options.contains { $0.name == entry.name }
+        } + options
+    }
+}

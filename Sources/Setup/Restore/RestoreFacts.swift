@@ -1,0 +1,93 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import ChainFiles
+import Operations
+
+/// Everything from which `RestorePlan` is decided.
+struct RestoreFacts {
+    enum Nodeos: Equatable {
+        case producing
+        case healthy
+        /// It runs, with this finding.
+        case faulty(String)
+        case ended(StateDatabase)
+    }
+
+    struct Blocks {
+        var first: UInt32
+        var last: BlockID
+        var isPruned = false
+        var id: (UInt32) -> BlockID?
+    }
+
+    /// A block log, or one log of the state history.
+    enum Log {
+        case empty
+        case damaged(String)
+        case blocks(Blocks)
+    }
+
+    struct Peer: Hashable {
+        var target: PeerTarget
+        /// With its region, if there are several.
+        var name: String
+        /// 0 for this machine's, 1 in its region, 2 in another.
+        var distance: Int
+    }
+
+    /// A snapshot that exists.
+    struct Offer: Hashable {
+        enum Place: Hashable {
+            case peer(Peer)
+            case file(String)
+        }
+
+        var place: Place
+        var block: BlockID
+        var time: UTCInstant
+        var bytes: UInt64
+        var format: UInt32
+        /// Nil for a file without a record.
+        var sha256: String?
+        /// Its block was irreversible on a chain with other producers, which no switch of regions can undo.
+        var isFinal = false
+    }
+
+    /// A peer whose healthy nodeos could make a snapshot.
+    struct Maker: Hashable {
+        var peer: Peer
+        /// It leads the active region.
+        var isProducer = false
+        /// What else the group would lose while that nodeos is busy.
+        var risk: String?
+    }
+
+    /// What a peer or another nodeos says about one height.
+    struct Testimony {
+        var id: BlockID
+        /// Otherwise from a peer's log, which is trimmed after some hours.
+        var isFromNodeos: Bool
+        /// It comes from the region that has continued the chain, or from a nodeos that the operator has named.
+        var isAuthority = true
+    }
+
+    var nodeos: Nodeos
+    /// What the group would lose without this nodeos.
+    var risk: String?
+    /// The region is standby, nobody produces, and this running nodeos has later blocks than any other.
+    var hasLastBlocks = false
+    var isAmongOthers = false
+    /// The highest block that the continued chain is known to have.
+    var chainHeight: UInt32 = 0
+    /// Nil if this nodeos reads every format.
+    var newestFormat: UInt32?
+    var blockLog = Log.empty
+    var history: [Log] = []
+    var offers: [Offer] = []
+    var makers: [Maker] = []
+    var now: UTCInstant
+    /// This machine's nodeos is never asked.
+    var testimonies: (UInt32) -> [Testimony]
+}

@@ -1,0 +1,141 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import API
+import Antelope
+import ChainFiles
+import Operations
+import Vocabulary
+
+/// Finds, orders and copies snapshots for `prodha reinit`. It changes nothing of nodeos.
+struct SnapshotSupply {
+    /// A little more than the peer waits for its nodeos.
+    private static let longestCreation = Duration.seconds(3 * 3600 / 2)
+    private static let interval = Duration.milliseconds(500)
+    /// In a row, while a peer makes a snapshot.
+    private static let mostFailedPolls = 20
+
+    let inspector: Inspector
+    let who: String
+    let progress: (String) -> Void
+
+    struct Stock {
+        var chain: Checksum256
+        var offers: [RestoreFacts.Offer]
+        var makers: [RestoreFacts.Maker]
+    }
+
+    /// - Parameters:
+    ///   - origin: the peer or the file that the operator has named.
+    ///   - outside: a nodeos that the operator trusts.
+    func stock(_ sight: GroupSight, from origin: String?, isAmongOthers: Bool, outside: ServiceURL?)
+        throws(CommandError) -> Stock
+    {
+        let own = try inspector.snapshots(of: sight.own.peer.target)
+        // A peer of version 0.3.0 has no snapshots.
+        let lists = sight.members.compactMap { member in
+            (member.peer.distance == 0 ? own : try? inspector.snapshots(of: member.peer.target)).map { (member, $0) }
+        }
+        let named =
+            [own.chainID] + lists.map(\.1.chainID)
+            + sight.members.filter { $0.peer.distance > 0 && $0.nodeosFault == nil }.map(\.status.nodeos?.chainID)
+        let ofOutside = try outside.map { url throws(CommandError) in try RunningNodeos.info(at: url).chainID }
+        guard let chain = named.compactMap({ $0.flatMap { Checksum256(hex: $0) } }).first ?? ofOutside else {
+            throw .refused("no peer knows the chain yet; give --nodeos-url a node of it")
+        }
+        guard ofOutside ?? chain == chain else { throw .usage("the node of --nodeos-url is on another chain") }
+        var sources = lists
+        if let origin {
+            if let file = try? OpenFile(reading: origin) {
+                return Stock(chain: chain, offers: [try Self.offer(of: file, chain: chain)], makers: [])
+            }
+            sources = lists.filter { $0.0.peer == sight.member(named: origin)?.peer }
+            guard !sources.isEmpty else {
+                throw .usage("--from \(origin) is neither a file that can be read, nor a peer that serves snapshots")
+            }
+        }
+        let offers = sources.flatMap { member, list in
+            // With nodeos.producers the group may still be the only producer, and have given up blocks in a forced switch.
+            let isFinal = isAmongOthers && member.region.superseded == nil && member.status.production.keptLosses == nil
+            return list.snapshots.filter { $0.chainID == chain.description }.compactMap {
+                Self.offer(of: $0, at: member.peer, isFinal: isFinal)
+            }
+        }
+        return Stock(
+            chain: chain, offers: offers, makers: sources.filter { $0.0.peer.distance > 0 }.compactMap(\.0.maker))
+    }
+
+    private static func offer(of kept: KeptSnapshot, at peer: RestoreFacts.Peer, isFinal: Bool) -> RestoreFacts.Offer? {
+        BlockID(hex: kept.blockID).map {
+            .init(
+                place: .peer(peer), block: $0, time: kept.blockTime, bytes: kept.bytes, format: kept.format,
+                sha256: kept.sha256, isFinal: isFinal)
+        }
+    }
+
+    private static func offer(of file: OpenFile, chain: Checksum256) throws(CommandError) -> RestoreFacts.Offer {
+        let content: SnapshotFile
+        do { content = try SnapshotFile(file) } catch { throw .refused("\(error)") }
+        guard content.isOf(chain: chain) else { throw .refused("\(file.path) is a snapshot of another chain") }
+        return .init(
+            place: .file(file.path), block: content.block, time: content.blockTime, bytes: file.size,
+            format: content.format, sha256: SnapshotStore.record(of: file.path)?.sha256)
+    }
+
+    /// Has a peer make one. `note` is about the file that its nodeos has written.
+    func order(from maker: RestoreFacts.Maker) throws(CommandError) -> (offer: RestoreFacts.Offer, note: String?) {
+        let peer = maker.peer
+        var list = try inspector.call(
+            Endpoints.createSnapshot, SnapshotRequest(allowLeader: maker.isProducer), at: peer.target, who: who)
+        let deadline = ContinuousClock.now + Self.longestCreation
+        var failures = 0
+        while list.creation?.running == true, ContinuousClock.now < deadline {
+            progress("the nodeos of \(peer.name) writes a snapshot, and waits until its block is irreversible")
+            Pause.until(.now + Self.interval)
+            do {
+                (list, failures) = (try inspector.snapshots(of: peer.target), 0)
+            } catch {
+                failures += 1
+                if failures == Self.mostFailedPolls { throw error }
+            }
+        }
+        guard let kept = list.snapshots.first(where: { $0.blockID == list.creation?.blockID }),
+            let offer = Self.offer(of: kept, at: peer, isFinal: false)
+        else {
+            throw .refused(
+                "\(peer.name) has made no snapshot: \(list.creation?.problem ?? "it has restarted, or takes too long")")
+        }
+        let note = list.creation?.leftOver.map {
+            "\(peer.name) keeps a copy, so on its machine you can: \(shell("rm \($0)"))"
+        }
+        return (offer, note)
+    }
+
+    /// Fails unless the copy has the checksum, the chain and the block that were offered.
+    func copy(_ offer: RestoreFacts.Offer, of chain: Checksum256, to file: OpenFile) throws(CommandError) {
+        var writer = SnapshotWriter(to: file)
+        func show(_ bytes: UInt64) { progress("copying \(progressBar(bytes, of: offer.bytes))") }
+        do {
+            switch offer.place {
+            case .file(let path): try writer.append(contentsOf: OpenFile(reading: path), progress: show)
+            case .peer(let peer):
+                try inspector.fetch(offer.block, bytes: offer.bytes, from: peer.target) { part throws(CommandError) in
+                    do { try writer.append(part) } catch { throw .cannotWrite("\(error)") }
+                    show(writer.bytes)
+                }
+            }
+            try Self.verify(OpenFile(reading: file.path), checksum: writer.finish(), is: offer, of: chain)
+        } catch {
+            throw error as? CommandError ?? .refused("\(error)")
+        }
+    }
+
+    static func verify(_ file: OpenFile, checksum: String, is offer: RestoreFacts.Offer, of chain: Checksum256) throws {
+        guard offer.sha256 ?? checksum == checksum else {
+            throw CommandError.refused("\(offer.text) is damaged: its checksum is not the recorded one")
+        }
+        let content = try SnapshotFile(file)
+        guard content.block == offer.block, content.isOf(chain: chain) else {
+            throw CommandError.refused("\(offer.text) has another block or chain than its record says")
+        }
+    }
+}

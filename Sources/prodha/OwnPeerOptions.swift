@@ -1,0 +1,43 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ArgumentParser
+import Configuration
+import Operations
+
+/// The options of a command that works on this machine's peer, and that a systemd unit may run.
+struct OwnPeerOptions: ParsableArguments {
+    @Option(
+        name: .customLong("self"),
+        help: ArgumentHelp(
+            "This machine's peer, if its file does not say; or the name of a group in /etc/prodha.", valueName: "id"))
+    var instance: String?
+
+    @OptionGroup var target: TargetOptions
+
+    /// The same options, with the file of the group that `--self` names.
+    func targetOfGroup() throws -> TargetOptions {
+        guard let name = instance, Int(name) == nil else { return target }
+        var named = target
+        named.config = try groupFile(named: name, unless: target.config)
+        return named
+    }
+
+    func resolved() throws -> (file: String, id: Int?, inspector: Inspector) {
+        let target = try targetOfGroup()
+        let source = try target.source()
+        guard let file = source.file else {
+            throw ValidationError("this changes the files of this machine, so give --config")
+        }
+        return (file, instance.flatMap { Int($0) }, try target.inspector(for: source))
+    }
+}
+
+/// The file of the group that an instance of a systemd unit is named after.
+/// - Parameter config: the value of `--config`, which excludes a name.
+func groupFile(named name: String, unless config: String?) throws -> String {
+    let folder = UsualFile.groupFolder(name)
+    guard config == nil, UsualFile.isGroupName(name), let file = try? UsualFile.find(in: folder) else {
+        throw ValidationError("--self \(name) is neither a peer's id nor, without --config, a group in \(folder)")
+    }
+    return file
+}

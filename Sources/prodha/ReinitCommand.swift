@@ -1,0 +1,135 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ArgumentParser
+import Operations
+import Setup
+
+struct ReinitCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "reinit",
+        abstract: "Restore this machine's dirty, diverged or empty nodeos from a snapshot.",
+        discussion: """
+            Run it as root, while the machine's peer runs. It copies a snapshot from a peer of any region, and verifies \
+            it against the chain. Then it stops nodeos, loads the snapshot, starts nodeos with its own unit or script, \
+            and waits until it has caught up. It shows its plan and asks first.
+
+            It deletes nothing: what it replaces is moved aside, a block log that fits stays, and safety.dat is not \
+            touched. After an interruption, repeat it.
+
+            Examples:
+              prodha reinit --dry-run
+              prodha reinit --from west/2 --yes
+              prodha reinit --from snapshot.bin --nodeos-url http://10.0.0.9:8888
+
+            Exit codes: 0 restored, nothing to do, or shown with --dry-run; 1 the start script is missing; 3 refused, \
+            nothing was changed; 6 begun and not finished, repeat the command; 64 usage; 69 a peer does not answer; 74 a \
+            file cannot be written; 77 the peers refuse the token; 78 a file cannot be used.
+            """)
+
+    @Option(
+        help: ArgumentHelp(
+            "A peer, as ID, REGION/ID or host, or a snapshot file. Default: a kept snapshot, else a new one from a follower or a standby.",
+            valueName: "peer|file"), completion: .file())
+    var from: String?
+
+    @Flag(help: "Show the plan, and change nothing.")
+    var dryRun = false
+
+    @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
+    var yes = false
+
+    @Flag(help: "Let the leader's nodeos make the snapshot if no other can. It makes no blocks meanwhile.")
+    var allowLeader = false
+
+    @Flag(help: "Move the block log aside even if it fits, or if no other nodeos has its oldest blocks.")
+    var replaceBlockLog = false
+
+    @Flag(help: "Restore a healthy nodeos, too.")
+    var force = false
+
+    @Flag(
+        help:
+            "For the systemd timer: restore only a nodeos that has ended with a dirty database, once, and send an event."
+    )
+    var ifDirty = false
+
+    @Option(help: ArgumentHelp("A node that you trust, to verify blocks that no peer has.", valueName: "url"))
+    var nodeosUrl: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The file that nodeos reads. Default: the one that setup has found, or /etc/nodeos/config.ini.",
+            valueName: "file"), completion: .file(extensions: ["ini"]))
+    var nodeosConfig: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The program of nodeos with its arguments. Default: those of the running nodeos, or of its unit or script.",
+            valueName: "command"))
+    var nodeosCommand: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The shell command that stops nodeos. Default: systemctl stop for a unit, else SIGTERM.",
+            valueName: "command"))
+    var stop: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The shell command that starts nodeos again. Default: the one that setup has found, or systemctl restart nodeos.",
+            valueName: "command"))
+    var restart: String?
+
+    @Option(
+        help: ArgumentHelp("How long nodeos may take to answer, or make no progress, up to 300s.", valueName: "time"))
+    var wait = Timeout(Reinit.Options().wait)
+
+    @OptionGroup var own: OwnPeerOptions
+
+    var target: TargetOptions { own.target }
+
+    func validate() throws {
+        if ifDirty, dryRun || force { throw ValidationError("--if-dirty excludes --dry-run and --force") }
+    }
+
+    func execute() throws {
+        var options = Reinit.Options()
+        (options.from, options.nodeosURL, options.wait) = (from, nodeosUrl, wait.duration)
+        (options.nodeosConfig, options.nodeosCommand) = (nodeosConfig, nodeosCommand)
+        (options.stop, options.restart, options.isForced) = (stop, restart, force)
+        (options.allowsLeader, options.replacesBlockLog) = (allowLeader, replaceBlockLog)
+        let peer = try own.resolved()
+        options.selfID = peer.id
+        let line = ProgressLine()
+        defer { line.clear() }
+        let reinit = try Reinit(file: peer.file, options: options, inspector: peer.inspector, who: ActOptions.whoami())
+        {
+            if $0.isEmpty { line.clear() } else { line.show($0) }
+        }
+        let report: ReinitReport? =
+            if ifDirty {
+                try reinit.runIfDirty(show: show)
+            } else if dryRun {
+                try reinit.run(confirm: nil)
+            } else {
+                try reinit.run { plan throws(CommandError) in try confirm(plan) }
+            }
+        guard let report else { return }
+        line.clear()
+        try target.print(target.output.text(table: report.text, document: report.document, tsv: report.text))
+    }
+
+    /// The result is the only document on standard output.
+    private func show(_ plan: [String]) { Invocation.current.sink.writeError(plan.printedLines) }
+
+    private func confirm(_ plan: [String]) throws(CommandError) {
+        if target.output != .json || !yes && Invocation.current.ask != nil { show(plan) }
+        guard !yes else { return }
+        let question = ActQuestion(text: "Restore this nodeos?")
+        guard question.isConfirmed(by: Invocation.current.ask?(question.prompt)) else {
+            throw CommandError(
+                "nothing was changed; confirm at a terminal, or give --yes", name: "not_confirmed",
+                exitCode: OutcomeKind.refused.exitCode)
+        }
+    }
+}

@@ -1,0 +1,55 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ArgumentParser
+import Operations
+import Setup
+
+struct SnapshotCommand: ClientCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "snapshot",
+        abstract: "Make a snapshot of this machine's nodeos, or list the kept ones.",
+        discussion: """
+            The peer keeps the snapshot in its data directory, and serves it to `prodha reinit` on any machine. Run it as \
+            root. nodeos does nothing else while it writes, so the command refuses on the leader, and wherever the group \
+            would lose blocks or votes. The timer prodha-snapshot@ID.timer runs it every six hours.
+
+            Examples:
+              prodha snapshot --keep 5
+              prodha snapshot --list
+
+            Exit codes: 0 done; 3 refused, nothing was changed; 64 usage; 69 the peer or nodeos does not answer; 74 a file \
+            cannot be written; 77 the peers refuse the token; 78 a file cannot be used.
+            """)
+
+    @Flag(help: "List the snapshots of all peers, and make none.")
+    var list = false
+
+    @Option(help: ArgumentHelp("How many of the newest snapshots this peer keeps.", valueName: "count"))
+    var keep = KeptSnapshots.usualCount
+
+    @Flag(help: "Make it even if that costs blocks or votes.")
+    var force = false
+
+    @OptionGroup var own: OwnPeerOptions
+
+    var target: TargetOptions { own.target }
+
+    func validate() throws {
+        let counts = KeptSnapshots.counts
+        guard counts.contains(keep) else {
+            throw ValidationError("--keep takes \(counts.lowerBound) to \(counts.upperBound)")
+        }
+    }
+
+    func execute() throws {
+        let result = try list ? KeptSnapshots.list(own.targetOfGroup().inspector()) : make()
+        try target.print(target.output.text(table: result.text, document: result.document, tsv: result.tsv))
+    }
+
+    private func make() throws -> KeptSnapshots {
+        let (peer, line) = (try own.resolved(), ProgressLine())
+        defer { line.clear() }
+        return try KeptSnapshots.make(
+            file: peer.file, selfID: peer.id, keeping: keep, isForced: force, peer.inspector, progress: line.show)
+    }
+}

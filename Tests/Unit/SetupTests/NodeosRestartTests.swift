@@ -1,0 +1,55 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import Testing
+
+@testable import Setup
+
+private let old = NodeosRestart.Sighting(processes: [1], answers: true)
+
+private func verdict(
+    _ now: NodeosRestart.Sighting, after command: NodeosRestart.CommandState, before: NodeosRestart.Sighting = old,
+    hasBeenSilent: Bool = false
+) -> NodeosRestart.Verdict {
+    NodeosRestart.verdict(before: before, now: now, hasBeenSilent: hasBeenSilent, command: command)
+}
+
+@Suite struct NodeosRestartTests {
+    @Test(arguments: [NodeosRestart.CommandState.running, .succeeded, .failed])
+    func theExitCodeOfTheScriptDoesNotCount(_ command: NodeosRestart.CommandState) {
+        #expect(verdict(.init(processes: [2], answers: true), after: command) == .restarted)
+        #expect(
+            verdict(.init(processes: [2], answers: true, bypass: "old file"), after: command)
+                == .pastTheGates("old file"))
+        for now in [
+            old, .init(), .init(processes: [2]), .init(processes: [1, 2], answers: true), .init(answers: true),
+        ] {
+            #expect(verdict(now, after: command) != .restarted)
+        }
+    }
+
+    @Test func aScriptThatHasStartedNothingFailsEarly() {
+        #expect(verdict(.init(), after: .succeeded) == .doubtful("no nodeos runs"))
+        #expect(verdict(.init(), after: .running) == .waiting("no nodeos runs"))
+    }
+
+    @Test func aNodeosWhoseProcessIsHiddenIsJudgedByItsAnswers() {
+        let hidden = NodeosRestart.Sighting(answers: true)
+        #expect(verdict(hidden, after: .running, before: hidden) != .restarted)
+        #expect(verdict(hidden, after: .failed, before: hidden) != .restarted)
+        #expect(verdict(hidden, after: .failed, before: hidden, hasBeenSilent: true) == .restarted)
+    }
+
+    @Test func anOldFileOrAPeerOnTheCommandLineIsPastTheGates() throws {
+        let scratch = try Scratch()
+        try SetupFolder(scratch.path).create(Outcome("").setup)
+        let archive = try MachineArchive(reading: "\(scratch.path)/east-1.tar")
+        func bypass(_ text: String?, _ arguments: (name: String, value: String)...) -> String? {
+            NodeosRestart.bypass(
+                of: archive.configuration.nodeos, file: InputFile(name: "f", text: text ?? ""), arguments: arguments)
+        }
+        #expect(bypass(archive.nodeosText, ("data-dir", "/d")) == nil && bypass(producer) != nil)
+        #expect(bypass(archive.nodeosText, ("p2p-peer-address", "relay:9876")) != nil)
+        #expect(bypass(archive.nodeosText, ("signature-provider", "EOS1=KEY:5K")) != nil)
+    }
+}
