@@ -115,7 +115,10 @@ public struct Reinit {
             facts.offers = stock.offers.filter { !failed.contains(.existing($0)) }
             facts.makers = stock.makers.filter { !failed.contains(.new($0)) }
             let decided: RestorePlan?
-            do { decided = try RestorePlan.decide(facts, consent) } catch { throw failure ?? error }
+            do { decided = try RestorePlan.decide(facts, consent) } catch {
+                failure?.description += "; without that source, \(error)"
+                throw failure ?? error
+            }
             guard let plan = decided else {
                 if confirm != nil { unlink(pendingFile) }
                 let line = "nodeos is healthy, so nothing was changed; --force restores it all the same"
