@@ -5,7 +5,7 @@ import API
 // The checks of a region as a whole.
 
 extension Check {
-    public static let ofGroup: [Check] = [oneGroup, oneProcess] + surveyed + chain + redundancy
+    public static let ofGroup: [Check] = [oneGroup, oneProcess] + surveyed + chain + redundancy + [snapshots]
 
     /// Peers that lose their data begin a group of their own if they are a quorum and reach nobody who has it.
     private static let oneGroup = Check(
@@ -63,7 +63,7 @@ extension Check {
             "abandoned_block", .fault, label: "abandoned block",
             promise: "a running nodeos can go on from the committed block",
             remedy:
-                "bring back the peer that made the committed block; only if it is lost, restore this nodeos from a snapshot",
+                "bring back the peer that made the committed block; only if it is lost, on the machine of this nodeos: prodha reinit",
             alert: nil
         ) { $0.withSurvey(\.abandonedBlock) },
         regionsAnswer, regionSwitch,

@@ -35,7 +35,7 @@ extension RegionView {
             "the nodeos of \(names) holds an abandoned block \(block), and leaves it only for block \(UInt64(block) + 1), "
                 + "which no running nodeos can make",
             remedy:
-                "bring back the peer that made the committed block \(block); only if it is lost, restore this nodeos from a snapshot, and keep its old data until the chain continues"
+                "bring back the peer that made the committed block \(block); only if it is lost, on the machine of this nodeos: prodha reinit"
         )
     }
 }

@@ -36,7 +36,7 @@ QUICK_SECONDS = 0.2
 TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Guard", "Gate", "Node", "ProducerHA", "RegionRules"],
              "ProducerHA": ["ProducerHA", "RegionRules", "Leadership"], "RegionRules": ["RegionRules", "ProducerHA"],
              "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks"],
-             "Vocabulary": ["Operations", "Failover"]}
+             "Vocabulary": ["Operations", "Failover"], "ChainFiles": ["Setup"]}
 # Those that need a real nodeos.
 NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.

@@ -29,6 +29,6 @@ import Testing
             group.peers[index].nodeos = .init(http: "http://127.0.0.1:8888", reachable: false, condition: .unreachable)
         }
         let remedy = try #require(findings(group).first { $0.check.name == "nodeos_branch" }).remedy
-        #expect(remedy.contains("restore") == hasOther && remedy.contains("keep its data") != hasOther)
+        #expect(remedy.contains("prodha reinit") == hasOther && remedy.contains("keep its data") != hasOther)
     }
 }
