@@ -25,7 +25,7 @@ enum LastingFault: CaseIterable, Sendable {
 extension ChainPlan {
     /// There is no other fault, and the run ends when blocks come.
     public mutating func drawLastingFaults() {
-        var random = SplitMix64(seed: seed &* 0x9E37_79B9_7F4A_7C15)
+        var random = SplitMix64(seed: seed &* 0xE703_7ED1_A0B4_28DB)
         removeFaults()
         (schedules, group.producers) = ([(Turn(number: 0), schedules[0].producers)], isSole ? .sole : .several)
         if schedules[0].producers.count <= otherProducers.count {
