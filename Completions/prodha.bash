@@ -173,13 +173,13 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    status|doctor|history|log|bundle|console|setup|validate|activate|deactivate|member|key|certificate|transfer|maintenance|pause|resume|snapshot|after-turn|stop-nodeos|reinit|failover|confirm|discard-loss|survive|rejoin|run|reload|demo|bench|help)
+    status|doctor|history|log|find|bundle|console|setup|validate|activate|deactivate|member|key|certificate|transfer|maintenance|pause|resume|snapshot|after-turn|stop-nodeos|reinit|failover|confirm|discard-loss|survive|rejoin|run|reload|demo|bench|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'status doctor history log bundle console setup validate activate deactivate member key certificate transfer maintenance pause resume snapshot after-turn stop-nodeos reinit failover confirm discard-loss survive rejoin run reload demo bench help' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'status doctor history log find bundle console setup validate activate deactivate member key certificate transfer maintenance pause resume snapshot after-turn stop-nodeos reinit failover confirm discard-loss survive rejoin run reload demo bench help' -- "${cur}"))
         ;;
     esac
 }

@@ -336,7 +336,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos down"
           description: "prodha doctor has the finding. Expected: nodeos answers."
-          action: "on its machine, start nodeos, or restart it if it hangs; if it runs, correct nodeos.http in its file, then: systemctl restart prodha@{{ $labels.peer }}. If nodeos does not start, its log says why: for example a full disk or a full state database. After a crash or a power failure its database is dirty; then run: prodha reinit"
+          action: "on its machine, start nodeos; if it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory); if it runs, correct nodeos.http in its file, then: systemctl restart prodha@{{ $labels.peer }}. If nodeos does not start, its log says why: for example a full disk or a full state database. After a crash or a power failure its database is dirty; then run: prodha reinit"
       - alert: ProdhaNodeosWrong
         expr: prodha_check_failed{check="nodeos_fits"} == 1
         for: 1m
@@ -360,7 +360,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos behind"
           description: "prodha doctor has the finding. Expected: nodeos is at the chain's head."
-          action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still, restart nodeos on its machine, and if that does not help: prodha reinit"
+          action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still (pause_at_block has that effect, and is not supported: use prodha pause), on its machine restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory), and if that does not help: prodha reinit"
       - alert: ProdhaP2PNodeUnreached
         expr: prodha_check_failed{check="p2p_node"} == 1
         for: 1m
@@ -440,7 +440,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos stuck"
           description: "prodha doctor has the finding. Expected: nodeos pauses and produces on request."
-          action: "on its machine, read nodeos's log; if it hangs, restart it, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory)"
+          action: "on its machine, read nodeos's log; if it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory)"
       - alert: ProdhaProductionTestFailed
         expr: prodha_check_failed{check="production_test"} == 1
         for: 1m
