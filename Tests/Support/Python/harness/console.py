@@ -46,7 +46,9 @@ class Console:
     def hang_up(self) -> None:
         """Also ends a pager, and a session that `setsid` had to fork."""
         with contextlib.suppress(OSError):
-            os.killpg(os.tcgetpgrp(self.keyboard), 9)
+            # Once the session has ended this is 0, which would mean the test's own group.
+            if group := os.tcgetpgrp(self.keyboard):
+                os.killpg(group, 9)
         self.process.kill()
         self.process.wait()
 
