@@ -27,10 +27,10 @@ struct DoctorCommand: ClientCommand, SessionCommand {
     var all = false
 
     func execute() throws {
-        let diagnosis = Diagnosis(try target.inspector().survey())
-        let layout: Diagnosis.Layout =
+        let examination = Examination(try target.inspector().survey())
+        let layout: Examination.Layout =
             Invocation.current.terminal.kind == .none ? .verdictsLast : all ? .verdictsFirst : .brief
-        try target.print(target.report(of: Diagnosis.self).text(diagnosis, layout: layout))
-        throw ExitCode(diagnosis.exitCode)
+        try target.print(target.report(of: Examination.self).text(examination, layout: layout))
+        throw ExitCode(examination.exitCode)
     }
 }

@@ -58,9 +58,9 @@ public struct BundleCollector: Sendable {
         bundle.add("status.json", "the same for scripts", document: view.document)
         let byTarget = Dictionary(zip(answered.map(\.target), answers)) { first, _ in first }
         for region in view.regions { add(region, byTarget, to: &bundle) }
-        let doctor = Report<Diagnosis>(format: .table, width: Terminal.unlimited).text(Diagnosis(view))
+        let doctor = Report<Examination>(format: .table, width: Terminal.unlimited).text(Examination(view))
         bundle.add("doctor.txt", "what prodha doctor shows", text: doctor)
-        bundle.add("doctor.json", "the same for scripts", document: Diagnosis(view).document)
+        bundle.add("doctor.json", "the same for scripts", document: Examination(view).document)
         return bundle
     }
 

@@ -4,7 +4,7 @@ import API
 import Checks
 
 /// The result of `prodha doctor`: every check for every peer, and what the loss of each machine and site would mean.
-public struct Diagnosis: TreeValue, Sendable {
+public struct Examination: TreeValue, Sendable {
     public enum Layout: Sendable {
         /// The verdicts, then only the checks that fail: for a terminal.
         case brief
@@ -43,14 +43,15 @@ public struct Diagnosis: TreeValue, Sendable {
     }
 }
 
-extension Report<Diagnosis> {
+extension Report<Examination> {
     /// - Parameter layout: of the table.
-    public func text(_ diagnosis: Diagnosis, layout: Diagnosis.Layout = .verdictsLast) -> String {
+    public func text(_ examination: Examination, layout: Examination.Layout = .verdictsLast) -> String {
         format.text(
-            table: table(diagnosis.view, layout).printedLines, document: diagnosis.document, tsv: tsv(diagnosis.view))
+            table: table(examination.view, layout).printedLines, document: examination.document,
+            tsv: tsv(examination.view))
     }
 
-    private func table(_ view: ClusterView, _ layout: Diagnosis.Layout) -> [String] {
+    private func table(_ view: ClusterView, _ layout: Examination.Layout) -> [String] {
         let width = max(20, width)
         let chain = view.chainSummary.map { wrapped($0, width: width, indent: 2) } ?? []
         let regions = view.regions.filter { $0.up > 0 }

@@ -124,5 +124,7 @@ struct Group: Sendable {
 
     var findings: [Finding] { view.regions[0].findings }
     var status: String { Report<ClusterView>(format: .table, width: 80).text(view) }
-    func doctor(width: Int = 200) -> String { Report<Diagnosis>(format: .table, width: width).text(Diagnosis(view)) }
+    func doctor(width: Int = 200) -> String {
+        Report<Examination>(format: .table, width: width).text(Examination(view))
+    }
 }
