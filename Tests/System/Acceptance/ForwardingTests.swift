@@ -58,7 +58,10 @@ extension Acceptance {
                 own("status group can_produce log block wait_block transaction events members history loss loss/blocks")
             ),
             (.reading, "POST", own("check_block")),
-            (.inspecting, "GET", own("configuration daemon_log")),
+            (.reading, "GET", own("snapshots")),
+            (.inspecting, "GET", own("configuration daemon_log block_id")),
+            (.operating, "GET", own("snapshots/content")),
+            (.operating, "POST", own("snapshots/create reinit/report")),
             (.operating, "GET", ["/v1/producer_ha/take_leadership", "/v1/amqp_trx/start", "/v1/amqp_trx/stop"]),
             (.operating, "POST", own("commit_block maintenance transfer member/add member/remove")),
             (.operating, "POST", own("region/pause region/resume region/deactivate region/activate region/rebase")),
