@@ -54,11 +54,12 @@ public enum P2PGateRule {
     /// The standing of a block that is about to leave. Only its id can prove it: a height or a moment may bar it, but
     /// never lets it pass. The first row that fits decides.
     /// - Parameters:
-    ///   - isAmongOthers: the chain decides which blocks count, so a public block may leave even if the group committed
-    ///     another at its height.
+    ///   - doesLogDecide: the group is active, and not among other producers. Otherwise a public block may leave even if the
+    ///     group committed another at its height. Say block 24 was uncommitted when all peers stopped, and a plain nodeos made
+    ///     24 to 34. The group returns, commits its 24, and becomes standby. Its nodeos need the other 24 from each other.
     ///   - isLogComplete: the group is active and makes all blocks, so the chain has none above its head.
     package static func standing(
-        of block: Provenance, on branch: NodeosBranch, isAmongOthers: Bool, isLogComplete: Bool
+        of block: Provenance, on branch: NodeosBranch, doesLogDecide: Bool, isLogComplete: Bool
     ) -> P2PStanding {
         switch block.record {
         case _ where block.isForeign: .proved
@@ -66,7 +67,7 @@ public enum P2PGateRule {
         // Only its commit releases a block that was just signed, even if somebody has made the same one or built on it.
         case _ where block.isJustSigned: .barred
         case .orphaned: .barred
-        case .rivalCommitted where !isAmongOthers: .barred
+        case .rivalCommitted where doesLogDecide: .barred
         case _ where block.isInPublicChain || block.isReceived: .proved
         case .aboveTheHead where isLogComplete: .barred
         case .maybeOrphaned: .doubtful

@@ -27,7 +27,7 @@ extension NodeosGuard {
 
     private func standing(_ block: Provenance, _ facts: Facts) -> P2PStanding {
         P2PGateRule.standing(
-            of: block, on: branch(facts), isAmongOthers: isAmongOthers,
+            of: block, on: branch(facts), doesLogDecide: !isAmongOthers && facts.isActive,
             isLogComplete: producers == .all && facts.isActive)
     }
 

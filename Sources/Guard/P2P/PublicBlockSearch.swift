@@ -10,10 +10,10 @@ package struct PublicBlockSearch {
     /// A header is needed for as long as its block is nodeos's head, or a vote waits for it.
     private static let maxCopies = 32
 
-    /// If this changes, earlier blocks may not be part of the chain any more.
+    /// If this changes, earlier blocks may not be part of the chain any more. Becoming standby is no such change: the blocks
+    /// that made a returning group standby are the ones that its other nodeos need.
     private struct Basis: Equatable {
         var activatedEpoch: Epoch
-        var isStandby: Bool
         var isSuperseded: Bool
     }
 
@@ -80,9 +80,7 @@ package struct PublicBlockSearch {
     /// Must be called after anything that may have changed the region, the group's head or nodeos's head.
     mutating func follow(_ state: GroupState, nodeos: NodeosStatus, ids: CommittedIDs) {
         let region = state.region
-        let new = Basis(
-            activatedEpoch: region.activatedEpoch, isStandby: region.activity == .standby,
-            isSuperseded: region.superseded != nil)
+        let new = Basis(activatedEpoch: region.activatedEpoch, isSuperseded: region.superseded != nil)
         if new != basis {
             basis = new
             forgetProofs()

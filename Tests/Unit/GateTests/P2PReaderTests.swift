@@ -147,10 +147,10 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
 
     /// Every combination, since a block that gets out cannot be taken back.
     @Test(arguments: [false, true], [false, true])
-    func onlyACommittedOrPublicBlockIsProved(isAmongOthers: Bool, isLogComplete: Bool) {
+    func onlyACommittedOrPublicBlockIsProved(doesLogDecide: Bool, isLogComplete: Bool) {
         let table: [(Provenance.Record, unknown: P2PStanding, ifPublic: P2PStanding)] = [
             (.committed, .proved, .proved),
-            isAmongOthers ? (.rivalCommitted, .unproved, .proved) : (.rivalCommitted, .barred, .barred),
+            doesLogDecide ? (.rivalCommitted, .barred, .barred) : (.rivalCommitted, .unproved, .proved),
             (.aboveTheHead, isLogComplete ? .barred : .unproved, .proved),
             (.unknown, .unproved, .proved),
             (.orphaned, .barred, .barred),
@@ -162,7 +162,7 @@ private func passed(_ pieces: [ArraySlice<UInt8>], blocks: P2PFrameReader.Verdic
                     var block = Provenance(height)
                     for fact in known { block[keyPath: fact] = true }
                     return P2PGateRule.standing(
-                        of: block, on: branch, isAmongOthers: isAmongOthers, isLogComplete: isLogComplete)
+                        of: block, on: branch, doesLogDecide: doesLogDecide, isLogComplete: isLogComplete)
                 }
                 let withoutProof = unknown == .unproved && branch != .verified ? .doubtful : unknown
                 #expect([standing(), standing(\.isTooHigh)] == [withoutProof, withoutProof], "\(height) \(branch)")
