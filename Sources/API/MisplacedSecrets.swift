@@ -7,8 +7,6 @@
 extension Scrubber {
     /// The placeholder in examples of URLs.
     private static let exampleCredentials = "://user:password@"
-    /// The length of a private key in wallet import format, which has no prefix to search for.
-    private static let shortestKey = 51
     /// Shorter words cannot be told from names.
     private static let shortestRandomWord = 16
 
@@ -18,7 +16,7 @@ extension Scrubber {
         if message.utf8.firstRange(of: "PRIVATE KEY-----".utf8) != nil { return Scrubber().scrubbed(message) }
         return replacingWords(in: message, madeOf: isVisible) { word in
             let hasPassword = word.utf8.contains(UInt8(ascii: "@")) && !word.contains(exampleCredentials)
-            let mayHoldKey = word.utf8.count >= shortestKey || word.utf8.firstRange(of: "PVT_".utf8) != nil
+            let mayHoldKey = word.utf8.count >= shortestWIF || word.utf8.firstRange(of: "PVT_".utf8) != nil
             return hasPassword || mayHoldKey ? Scrubber().scrubbed(word) : word
         }
     }

@@ -9,6 +9,8 @@ public struct Scrubber: Sendable {
     public static let mark = "***"
     /// Known secrets with fewer bytes are not searched for, because they could be ordinary words.
     public static let shortestKnown = 8
+    /// So much of a private key in wallet import format is taken for one.
+    static let shortestWIF = 24
 
     private let known: [[UInt8]]
 
@@ -80,6 +82,8 @@ private struct Scan {
                 case (.forms, UInt8(ascii: "-")): maskKeyBlock()
                 case (.forms, UInt8(ascii: "P")): maskPrivateKey()
                 case (.forms, UInt8(ascii: "5")): maskWIF()
+                case (.forms, UInt8(ascii: "H")), (.forms, UInt8(ascii: "J")), (.forms, UInt8(ascii: "K")):
+                    maskWIFWithoutStart()
                 case (.forms, UInt8(ascii: "s")): maskSigningSecret()
                 case (.forms, UInt8(ascii: "b")), (.forms, UInt8(ascii: "B")): maskAuthorization()
                 default: false
@@ -176,12 +180,23 @@ private struct Scan {
         return end > start && mask(start..<end)
     }
 
-    /// A private key as wallets import it: 51 characters that begin with 5H, 5J or 5K.
+    /// A private key as wallets import it: 51 characters that begin with 5H, 5J or 5K. A word that begins so is masked even if
+    /// it is cut off or mistyped, because a few wrong characters are easily guessed. Public keys have such parts within a word.
     private mutating func maskWIF() -> Bool {
-        guard at + 51 <= input.count, "HJK".utf8.contains(input[at + 1]),
-            input[at..<at + 51].allSatisfy(Self.isBase58)
-        else { return false }
-        return mask(at..<at + 51)
+        guard at + 1 < input.count, "HJK".utf8.contains(input[at + 1]) else { return false }
+        if let word = wordFromHere, word.count >= Scrubber.shortestWIF { return mask(word) }
+        return at + 51 <= input.count && input[at..<at + 51].allSatisfy(Self.isBase58) && mask(at..<at + 51)
+    }
+
+    /// The same, copied without its first character.
+    private mutating func maskWIFWithoutStart() -> Bool {
+        guard let word = wordFromHere, word.count == 50, input[word].allSatisfy(Self.isBase58) else { return false }
+        return mask(word)
+    }
+
+    /// Nil within a word, or after a prefix like `PUB_K1_`.
+    private var wordFromHere: Range<Int>? {
+        at > 0 && Self.isNameByte(input[at - 1]) ? nil : at..<end(from: at, while: Self.isLetterOrDigit)
     }
 
     /// `Bearer <token>`, `Basic <base64>`.

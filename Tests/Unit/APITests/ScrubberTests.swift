@@ -46,6 +46,9 @@ private let pem = """
         ("it is broken: why", "it is broken: why"), ("token=", "token="), ("the token: ", "the token: "),
         // Keys
         ("PUB_BLS_tC-P_H=KEY:PVT_BLS_t2s-ZO_9q, next", "PUB_BLS_tC-P_H=KEY:PVT_BLS_***, next"),
+        ("key \(wif.dropLast()).", "key ***."), ("\(wif.prefix(30))0\(wif.dropFirst(31))", "***"),
+        ("'\(wif.dropFirst())'", "'***'"), ("EOS\(wif.dropLast())", "EOS\(wif.dropLast())"),
+        ("PUB_K1_\(wif.dropLast())", "PUB_K1_\(wif.dropLast())"),
         ("key \(wif).", "key ***."), ("a5\(wif)5b", "a5***5b"), ("x\(pvt)/", "xPVT_K1_***/"), ("PVT_K1_", "PVT_K1_"),
         (
             "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV",
