@@ -81,7 +81,9 @@ extension RegionSwitch {
                     "\(from.name) has not heard all other regions since its return; reach them, or see prodha confirm")
             }
             if !to.isHeadFinal, !isBegun {
-                return .turnBack("the last block of \(to.name) is provisional; let it reach the other regions first")
+                return .turnBack(
+                    "\(to.name) has just lost its leader, or its last block is provisional; let it reach the other regions, "
+                        + "and repeat the command")
             }
             // The wait for the new region's nodeos can end within a turn, so this is asked again before the stop.
             if from.looksForSurvivor || from.isInTurn { return .wait(.catchUp) }
@@ -200,7 +202,7 @@ extension RegionSwitch {
             return .end(
                 .halfway(
                     why: why, states: "\(to.sentence) and sealed; \(record.from) was not asked",
-                    remedy: "once it can be asked: failover --rollback"))
+                    remedy: "once it can be asked: prodha failover --rollback"))
         }
     }
 
@@ -237,16 +239,13 @@ extension RegionSwitch {
             .overtaken(
                 states: states,
                 remedy:
-                    "see the history of both; if none is active: failover --region R --accept-loss activates the right "
-                    + "one, R; then failover --rollback closes what is still open"))
+                    "see the history of both; if none is active, activate the right one, R: prodha failover --region R "
+                    + "--accept-loss; then close what is still open: prodha failover --rollback"))
     }
 
     func stuck(_ why: String) -> SwitchEnding {
         if !isBegun { return .refused(why: why) }
-        let remedy =
-            if fromIsLost { "once \(record.to) can be asked: failover --resume or --rollback" } else {
-                "once both can be asked: failover --resume or --rollback, from anywhere"
-            }
+        let remedy = "once \(fromIsLost ? record.to : "both") can be asked, \(SwitchEnding.waysOn)"
         return .halfway(why: why, states: states, remedy: remedy)
     }
 

@@ -199,7 +199,8 @@ public struct RegionSwitch: Sendable {
         let phase = phaseSince ?? now
         phaseSince = phase
         if now - since >= step.limitMS(fromIsLost: fromIsLost) {
-            return "\(step.rawValue) was not done within \(step.limitMS(fromIsLost: fromIsLost) / 1_000) s" + trouble
+            return "the step \"\(step.rawValue)\" did not end within \(step.limitMS(fromIsLost: fromIsLost) / 1_000) s"
+                + trouble
         }
         if goal == .forward, !isIrreversible, let stoppedAt, now - stoppedAt >= SwitchLimits.gapMS {
             return "\(record.to) was not active within \(SwitchLimits.gapMS / 1_000) s after \(record.from) had stopped"

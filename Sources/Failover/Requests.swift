@@ -77,3 +77,9 @@ public enum SwitchEnding: Hashable, Sendable {
     /// Someone else changed the regions, so the switch is left as it is.
     case overtaken(states: String, remedy: String)
 }
+
+extension SwitchEnding {
+    /// The remedy for a switch that is open.
+    public static let waysOn =
+        "on any machine, continue it: prodha failover --resume; or undo it: prodha failover --rollback"
+}

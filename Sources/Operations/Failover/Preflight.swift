@@ -170,7 +170,8 @@ public struct Preflight: Sendable {
             add(
                 .reachable, region, "\(region.label) is active, and its leader answers and has a quorum",
                 "use a planned switch, which loses nothing: \(shell("prodha failover --region \(target)")); where that is refused "
-                    + "too, mend what it names or give --accept-faults, or stop the daemons of \(region.label) first")
+                    + "too, correct what it names or give --accept-faults, or stop the daemons of \(region.label) first"
+            )
         }
         checkNodeos(new, nil)
         checkAnnouncements(new)

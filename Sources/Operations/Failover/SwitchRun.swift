@@ -262,7 +262,7 @@ final class SwitchRun {
     }
 
     private var interrupted: FailoverOutcome {
-        let remedy = "go on with prodha failover --resume, or undo it with --rollback, from anywhere"
+        let remedy = SwitchEnding.waysOn
         if job.isSeen {
             return FailoverOutcome(.halfway, reason: "interrupted", "left halfway, as you asked: \(states); \(remedy)")
         }
