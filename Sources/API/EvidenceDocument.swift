@@ -36,6 +36,8 @@ extension StatusDocument {
         @Nullable public var chain: Chain?
         /// Null unless this peer leads although its nodeos fails, and from peers up to version 0.3.0.
         @Nullable public var stay: Stay?
+        /// Why prodha itself has made the region standby, with the way out. Absent if an operator has.
+        public var standbyReason: String?
 
         public init(service: String) { self.service = service }
     }

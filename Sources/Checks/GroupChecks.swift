@@ -144,12 +144,15 @@ extension Check {
         remedy: "when no other nodeos produces with the key: prodha activate{region}",
         alert: Alert("ProdhaNothingProduces", "critical")
     ) { facts in
-        facts.withEvidence { _ in
+        facts.withEvidence { evidence in
             let production = facts.status.production
             if production.regionActive { return .passed }
             guard production.epoch.isSet else { return .skipped("the group has not begun yet") }
             if production.reason == .groupSuperseded { return .skipped("a survivor continues the group") }
             let others = facts.status.regions ?? []
+            if let reason = evidence.standbyReason, others.allSatisfy({ $0.report?.state != .active }) {
+                return .failed("prodha has made the region standby, so nothing produces: \(reason)")
+            }
             if facts.survey?.hasOtherRegions == true { return .skipped("other regions were asked") }
             if others.isEmpty {
                 let start =
@@ -276,7 +279,8 @@ extension Check {
         },
         Check(
             "successor", .fault, label: "no successor", promise: "a peer besides the leader is ready to take over",
-            remedy: "mend the findings of the followers: prodha doctor", alert: Alert("ProdhaNoSuccessor", "critical"),
+            remedy: "correct the findings of the followers: prodha doctor",
+            alert: Alert("ProdhaNoSuccessor", "critical"),
             explainedBy: [Cause(scope: .eachInvolved, checks: nil)]
         ) { facts in
             facts.withEvidence { _ in

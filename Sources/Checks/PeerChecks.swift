@@ -210,7 +210,7 @@ extension Check {
         Check(
             "nodeos_head", .fault, label: "nodeos behind", promise: "nodeos is at the chain's head",
             remedy:
-                "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still (pause_at_block has that effect, and is not supported: use prodha pause), on {host} \(restartUnlessBusy), and if that does not help: prodha reinit{config}",
+                "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if it has reached a pause_at_block, which is not supported (use prodha pause), call its /v1/producer/resume; if its head stands still for another reason, on {host} \(restartUnlessBusy), and if that does not help: prodha reinit{config}",
             alert: Alert("ProdhaNodeosBehind"),
             explainedBy: [
                 .split,

@@ -29,7 +29,7 @@ extension Check {
                 return .its(
                     "nodeos lost blocks when it last led, and has not done better since",
                     remedy:
-                        "mend what prodha history and nodeos's log show, then try it: prodha transfer \(facts.status.peer.id){region}"
+                        "correct what prodha history and nodeos's log show, then try it: prodha transfer \(facts.status.peer.id){region}"
                 )
             }
             guard !test.proved, test.failure == nil else { return .passed }
@@ -55,7 +55,7 @@ extension Check {
             default:
                 .its(
                     "\(untested) yet, because the group is degraded or changing",
-                    remedy: "mend the other findings, and wait for the producer's next turns")
+                    remedy: "correct the other findings, and wait for the producer's next turns")
             }
         }
     }

@@ -87,6 +87,15 @@ public struct History: Hashable, Sendable {
     }
 }
 
+extension GroupState {
+    /// Nil unless the region is standby, and prodha itself made it so because somebody else had continued the chain.
+    public var reasonOfAutomaticStandby: String? {
+        let change = history.items.last { if case .region = $0.event { true } else { false } }
+        guard region.activity == .standby, region.superseded == nil, let act = change?.act else { return nil }
+        return act.who == OperatorAct.prodha ? act.reason : nil
+    }
+}
+
 // MARK: - In snapshots
 
 extension History: BinaryCodable {

@@ -41,6 +41,7 @@ extension PeerSnapshot {
         evidence.snapshots = probes.files.snapshots
         evidence.chain = nodeos?.evidence
         evidence.stay = nodeos?.stay
+        evidence.standbyReason = replica.state.reasonOfAutomaticStandby
         return evidence
     }
 }
