@@ -29,6 +29,7 @@ struct CommandTable: Sendable {
     }
 
     func parse(_ words: [String]) throws(CommandError) -> Parsed {
+        if let mistake = root.unknownCommand(in: words) { throw mistake }
         do {
             var parsed = try root.parseAsRoot(words)
             if let command = parsed as? any SessionCommand { return .command(command, words: words) }

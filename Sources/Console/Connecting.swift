@@ -85,6 +85,7 @@ extension Session {
     }
 
     /// Selects the peer from the command line even if it is down, since the operator may be waiting for its return.
+    /// A script waits for nobody, so its peer must answer.
     func selectFirstPeer(named name: PeerName) throws(CommandError) {
         // The session begins at this address anyway.
         if options.source.isSeed, options.source.targets.first == Self.target(at: name) { return }
@@ -96,10 +97,18 @@ extension Session {
             _ = try move(to: name)
             return
         }
+        if !isInteractive, let failure = try failure(of: found.peer) {
+            let text = "\(printable(found.peer.label)) does not answer (\(printable(failure.message)))"
+            throw failure.isDenial ? .denied(text) : .unreachable(text)
+        }
         state.withLockedValue { state in
             (state.known.targets, state.connected) = (found.source.targets, found.peer)
             (state.isChosen, state.hasDiscoveredPeers) = (true, true)
         }
+    }
+
+    private func failure(of peer: PeerTarget) throws(CommandError) -> PeerFailure? {
+        try inspector().inspectAndWait(.looking).reports.first { $0.identifiedTarget.isSame(as: peer) }?.failure
     }
 
     func listPeers() throws(CommandError) {

@@ -36,6 +36,19 @@ extension SessionCommand {
     }
 }
 
+extension ParsableCommand {
+    /// The error for words that begin with no subcommand of this command, or with none of that subcommand.
+    /// - Parameter path: the words that name this command.
+    public static func unknownCommand(in words: [String], path: String = "prodha") -> CommandError? {
+        let known = configuration.subcommands
+        guard let word = words.first, !known.isEmpty, !word.hasPrefix("-"), word != "help" else { return nil }
+        let inner = known.first { $0.configuration.commandName == word || $0.configuration.aliases.contains(word) }
+        if let inner { return inner.unknownCommand(in: Array(words.dropFirst()), path: "\(path) \(word)") }
+        return .unknownCommand(
+            word, among: known.compactMap { $0.configuration.commandName }, otherwise: "see \(path) --help")
+    }
+}
+
 /// How an operator must confirm a command.
 public enum Confirmation: Hashable, Sendable {
     case question(ActQuestion)

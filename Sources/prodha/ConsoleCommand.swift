@@ -23,7 +23,7 @@ struct ConsoleCommand: ClientCommand {
               prodha console -c status -c "log -n 3"
 
             Exit codes: 0 the session was ended, or all commands succeeded; 64 usage; 69 no peer could be asked for \
-            the named one; 74 the transcript cannot be written; 77 the peers refuse the token; 78 the configuration file cannot be used.
+            the named one, or that of a script does not answer; 74 the transcript cannot be written; 77 the peers refuse the token; 78 the configuration file cannot be used.
             """)
 
     @Argument(
@@ -47,20 +47,26 @@ struct ConsoleCommand: ClientCommand {
 
     @OptionGroup var target: TargetOptions
 
-    private var choice: TargetChoice { TargetChoice(config: target.config, peer: target.peer) }
+    private var choice: TargetChoice { target.choice }
     private var firstPeer: PeerName? { to ?? choice.peerName }
 
     func validate() throws {
         if to != nil, choice.peerName != nil { throw ValidationError("name the peer once, with or without --peer") }
     }
 
-    /// An address is enough to find the group, unless this machine's file lists it. That peer's API may listen on loopback only.
+    /// An address is enough to find the group, unless this machine's group has a peer there. The address may be that
+    /// of its peer port, and its API may listen on loopback only.
     private func source(_ environment: [String: String]) throws -> PeerSource {
         let isSourceGiven =
             choice != TargetChoice() || ["PRODHA_CONFIG", "PRODHA_PEER"].contains { environment[$0]?.isEmpty == false }
         guard !isSourceGiven, let to else { return try choice.source(environment: environment) }
-        if let usual = try? choice.source(environment: environment), usual.lists(to) { return usual }
-        return try TargetChoice(peer: to).source(environment: environment)
+        let named = TargetChoice(peer: to)
+        if named.peerName == nil, let usual = try? choice.source(environment: environment),
+            (try? target.inspector(for: usual).locate(to)) != nil
+        {
+            return usual
+        }
+        return try named.source(environment: environment)
     }
 
     func execute() throws {

@@ -4,6 +4,7 @@
 
 import API
 import ArgumentParser
+import Console
 import Operations
 
 @main
@@ -50,7 +51,7 @@ struct Prodha: ParsableCommand {
 
     static func main() {
         let arguments = ProgramArguments.own
-        if let word = arguments.first, let mistake = unknownCommand(word) {
+        if let mistake = unknownCommand(in: arguments) {
             Invocation.current.sink.writeError(line: "prodha: \(mistake)")
             exit(withError: ExitCode.usage)
         }
@@ -81,12 +82,6 @@ struct Prodha: ParsableCommand {
         }
         Invocation.current.sink.writeError(text + "\n")
         return exitCode(for: error)
-    }
-
-    private static func unknownCommand(_ word: String) -> String? {
-        let names = configuration.subcommands.compactMap { $0.configuration.commandName }
-        guard !word.hasPrefix("-"), word != "help", !names.contains(word) else { return nil }
-        return CommandError.unknownCommand(word, among: names, otherwise: "see prodha --help").description
     }
 }
 

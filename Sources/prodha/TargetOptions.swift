@@ -14,10 +14,11 @@ struct TargetOptions: ParsableArguments {
     var config: String?
 
     @Option(
+        name: .customLong("peer"),
         help: ArgumentHelp(
-            "The APIs to begin with, separated by commas; also https://host:port or unix:/path. All other peers are learnt from them. Or a known peer, like west/2. (environment: PRODHA_PEER)",
+            "The APIs to begin with, separated by commas or in several options; also https://host:port or unix:/path. All other peers are learnt from them. Or a known peer, like west/2. (environment: PRODHA_PEER)",
             valueName: "host:port"), completion: .apis)
-    var peer: String?
+    var peers: [String] = []
 
     @OptionGroup var credentials: CredentialOptions
 
@@ -32,11 +33,13 @@ struct TargetOptions: ParsableArguments {
     @Flag(help: "No colours. (environment: NO_COLOR)")
     var noColor = false
 
+    var choice: TargetChoice { TargetChoice(config: config, peer: peers.isEmpty ? nil : peers.joined(separator: ",")) }
+
     /// The peers to call.
     func source() throws(CommandError) -> PeerSource {
-        let (choice, invocation) = (TargetChoice(config: config, peer: peer), Invocation.current)
+        let (choice, invocation) = (choice, Invocation.current)
         let source: PeerSource
-        if config == nil, peer == choice.peerName, let known = invocation.defaultSource {
+        if config == nil, choice.peer == choice.peerName, let known = invocation.defaultSource {
             source = known
         } else {
             source = try choice.source(environment: invocation.environment)

@@ -25,10 +25,6 @@ extension ServiceURL {
     func isCalled(_ name: PeerName) -> Bool { [description, place, host].contains(name) }
 }
 
-extension PeerSource {
-    public func lists(_ address: String) -> Bool { targets.contains { $0.api?.isCalled(address) == true } }
-}
-
 extension RegionView {
     /// An id or a label takes precedence over a host of the same name.
     fileprivate func peers(named name: PeerName) -> [PeerView] {

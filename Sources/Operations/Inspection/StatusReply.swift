@@ -106,7 +106,7 @@ public enum PeerFailure: Error, Hashable, Sendable {
     }
 
     /// The token is missing or was rejected.
-    var isDenial: Bool {
+    public var isDenial: Bool {
         guard case .httpError(_, let name?, _) = self else { return false }
         return [ErrorKind.unauthorized.name, ErrorKind.forbidden.name].contains(name)
     }

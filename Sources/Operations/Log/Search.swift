@@ -19,6 +19,14 @@ public enum SearchTerm: Hashable, Sendable {
             return nil
         }
     }
+
+    /// A block's id begins with its number.
+    fileprivate var blockNumber: UInt32 {
+        switch self {
+        case .id(let id): id.blockNumber
+        case .blockNumber(let number): number
+        }
+    }
 }
 
 /// What the peers know about a transaction or a block.
@@ -62,6 +70,14 @@ private struct ChainBlock: Document {
     var timestamp: String
 }
 
+/// What the nodeos say about one height.
+private enum ChainAnswer {
+    case block(ChainBlock, PeerTarget)
+    case noBlock
+    /// No nodeos could be asked, for this reason.
+    case failed(String)
+}
+
 extension Inspector {
     private typealias TransactionAnswer = (peer: PeerTarget, document: TransactionDocument)
 
@@ -71,23 +87,34 @@ extension Inspector {
         if view.isDenied { throw .denied("\(view.synopsis); \(CredentialChoice.hint)") }
         let peers = view.currentPeers
         guard !peers.isEmpty else { throw .unreachable("no peer can be asked: \(view.synopsis)") }
+        let hasNodeos = view.regions.flatMap(\.peers).contains { $0.status?.nodeos != nil }
+        let chain = hasNodeos ? askChain(for: term.blockNumber, at: peers) : .noBlock
         var result: SearchResult
         switch term {
         case .blockNumber(let number):
+            let found = block(number, nil, chain, at: peers)
+            if found == nil, case .failed(let why) = chain {
+                throw .unreachable("no log has block \(number), and no nodeos can be asked: \(why)")
+            }
             result =
-                block(number, nil, at: peers)
+                found
                 ?? SearchResult(
                     kind: .block, state: .unknown, blockNum: number, text: "no peer and no nodeos gives block \(number)"
                 )
-        case .id(let id): result = try find(id, at: peers, view)
+        case .id(let id): result = try find(id, chain, at: peers, view)
         }
         result.warnings = view.regions.filter { $0.up == 0 }.map {
             "\($0.label) does not answer. If it has produced meanwhile, this answer is out of date"
         }
+        if result.kind != .transaction, case .failed(let why) = chain {
+            result.warnings.append("No nodeos can be asked which block the chain has: \(why)")
+        }
         return result
     }
 
-    private func find(_ id: BlockID, at peers: [PeerTarget], _ view: ClusterView) throws(CommandError) -> SearchResult {
+    private func find(_ id: BlockID, _ chain: ChainAnswer, at peers: [PeerTarget], _ view: ClusterView)
+        throws(CommandError) -> SearchResult
+    {
         let requests = peers.map { ($0, send(Endpoints.transaction, query: "id=\(id.hex)", to: $0)) }
         let answers: [TransactionAnswer] = requests.compactMap { peer, request in
             (try? TransactionDocument(json: wait(for: request).successfulBody())).map { (peer, $0) }
@@ -95,7 +122,7 @@ extension Inspector {
         func answer(_ state: TransactionState) -> SearchResult? {
             answers.first { $0.document.state == state }.map { SearchResult($0.document, from: $0.peer) }
         }
-        if let found = answer(.committed) ?? block(id.blockNumber, id, at: peers) { return found }
+        if let found = answer(.committed) ?? block(id.blockNumber, id, chain, at: peers) { return found }
         if let found = loss(of: id.hex, view) ?? answer(.expired) ?? answer(.waiting) { return found }
         guard !answers.isEmpty else { throw .unreachable("no peer answers the look-up: \(view.synopsis)") }
         let ranges = answers.compactMap(\.document.notInBlocks).uniqued(by: \.from).map { "\($0.from) to \($0.to)" }
@@ -108,7 +135,8 @@ extension Inspector {
     }
 
     /// - Parameter id: nil for whichever block has that height.
-    private func block(_ number: UInt32, _ id: BlockID?, at peers: [PeerTarget]) -> SearchResult? {
+    private func block(_ number: UInt32, _ id: BlockID?, _ chain: ChainAnswer, at peers: [PeerTarget]) -> SearchResult?
+    {
         func result(_ state: SearchResult.State, _ id: String, _ time: UTCInstant?, _ peer: PeerTarget, _ text: String)
             -> SearchResult
         {
@@ -116,8 +144,7 @@ extension Inspector {
                 kind: .block, state: state, id: id, blockNum: number, blockID: id, blockTime: time, source: peer,
                 text: "block \(number), \(printable(id, limit: 64)), \(text)")
         }
-        let chain = chainBlock(number, at: peers)
-        if let (block, peer) = chain, id?.hex ?? block.id == block.id {
+        if case .block(let block, let peer) = chain, id?.hex ?? block.id == block.id {
             let time = BlockTimestamp(block.timestamp)?.instant
             let origin = "made by \(printable(block.producer, limit: 13))" + (time.map { " for \($0)" } ?? "")
             return result(.inChain, block.id, time, peer, "is in the chain, \(origin)")
@@ -129,7 +156,7 @@ extension Inspector {
                 let header = try? BlockHeader(parsingPrefixOf: logged.block.bytes), id ?? header.id == header.id
             else { continue }
             let (time, origin) = (header.timestamp.instant, "made by \(header.producer) for \(header.timestamp)")
-            guard let (other, _) = chain else {
+            guard case .block(let other, _) = chain else {
                 return result(.committed, header.id.hex, time, peer, "is committed, \(origin)")
             }
             return result(
@@ -139,14 +166,23 @@ extension Inspector {
         return nil
     }
 
-    /// A peer passes the question on to a follower's nodeos, so one peer of each region is enough.
-    private func chainBlock(_ number: UInt32, at peers: [PeerTarget]) -> (ChainBlock, PeerTarget)? {
-        guard let endpoint = Endpoints.readChain(at: Endpoints.chainPrefix + "get_block_info") else { return nil }
-        for peer in peers.uniqued(by: \.region) {
-            let request = send(endpoint, to: peer, body: Array("{\"block_num\": \(number)}".utf8))
-            if let block = try? ChainBlock(json: wait(for: request).successfulBody()) { return (block, peer) }
+    /// A peer passes the question on to a follower's nodeos, so one answer of each region is enough.
+    private func askChain(for number: UInt32, at peers: [PeerTarget]) -> ChainAnswer {
+        guard let endpoint = Endpoints.readChain(at: Endpoints.chainPrefix + "get_block_info") else { return .noBlock }
+        var (answered, trouble): (Set<String?>, String?) = ([], nil)
+        for peer in peers where !answered.contains(peer.region) {
+            do {
+                let answer = try wait(for: send(endpoint, to: peer, body: Array("{\"block_num\": \(number)}".utf8)))
+                // Depending on its version, nodeos reports a block that it lacks with one of these.
+                guard [400, 500].contains(answer.status.code) else {
+                    return .block(try ChainBlock(json: answer.successfulBody()), peer)
+                }
+                answered.insert(peer.region)
+            } catch {
+                trouble = trouble ?? "\(peer.label): \(printable(PeerFailure(error, timeoutMS: timeoutMS).message))"
+            }
         }
-        return nil
+        return trouble.flatMap { answered.isEmpty ? .failed($0) : nil } ?? .noBlock
     }
 
     private func loss(of id: String, _ view: ClusterView) -> SearchResult? {
