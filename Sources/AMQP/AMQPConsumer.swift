@@ -75,7 +75,7 @@ public final class AMQPConsumer {
             // Deferred, because the handler must not be called from within `init`.
             return end(.cannotConnect(settings.unknownHostText), after: .zero)
         }
-        addresses = found
+        addresses = settings.ordered(found)
         startThread(.consumer, link, handleConsumerEvent)
     }
 

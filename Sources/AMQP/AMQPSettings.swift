@@ -12,6 +12,20 @@ public struct AMQPSettings: Sendable {
     var connectTimeout = TimeAmount.seconds(5)
     /// No other consumer may use the queue. Quorum queues ignore this, so the number of consumers is checked as well.
     public var isExclusive = true
+    /// The session only logs in and looks for the queue. It takes no message.
+    public var isProbe = false
+    /// How many sessions have failed. Each makes the next one begin with another address, so that a machine which answers
+    /// nothing costs one `connectTimeout`.
+    public var failedSessions = 0
+
+    public var address: BrokerAddress { configured.addresses[failedSessions % configured.addresses.count] }
+
+    /// The order in which the IP addresses of the broker's name are tried.
+    func ordered(_ found: [SocketAddress]) -> [SocketAddress] {
+        guard !found.isEmpty else { return [] }
+        let first = failedSessions / configured.addresses.count % found.count
+        return Array(found[first...] + found[..<first])
+    }
 
     public init(_ configured: QueueSettings, connectionName: String) {
         self.configured = configured

@@ -43,6 +43,7 @@ final class BrokerConnection {
         do throws(AMQPCloseReason) {
             try expect("open a channel") { amqp_channel_open(state, Self.channel) }
             switch role {
+            case .consumer where settings.isProbe: _ = try countConsumers()
             case .consumer: try consume()
             case .publisher: try expect("confirm what is published") { amqp_confirm_select(state, Self.channel) }
             }
@@ -72,9 +73,7 @@ final class BrokerConnection {
         guard let socket = settings.address.isTLS ? try makeTLSSocket() : amqp_tcp_socket_new(state) else {
             throw .cannotConnect("no memory is left for a socket")
         }
-        // librabbitmq takes the name for the TLS handshake from the host that it is to connect to. So with TLS it gets the
-        // name, which has just resolved, and looks it up once more on this thread.
-        let hosts = settings.address.isTLS || hostIsIPAddress ? [host] : addresses.compactMap(\.ipAddress)
+        let hosts = hostIsIPAddress ? [host] : addresses.compactMap(\.ipAddress)
         var status = AMQP_STATUS_SOCKET_ERROR.rawValue
         for host in hosts where status == AMQP_STATUS_SOCKET_ERROR.rawValue {
             var time = try timeLeft()
@@ -93,11 +92,10 @@ final class BrokerConnection {
         }
         amqp_ssl_socket_set_ssl_versions(socket, AMQP_TLSv1_2, AMQP_TLSvLATEST)
         amqp_ssl_socket_set_verify_peer(socket, 1)
-        // librabbitmq compares only names with the certificate. OpenSSL compares IP addresses.
-        amqp_ssl_socket_set_verify_hostname(socket, hostIsIPAddress ? 0 : 1)
-        if hostIsIPAddress, crabbitmq_expect_ip_address(socket, host) == 0 {
-            throw .cannotConnect("OpenSSL cannot compare the broker's certificate with \(host): give the broker's name")
-        }
+        // librabbitmq would compare the certificate with the IP address that it dials, and only as a name.
+        amqp_ssl_socket_set_verify_hostname(socket, 0)
+        guard (hostIsIPAddress ? crabbitmq_expect_ip_address(socket, host) : crabbitmq_expect_name(socket, host)) == 1
+        else { throw .cannotConnect("OpenSSL cannot compare the broker's certificate with \(host): install OpenSSL 3") }
         guard amqp_ssl_socket_set_cacert(socket, tls.rootFile) == AMQP_STATUS_OK.rawValue else {
             throw .cannotConnect("\(tls.rootFile) cannot be read, or holds no root certificate in PEM form")
         }
@@ -119,11 +117,7 @@ final class BrokerConnection {
         case AMQP_STATUS_SSL_PEER_VERIFY_FAILED:
             return "the certificate of \(endpoint) does not descend from the roots in "
                 + "\(settings.tls?.rootFile ?? "amqp.root_cert_file"), or it has expired"
-                + (hostIsIPAddress ? ", or it is not for that IP address" : "")
-        case AMQP_STATUS_SSL_HOSTNAME_VERIFY_FAILED:
-            return
-                "the certificate of \(endpoint) is for another host than \(host): the address must have a name that is in "
-                + "the certificate"
+                + (hostIsIPAddress ? ", or it is not for that IP address" : ", or it is for another host than \(host)")
         case AMQP_STATUS_SSL_CONNECTION_FAILED, AMQP_STATUS_SSL_ERROR:
             return "no TLS connection with \(endpoint): check that this is the broker's port for TLS (most often 5671)"
         case AMQP_STATUS_SOCKET_ERROR:

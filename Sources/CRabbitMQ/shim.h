@@ -85,6 +85,29 @@ static inline int crabbitmq_expect_ip_address(amqp_socket_t *socket, const char 
     return parameters != NULL && set != NULL && context != NULL && set(parameters(context), address) == 1;
 }
 
+/// OpenSSL's info callback. It names the expected host in the handshake (SNI), in place of the IP address that librabbitmq has set.
+static inline void crabbitmq_send_name(void *connection, int where, int value) {
+    enum { handshake_start = 0x10, set_tlsext_hostname = 55 };  // From OpenSSL's ssl.h.
+    if (where != handshake_start) return;
+    void *(*parameters)(void *) = (void *(*)(void *))crabbitmq_openssl("SSL_get0_param");
+    char *(*host)(void *, int) = (char *(*)(void *, int))crabbitmq_openssl("X509_VERIFY_PARAM_get0_host");
+    long (*control)(void *, int, long, void *) = (long (*)(void *, int, long, void *))crabbitmq_openssl("SSL_ctrl");
+    if (parameters != NULL && host != NULL && control != NULL) {
+        control(connection, set_tlsext_hostname, 0, host(parameters(connection), 0));
+    }
+}
+
+/// Has the broker's certificate checked for this name, whichever of its IP addresses is dialled. 0: it cannot.
+static inline int crabbitmq_expect_name(amqp_socket_t *socket, const char *name) {
+    void *(*parameters)(void *) = (void *(*)(void *))crabbitmq_openssl("SSL_CTX_get0_param");
+    int (*set)(void *, const char *, size_t) = (int (*)(void *, const char *, size_t))crabbitmq_openssl("X509_VERIFY_PARAM_set1_host");
+    void (*observe)(void *, void *) = (void (*)(void *, void *))crabbitmq_openssl("SSL_CTX_set_info_callback");
+    void *context = amqp_ssl_socket_get_context(socket);
+    if (parameters == NULL || set == NULL || observe == NULL || context == NULL) return 0;
+    observe(context, (void *)crabbitmq_send_name);
+    return name[0] != 0 && set(parameters(context), name, 0) == 1;
+}
+
 /// What a thread that polls a broker's socket is woken by; -1: see errno.
 static inline int crabbitmq_eventfd(void) { return eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK); }
 

@@ -5,11 +5,12 @@
 extension ConfigurationRules {
     mutating func checkQueue() {
         guard let amqp = configuration.amqp else { return }
-        if selfPeer?.isWitness == true, !findings.has("nodeos.http") {
-            findings.error(
-                "amqp.address", "this peer is a witness, and has no nodeos to execute the queue's transactions",
-                "leave amqp out of this peer's file")
-        } else if !findings.has("nodeos.http") {
+        // All peers may share the section, although a witness never consumes the queue.
+        guard selfPeer?.isWitness != true else {
+            configuration.amqp = nil
+            return
+        }
+        if !findings.has("nodeos.http") {
             findings.error(
                 "amqp.address", "nodeos.http is not given: nobody would execute the queue's transactions",
                 "give nodeos.http, like \"http://127.0.0.1:8888\"")
@@ -29,6 +30,20 @@ extension ConfigurationRules {
         }
         if !findings.has("amqp.address") { findAddress() }
         if configuration.amqp?.address != BrokerAddress() { checkQueueTLS() }
+        readPassword()
+    }
+
+    private mutating func readPassword() {
+        let key = "amqp.password_file"
+        guard findings.checksFiles, findings.hasValid(key), let amqp = configuration.amqp, let file = amqp.passwordFile
+        else { return }
+        let bytes = (try? FileAccess.read(file)) ?? []
+        let lines = String(validating: bytes, as: UTF8.self)?.trimmingPrefix("\u{FEFF}").split(
+            whereSeparator: \.isNewline)
+        guard let lines, lines.count == 1, lines[0].utf8.allSatisfy({ $0 >= 32 }) else {
+            return findings.error(key, "\(file.quoted) is not one line of UTF-8", "write only the password into it")
+        }
+        for index in amqp.addresses.indices { configuration.amqp?.addresses[index].password = String(lines[0]) }
     }
 
     /// As in Taurus, the address may come from the environment, which keeps the password out of the file.
@@ -62,7 +77,7 @@ extension ConfigurationRules {
             if let (unused, _) = files.first(where: { findings.has($0.0) }) {
                 findings.warn(unused, "it is not used: the address is amqp://", "write amqps:// to have TLS")
             }
-            if !amqp.address.endpoint.isLoopback {
+            if !amqp.addresses.allSatisfy(\.endpoint.isLoopback) {
                 findings.warn("amqp.address", "the password and all transactions travel in plaintext", "write amqps://")
             }
             configuration.amqp?.tls = nil

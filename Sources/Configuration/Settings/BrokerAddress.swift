@@ -13,7 +13,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
     init() {}
 
     /// Parses a URI as in https://www.rabbitmq.com/docs/uri-spec. Error messages never contain the password.
-    init(parsing text: String) throws(Malformed) {
+    public init(parsing text: String) throws(Malformed) {
         func wrong(_ message: String) -> Malformed {
             Malformed(message, "write amqp://user:password@broker.example.com:5672/vhost")
         }

@@ -18,7 +18,9 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
         public var keyFile: String?
     }
 
-    public var address = BrokerAddress()
+    /// The nodes of one broker cluster, in the order in which they are tried. Never empty.
+    public var addresses = [BrokerAddress()]
+    public var passwordFile: String?
     public var queue = "trx"
     public var queueSize = 1000
     public var retryTimeout = Duration.seconds(60)
@@ -30,10 +32,19 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
     /// `checkQueue` sets this to nil unless the address is amqps.
     public var tls: TLS? = TLS()
 
+    /// The first one. All have TLS, or none.
+    public var address: BrokerAddress {
+        get { addresses[0] }
+        set { addresses[0] = newValue }
+    }
+
     static let keys: [FileKey<Self>] = [
         FileKey(
-            "address", \.address, .broker, defaultText: "the one in the environment variable EOSIO_AMQP_ADDRESS",
-            "The broker, as `amqp://user:password@host:port/vhost` or `amqps://...`."),
+            "address", \.addresses, .brokers, defaultText: "the one in the environment variable EOSIO_AMQP_ADDRESS",
+            "The broker, as `amqp://user:password@host:port/vhost` or `amqps://...`, or up to 8 nodes of its cluster."),
+        FileKey(
+            "password_file", \.passwordFile, .file(.required),
+            "Has the password of all addresses, so that this file needs none."),
         FileKey("queue", \.queue, .queueName, "The queue, which must exist."),
         FileKey(
             "queue_size", \.queueSize, .integer(1...65535),
@@ -74,11 +85,26 @@ extension Kind<String> {
     }
 }
 
-extension Kind<BrokerAddress> {
-    fileprivate static var broker: Kind {
-        var broker = text(
+extension Kind<[BrokerAddress]> {
+    private static let mostBrokers = 8
+
+    /// One address, or a list.
+    fileprivate static var brokers: Kind {
+        let one = Kind<BrokerAddress>.text(
             like: "amqp://user:password@127.0.0.1:5672", show: \.shown, parse: BrokerAddress.init(parsing:))
-        broker.secrets = { [$0.password] }
-        return broker
+        let several = Kind.list(of: one)
+        return Kind(
+            name: "text, or list of texts", show: { $0.count == 1 ? one.show($0[0]) : several.show($0) },
+            parse: { field, _ throws(Malformed) in
+                guard case .list = field.node.value else { return [try one.parse(field, nil)] }
+                guard (1...mostBrokers).contains(try field.list().count) else {
+                    throw Malformed("the list must have 1 to \(mostBrokers) addresses", "list the broker's nodes")
+                }
+                let all = try several.parse(field, nil)
+                guard Set(all.map(\.isTLS)).count <= 1 else {
+                    throw Malformed("some of the addresses have TLS, and some do not", "write amqps:// in all of them")
+                }
+                return all.isEmpty ? [BrokerAddress()] : all
+            }, secrets: { $0.map(\.password) })
     }
 }

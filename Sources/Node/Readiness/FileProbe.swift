@@ -29,6 +29,8 @@ struct FileProbe: Sendable {
     private let origin: Origin
     private(set) var files: StatusDocument.Files?
     private(set) var authorities: [StatusDocument.Certificate] = []
+    /// The one that this peer shows to the broker. It is read anew for each connection.
+    private(set) var brokerCertificate: StatusDocument.Certificate?
     private(set) var disk: StatusDocument.Disk?
     private(set) var nodeosDisks: [StatusDocument.Disk] = []
     private(set) var snapshots: StatusDocument.Snapshots?
@@ -49,11 +51,20 @@ struct FileProbe: Sendable {
         }
         if let last, last.input == input, last.stamps.allSatisfy({ Self.stamp($0.key) == $0.value }) { return }
         let named = input.running.namedFiles
-        var stamps = Dictionary(([input.running.file] + named.map(\.path)).map { ($0, Self.stamp($0)) }) { $1 }
+        let ofBroker = [input.running.amqp?.tls?.rootFile, input.running.amqp?.tls?.certificateFile].compactMap(\.self)
+        var stamps = Dictionary(([input.running.file] + named.map(\.path) + ofBroker).map { ($0, Self.stamp($0)) }) {
+            $1
+        }
         for file in named where last == nil || file.isReloaded && last?.input.reloads != input.reloads {
             loaded[file.key] = Self.digest(file.path)
         }
-        authorities = Self.authorities(of: input.running)
+        // Which root the broker uses is not known here, so only the end of the last one is certain to stop the queue.
+        let roots = Self.certificates(in: input.running.amqp?.tls?.rootFile)
+        let lastRoot = roots.max { $0.notValidAfter < $1.notValidAfter }.map { Self.document($0, use: "broker") }
+        authorities = Self.authorities(of: input.running) + [lastRoot].compactMap(\.self)
+        brokerCertificate = Self.certificates(in: input.running.amqp?.tls?.certificateFile).first.map {
+            Self.document($0, use: "broker")
+        }
         files = compare(input, stamps: &stamps)
         last = (input, stamps)
     }
@@ -133,7 +144,7 @@ struct FileProbe: Sendable {
             ("api", configuration.apiTLS?.certificateFile, configuration.apiTLS?.caFile),
         ]
         return uses.compactMap { use, file, roots in
-            let all = [file, roots].flatMap { $0.flatMap { try? NIOSSLCertificate.fromPEMFile($0) } ?? [] }
+            let all = [file, roots].flatMap(certificates)
             var path = Array(all.prefix(1))
             while let last = path.last,
                 let issuer = all.filter({ $0.subjectName == last.issuerName })
@@ -141,10 +152,17 @@ struct FileProbe: Sendable {
             {
                 path.append(issuer)
             }
-            return path.dropFirst().map(OwnCertificate.init).min { $0.expiresAt < $1.expiresAt }.map {
-                .init(use: use, subject: $0.subject, expiresAt: UTCInstant(unixMilliseconds: $0.expiresAt * 1000))
-            }
+            return path.dropFirst().min { $0.notValidAfter < $1.notValidAfter }.map { document($0, use: use) }
         }
+    }
+
+    private static func certificates(in file: String?) -> [NIOSSLCertificate] {
+        file.flatMap { try? NIOSSLCertificate.fromPEMFile($0) } ?? []
+    }
+
+    private static func document(_ certificate: NIOSSLCertificate, use: String) -> StatusDocument.Certificate {
+        let own = OwnCertificate(certificate)
+        return .init(use: use, subject: own.subject, expiresAt: UTCInstant(unixMilliseconds: own.expiresAt * 1000))
     }
 }
 
@@ -160,7 +178,7 @@ extension Configuration {
         ]
         let readOnce = [
             "nodeos.signer.secret_file": nodeos.signer?.secretFile, "nodeos.p2p.key_file": nodeos.p2p?.keyFile,
-            "nodeos.finalizer.key_file": nodeos.finalizer?.keyFile,
+            "nodeos.finalizer.key_file": nodeos.finalizer?.keyFile, "amqp.password_file": amqp?.passwordFile,
         ]
         var files = reloaded.compactMap { key, path in path.map { (key, $0, true, true) } }
         files += readOnce.compactMap { key, path in path.map { (key, $0, false, true) } }

@@ -37,6 +37,7 @@ final class QueueService {
     private let settings: QueueSettings
     private var brokerSettings: AMQPSettings
     private var session: Session?
+    private let probe: BrokerProbe
     var feed: QueueFeed
     var queue: OrderedQueue { feed.queue }
     /// Set while the queue should be consumed but is not.
@@ -71,6 +72,7 @@ final class QueueService {
         isHeld = settings.startsStopped
         brokerSettings = AMQPSettings(
             settings, connectionName: "prodha \(group.settings.region)/\(group.id)")
+        probe = BrokerProbe(brokerSettings, group: group)
         feed = QueueFeed(
             mode: settings.ackMode, limit: settings.queueSize, hasSignatureGate: attachment?.signing != nil)
     }
@@ -81,6 +83,7 @@ final class QueueService {
     func follow() {
         guard !isStopped else { return }
         let now = Clock.now()
+        probe.follow(isWanted: group.replica.state.region.activity == .standby && !group.replica.regions.others.isEmpty)
         let mayConsume = !isHeld && group.visibleObstacle(with: attachment, at: now) == nil && !transactions.isLoading
         if mayConsume, feed.allowsSession { return open(now) }
         // Not consuming is intended now, so it is no failure.
@@ -119,6 +122,7 @@ final class QueueService {
     func stop() -> EventLoopFuture<Void> {
         isStopped = true
         timer.cancel()
+        probe.follow(isWanted: false)
         guard session != nil else { return group.eventLoop.makeSucceededVoidFuture() }
         let promise = group.eventLoop.makePromise(of: Void.self)
         stopped = promise
@@ -133,7 +137,7 @@ final class QueueService {
             session?.isOpen = true
             guard session?.isClosing == false else { return }
             failure = nil
-            group.logger.notice("consumes the queue \(settings.queue) of \(settings.address)")
+            group.logger.notice("consumes the queue \(settings.queue) of \(brokerSettings.address)")
         case .delivered(let delivery):
             // The broker's prefetch limit bounds how many wait here.
             let consumer = session?.consumer
@@ -178,6 +182,8 @@ final class QueueService {
         if reason == .asked {
             if wasOpen { group.logger.notice("stopped consuming the queue \(settings.queue)") }
         } else {
+            // A busy queue is the same at every node of the broker.
+            if case .queueBusy = reason {} else { brokerSettings.failedSessions += 1 }
             recordFailure(reason, now)
         }
         follow()
@@ -310,7 +316,8 @@ final class QueueService {
     var document: StatusDocument.Queue {
         var document = queue.counters
         document.name = settings.queue
-        document.broker = "\(settings.address)"
+        document.broker = "\(brokerSettings.address)"
+        document.brokerProblem = probe.problem
         document.ackMode = settings.ackMode.rawValue
         document.state = state
         document.waiting = queue.waiting

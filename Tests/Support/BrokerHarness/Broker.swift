@@ -14,7 +14,9 @@ final class Broker: Sendable {
     /// The timeout of every wait for the broker. An operation takes a few seconds on an idle machine.
     static let bound = Duration.seconds(180)
 
-    private static let server = "/usr/lib/rabbitmq/bin/rabbitmq-server"
+    /// The folder with its programs. `PRODHA_RABBITMQ` names that of another version.
+    private static let programs = ProcessInfo.processInfo.environment["PRODHA_RABBITMQ"] ?? "/usr/lib/rabbitmq/bin"
+    private static let server = "\(programs)/rabbitmq-server"
 
     /// Files in PEM form for a listener with TLS.
     struct TLS: Sendable {
@@ -134,6 +136,12 @@ final class Broker: Sendable {
 
     var log: URL { directory.appending(path: "broker.log") }
 
+    func majorVersion() throws -> Int {
+        let match = try String(contentsOf: log, encoding: .utf8).firstMatch(of: /RabbitMQ (\d+)\./)
+        guard let version = match.flatMap({ Int($0.1) }) else { throw BrokerError("its log has no version") }
+        return version
+    }
+
     private func current() throws -> ChildProcess {
         guard let process = process.withLockedValue({ $0 }) else { throw BrokerError("the broker was not started") }
         return process
@@ -167,7 +175,7 @@ final class Broker: Sendable {
     func control(_ arguments: String...) async throws {
         let output = directory.appending(path: "rabbitmqctl.log")
         let process = try await ChildProcess.start(
-            ["/usr/lib/rabbitmq/bin/rabbitmqctl"] + arguments, in: directory, output: output, errors: output,
+            ["\(Self.programs)/rabbitmqctl"] + arguments, in: directory, output: output, errors: output,
             environment: environment)
         guard try await process.end(within: Self.bound) == .exit(0) else {
             throw BrokerError("rabbitmqctl \(arguments): \(try String(contentsOf: output, encoding: .utf8))")
@@ -233,6 +241,10 @@ enum QueueArgument: Hashable, Sendable {
 
     /// The arguments of a quorum queue, which is replicated.
     static let quorum = ["x-queue-type": text("quorum")]
-    /// The arguments that Documentation/message-queue.md recommends.
     static let orderedQuorum = ["x-queue-type": text("quorum"), "x-single-active-consumer": isSet]
+
+    /// The arguments that the manual's page on the message queue gives for this version of RabbitMQ.
+    static func documented(forVersion major: Int) -> [String: QueueArgument] {
+        orderedQuorum.merging(major < 4 ? [:] : ["x-delivery-limit": number(-1)]) { $1 }
+    }
 }

@@ -74,6 +74,36 @@ extension BrokerTests {
             }
         }
 
+        /// Each change of leader returns the unacknowledged messages. By default, RabbitMQ 4 discards one after 20 returns.
+        @Test func theDocumentedQueueKeepsItsMessagesThroughManyChangesOfLeader() async throws {
+            let (broker, queue) = (try await Broker.shared(), newQueue())
+            try await broker.declare(queue, QueueArgument.documented(forVersion: broker.majorVersion()))
+            try await broker.publish(numbers(0..<10), to: queue)
+            for _ in 0..<25 {
+                let leader = try await value("the queue is free") { () -> TestSession in
+                    let next = try TestSession(port: broker.port, queue: queue)
+                    try await next.opened()
+                    return next
+                }
+                try await leader.delivered(10)
+                #expect(leader.texts == texts(0..<10))
+                try await leader.close()
+            }
+        }
+
+        @Test func aProbeFindsTheQueueAndTakesNoMessage() async throws {
+            let (broker, queue) = (try await Broker.shared(), newQueue())
+            var settings = AMQPSettings(host: "127.0.0.1", port: broker.port, queue: queue, prefetch: 10)
+            settings.isProbe = true
+            #expect(try await TestSession(settings).ended() != .asked)
+            try await broker.declare(queue)
+            try await broker.publish(numbers(0..<3), to: queue)
+            let probe = TestSession(settings)
+            try await probe.opened()
+            #expect(try await broker.depth(queue) == 3 && probe.deliveries.isEmpty)
+            try await probe.close()
+        }
+
         /// A classic queue of this kind refuses an exclusive consumer, even if it has no other consumer.
         @Test func aSingleActiveConsumerNeedNotBeExclusive() async throws {
             let broker = try await Broker.shared()

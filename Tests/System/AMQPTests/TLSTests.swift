@@ -76,6 +76,11 @@ extension BrokerTests {
             ) { delivery, consumer in consumer.acknowledge(delivery.tag) }
             try await session.delivered(3)
             try await session.close()
+            let byName = TestSession(
+                AMQPSettings(
+                    host: "localhost", port: try #require(broker.tlsPort), queue: "q", prefetch: 50,
+                    connectTimeout: .seconds(60), tls: .init(rootFile: files.file("root.pem"))))
+            #expect("\(try await byName.ended())".contains("another host than localhost"))
         }
     }
 }

@@ -17,7 +17,7 @@ import Vocabulary
         #expect(
             amqp
                 == QueueSettings(
-                    address: try BrokerAddress(parsing: "amqp://guest:guest@127.0.0.1:5672"), queue: "trx",
+                    addresses: [try BrokerAddress(parsing: "amqp://guest:guest@127.0.0.1:5672")], queue: "trx",
                     queueSize: 1000, retryTimeout: .seconds(60), retryInterval: .milliseconds(500), heartbeatSeconds: 2,
                     ackMode: .inBlock,
                     replyFormat: .json, startsStopped: false, tls: nil))
@@ -64,6 +64,13 @@ import Vocabulary
         let wrong = load("", ["EOSIO_AMQP_ADDRESS": "bp:secret@h"])
         #expect(wrong.has(.error, "amqp.address", "EOSIO_AMQP_ADDRESS: the address does not begin with"))
         #expect(!"\(wrong.diagnostics)".contains("secret"))
+    }
+
+    @Test func theBrokerMayHaveSeveralAddressesOfOneKind() {
+        let two = load(#""address": ["amqp://a:b@h1", "amqp://a:b@h2"]"#)
+        #expect(two.configuration?.amqp?.addresses.map(\.endpoint.host) == ["h1", "h2"])
+        #expect(load(#""address": ["amqp://h1", "amqps://h2"]"#).has(.error, "amqp.address", "some do not"))
+        #expect(load(#""address": []"#).has(.error, "amqp.address", "1 to 8"))
     }
 
     @Test func aPasswordInTheClearIsWarnedOf() {

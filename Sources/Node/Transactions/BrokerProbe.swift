@@ -1,0 +1,56 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import AMQP
+import NIOCore
+import Raft
+
+/// Finds out in a standby region whether this peer could consume the queue: it logs in, and looks for the queue. Otherwise a
+/// firewall or a wrong password would show only after the switch. Runs on the node's event loop.
+final class BrokerProbe {
+    /// The broker logs each connection.
+    private static let (usualPause, pauseAfterFailure) = (Duration.seconds(60), Duration.seconds(2))
+
+    private let group: any Group
+    private var settings: AMQPSettings
+    private var session: AMQPConsumer?
+    private var isWanted = false
+    private var failuresInARow = 0
+    private lazy var timer = WakeTimer(on: group.eventLoop) { [weak self] in self?.open() }
+    /// Set when each address has failed twice, since a name may have a second IP address.
+    private(set) var problem: String?
+
+    init(_ settings: AMQPSettings, group: any Group) {
+        (self.settings, self.group) = (settings, group)
+        self.settings.isProbe = true
+    }
+
+    func follow(isWanted: Bool) {
+        guard isWanted != self.isWanted else { return }
+        (self.isWanted, problem, failuresInARow) = (isWanted, nil, 0)
+        if isWanted { return timer.wake(by: Clock.now()) }
+        timer.cancel()
+        session?.close()
+    }
+
+    private func open() {
+        guard isWanted, session == nil else { return }
+        session = AMQPConsumer(settings, eventLoop: group.eventLoop, logger: group.logger) { self.received($0) }
+    }
+
+    private func received(_ event: AMQPEvent) {
+        switch event {
+        case .opened:
+            (problem, failuresInARow) = (nil, 0)
+            session?.close()
+        case .closed(let reason):
+            session = nil
+            guard isWanted else { return }
+            if reason != .asked {
+                (settings.failedSessions, failuresInARow) = (settings.failedSessions + 1, failuresInARow + 1)
+                if failuresInARow >= 2 * settings.addresses.count { problem = reason.description }
+            }
+            timer.wake(by: Clock.now() + (reason == .asked ? Self.usualPause : Self.pauseAfterFailure))
+        case .delivered, .repliesLost: break
+        }
+    }
+}
