@@ -46,10 +46,15 @@ public struct GroupPlan: Hashable, Sendable {
     public private(set) var regions: [Region]
     /// Tells this group from those of other chains on the same machines.
     public let name: String?
-    /// Prometheus can scrape the peers from another machine, with a token that allows reading only.
+    /// Clients and Prometheus can ask the peers from other machines, with a token that allows reading only.
     public var hasReaderToken = false
+    public var queue: QueuePlan?
+    var chainErrors = ChainErrorForm.nodeos
+    /// The files keep their list of regions after the last other one was removed, so that an update empties it.
+    var hadOtherRegions = false
+    private var listsRegions: Bool { regions.count > 1 || hadOtherRegions }
     /// The APIs listen on the network, with TLS.
-    var isAPIOpen: Bool { regions.count > 1 || hasReaderToken }
+    var isAPIOpen: Bool { listsRegions || hasReaderToken }
     /// Where the files are on each machine.
     var folder: String { UsualFile.groupFolder(name) }
     public var machines: [Machine] { regions.flatMap(\.machines) }
@@ -164,7 +169,7 @@ public struct GroupPlan: Hashable, Sendable {
             let witness = machine.isWitness ? ", witness: true" : ""
             return "  - {id: \(machine.id), address: \(quoted("\(machine.address)"))\(site)\(witness)}"
         }
-        if regions.count > 1 {
+        if listsRegions {
             lines += ["", "regions:"]
             for region in regions {
                 lines += ["  - name: \(quoted(region.name))", "    peers:"]
@@ -180,7 +185,7 @@ public struct GroupPlan: Hashable, Sendable {
             "", "api:",
         ]
         if isAPIOpen {
-            let askers = regions.count > 1 ? "the other regions ask" : "Prometheus asks"
+            let askers = regions.count > 1 ? "the other regions ask" : "clients and Prometheus ask"
             let everywhere = HostPort(host: "0.0.0.0", port: Self.api(machine).port)
             lines += [
                 "  listen: \(quoted("\(everywhere)"))          # \(askers) here",
@@ -191,6 +196,8 @@ public struct GroupPlan: Hashable, Sendable {
         }
         lines.append("  token_file: \(folder)/operator.token")
         if hasReaderToken { lines.append("  read_token_file: \(folder)/\(PrometheusFiles.peersToken)") }
+        if chainErrors == .nodeos { lines.append("  chain_errors: nodeos") }
+        if let section = queue?.section(of: machine, in: folder) { lines += [""] + section }
         if let nodeos { lines += ["", "nodeos:"] + nodeos.block(in: folder) }
         return lines.joinedLines
     }

@@ -14,6 +14,8 @@ public struct GroupSetup: Sendable {
         public var arguments: [String] = []
         public var finalizerPermission: String?
         var springUtil = SpringUtil()
+        /// Every gate dials them, besides the nodes that its `config.ini` names.
+        public var outsideNodes: [P2PEndpoint] = []
         public var isSoleProducer = false
         public var version: NodeosVersion?
         var running: RunningNodeos?
@@ -37,7 +39,7 @@ public struct GroupSetup: Sendable {
     private var producer: GroupPlan.Machine?
     /// By the name of each machine that has a nodeos.
     private(set) var services: [String: NodeosService] = [:]
-    private var finalizers = FinalizerKeys()
+    private(set) var finalizers = FinalizerKeys()
     let request: SetupRequest
     public private(set) var findings: [Diagnostic] = []
     public private(set) var notes: [SetupNote] = []
@@ -46,6 +48,7 @@ public struct GroupSetup: Sendable {
 
     public init(_ request: SetupRequest) throws(CommandError) {
         (self.request, plan) = (request, request.plan)
+        try plan.queue?.check(regions: plan.regions.map(\.name), needed: plan.regions.map(\.name))
         var choices = request.choices
         var files = readFiles()
         if let url = choices.nodeosURL {
@@ -128,7 +131,7 @@ public struct GroupSetup: Sendable {
         let key = lists.contains { $0.mode != .anybody } ? NewKey() : nil
         for var own in all {
             let machine = own.addresses.machine
-            own.link(with: all.filter { $0.addresses.machine != machine })
+            own.link(with: all.filter { $0.addresses.machine != machine }, outside: choices.outsideNodes)
             if let key { own.admitGroup(key: key, members: lists.flatMap(\.ownKeys)) }
             nodeos[machine] = own
             notes += own.ini.notes
@@ -212,6 +215,6 @@ public struct GroupSetup: Sendable {
             PrometheusFiles(plan: plan).hint(in: folder),
             "Keep \(folder) where nobody else can read it: it has the group's keys.",
         ]
-        return start + finalizers.policy + [SetupStep(last)]
+        return start + (finalizers.policy?.steps(in: folder) ?? []) + [SetupStep(last)]
     }
 }

@@ -19,7 +19,7 @@ public struct SetupRequest: Sendable {
     /// What decides the content of the archives, by the name of its argument. Digests stand for texts, which may hold keys.
     /// The chain is left out, so that a repetition needs no nodeos.
     var digests: [String: [String]] {
-        let texts: [String: [String]] = [
+        var texts: [String: [String]] = [
             "the machines": plan.machines.map { "\($0.name) \($0.address) \($0.site ?? "") \($0.isWitness)" },
             "--name": [plan.name ?? ""], "--remote-prometheus": ["\(plan.hasReaderToken)"],
             Self.filesName: files.map(\.text), Self.scriptsName: choices.scripts.map(\.text),
@@ -29,6 +29,9 @@ public struct SetupRequest: Sendable {
             "--accept open-api": ["\(choices.accepted.contains(.openAPI))"],
             "--accept all-keys": ["\(choices.accepted.contains(.allKeys))"],
         ]
+        // The records of earlier versions lack these.
+        texts["--queue"] = plan.queue?.identity
+        texts["--p2p-peer"] = choices.outsideNodes.isEmpty ? nil : choices.outsideNodes.map(\.description)
         return texts.mapValues { $0.map { Data(SHA256.hash(data: Array($0.utf8))).base64EncodedString() } }
     }
 
@@ -73,7 +76,8 @@ public struct SetupRequest: Sendable {
             Self.filesName: hasFiles && files.isEmpty == (nodeos == nil),
             "--remote-prometheus": !plan.hasReaderToken || archives[0].configuration.readTokenFile != nil,
             "--sole-producer": choices.isSoleProducer == isSole || isSole && choices.nodeosURL != nil,
-            "--finalizer-permission": choices.finalizerPermission == nil,
+            "--finalizer-permission": choices.finalizerPermission == nil, "--queue": plan.queue == nil,
+            "--p2p-peer": choices.outsideNodes.isEmpty,
             "--accept all-keys": !choices.accepted.contains(.allKeys),
         ]
         return isSame.filter { !$0.value }.keys.sorted()

@@ -2,6 +2,7 @@
 
 import ArgumentParser
 import Checks
+import Configuration
 import Operations
 import Setup
 
@@ -12,8 +13,8 @@ struct SetupCommand: Command {
         discussion: """
             Makes a folder with an archive for each machine, which --install unpacks there, and with the group's \
             own authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Then \
-            prints the commands for each machine, in a safe order. --add-peer, --add-region and --remove-peer change an \
-            existing folder, and --new-key and --keep-key rotate its signing key, as `prodha key` does on the machines. Every form can be repeated: it then changes nothing, and exits with 0.
+            prints the commands for each machine, in a safe order. --add-peer, --add-region, --remove-peer and --remove-region change an \
+            existing folder, as do --queue and --remote-clients without regions, and --new-key and --keep-key rotate its signing key, as `prodha key` does on the machines. Every form can be repeated: it then changes nothing, and exits with 0.
 
             With --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
             `nodeos.ini`, to take the place of config.ini. Keys that sign blocks move from it to prodha; those of a \
@@ -28,7 +29,8 @@ struct SetupCommand: Command {
               prodha setup --install east-2.tar --start
               prodha setup --new-key next.key
               prodha setup --add-peer 10.0.0.4
-              prodha setup --add-region west=10.1.0.1,10.1.0.2,10.1.0.3
+              prodha setup --add-region west=10.1.0.1,10.1.0.2,10.1.0.3 --p2p-peer api.example.net:9876
+              prodha setup --remote-clients --queue amqps://bp@broker.example.net --queue-password pw.txt --queue-ca ca.pem
 
             Exit codes: 0 written, there already, or shown with --dry-run; 1 nothing was written, or a command of --start has failed; 3 the \
             chain may need a key that --keep-key would remove; 64 usage; 69 the nodeos of \
@@ -103,9 +105,35 @@ struct SetupCommand: Command {
     @Option(help: ArgumentHelp("Take a machine out of the archives, like east-1.", valueName: "peer"))
     var removePeer: String?
 
+    @Option(help: ArgumentHelp("Take a region out of the archives, also a lost one.", valueName: "name"))
+    var removeRegion: String?
+
+    @Option(
+        name: .customLong("p2p-peer"),
+        help: ArgumentHelp(
+            "One more node for the new machines to dial, such as an API node; once for each.", valueName: "address"))
+    var outsideNodes: [String] = []
+
     @Option(
         help: ArgumentHelp(
-            "On a machine: take the members and regions from its archive into its group.yaml, and keep all else.",
+            "A node of the message broker, like amqps://user@host/vhost; once for each. After REGION=, it is for that region.",
+            valueName: "url"))
+    var queue: [String] = []
+
+    @Option(help: ArgumentHelp("The queue at that broker.", valueName: "name"))
+    var queueName = "trx"
+
+    @Option(help: ArgumentHelp("The file with the password for the broker.", valueName: "file"), completion: .file())
+    var queuePassword: String?
+
+    @Option(
+        help: ArgumentHelp("For amqps: the authority of the broker's certificate.", valueName: "file"),
+        completion: .file(extensions: ["pem", "crt"]))
+    var queueCa: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "On a machine: take the members, regions, queue and access for clients from its archive into its group.yaml, and keep all else.",
             valueName: "archive"), completion: .file(extensions: ["tar"]))
     var update: String?
 
@@ -138,8 +166,11 @@ struct SetupCommand: Command {
             "Take all signing keys out of the archives but this public key; once for each.", valueName: "key"))
     var keepKey: [String] = []
 
-    @Flag(help: "Let the APIs listen on the network, with TLS and a reading token, for a Prometheus elsewhere.")
-    var remotePrometheus = false
+    @Flag(
+        name: [.long, .customLong("remote-prometheus")],
+        help: "Let the APIs listen on the network, with TLS and a reading token, for clients or a Prometheus elsewhere."
+    )
+    var remoteClients = false
 
     @Option(help: ArgumentHelp("The folder to create or change.", valueName: "folder"), completion: .directory)
     var directory = SetupFolder.usualPath
@@ -158,7 +189,12 @@ struct SetupCommand: Command {
     var printsErrorsAsJSON: Bool { output == .json }
 
     private var changes: [String] {
-        [addPeer, addRegion, removePeer, update, install, newKey, keepKey.first].compactMap { $0 }
+        [addPeer, addRegion, removePeer, removeRegion, update, install, newKey, keepKey.first].compactMap { $0 }
+    }
+    /// Without regions or a config.ini, these options are for the folder that exists.
+    private var changesServices: Bool {
+        (!queue.isEmpty || remoteClients) && changes.isEmpty && regions.isEmpty && nodeosConfig.isEmpty
+            && (try? SetupFolder(directory).peerNames()) != nil
     }
     private var changesKeys: Bool { newKey != nil || !keepKey.isEmpty }
 
@@ -169,8 +205,18 @@ struct SetupCommand: Command {
         ].joined()
         guard changes.isEmpty || changes.count == 1 && ofNewGroup.isEmpty && !soleProducer else {
             throw ValidationError(
-                "give one of --add-peer, --add-region, --remove-peer, --new-key, --keep-key, --update and --install, "
+                "give one of --add-peer, --add-region, --remove-peer, --remove-region, --new-key, --keep-key, --update and --install, "
                     + "without the arguments of a new group: the archives in the folder have the rest")
+        }
+        if queue.isEmpty, queuePassword != nil || queueCa != nil || queueName != "trx" {
+            throw ValidationError("--queue-name, --queue-password and --queue-ca need --queue")
+        }
+        let addsMachines = changes.isEmpty && !changesServices || addPeer != nil || addRegion != nil
+        if !queue.isEmpty, !addsMachines, !changesServices {
+            throw ValidationError("give --queue for a new group, peer or region, or by itself")
+        }
+        if !outsideNodes.isEmpty, !addsMachines {
+            throw ValidationError("--p2p-peer is for a new group, peer or region")
         }
         if start, install == nil { throw ValidationError("--start needs --install") }
         if restart != nil, !start { throw ValidationError("--restart needs --start") }
@@ -185,7 +231,7 @@ struct SetupCommand: Command {
     }
 
     func execute() throws {
-        let report = try changes.isEmpty ? makeFolder() : change()
+        let report = try changes.isEmpty && !changesServices ? makeFolder() : change()
         try Invocation.current.print(
             output == .json ? report.document.json() + "\n" : report.text, isJSON: output == .json)
     }
@@ -202,10 +248,28 @@ struct SetupCommand: Command {
         if let install { return try ArchiveInstallation.run(install, isDryRun: dryRun) }
         if let update { return try GroupFile.update(from: update) }
         var change = try FolderChange(SetupFolder(directory))
+        (change.queue, change.admitsRemoteClients, change.outsideNodes) = (
+            try queuePlan(), remoteClients, try endpoints()
+        )
+        if changesServices { change.changeServices() }
+        if let removeRegion { try change.removeRegion(removeRegion) }
         if let addPeer { try change.addPeer(addPeer, witnesses: witness) }
         if let addRegion { try change.addRegion(addRegion, witnesses: witness) }
         if let removePeer { try change.removePeer(removePeer) }
         return try change.write(isDryRun: dryRun)
+    }
+
+    private func queuePlan() throws -> QueuePlan? {
+        guard !queue.isEmpty else { return nil }
+        return try QueuePlan(
+            brokers: queue, name: queueName, password: queuePassword.map(InputFile.init(reading:)),
+            authority: queueCa.map(InputFile.init(reading:)))
+    }
+
+    private func endpoints() throws -> [P2PEndpoint] {
+        do { return try outsideNodes.map(P2PEndpoint.init(parsing:)) } catch {
+            throw ValidationError("--p2p-peer: \(error)")
+        }
     }
 
     private var ask: (@Sendable (String) -> String?)? { yes || output == .json ? nil : Invocation.current.ask }
@@ -220,7 +284,8 @@ struct SetupCommand: Command {
         do throws(CommandError) { plan = try GroupPlan(regions, witnesses: witness, name: name) } catch {
             throw ValidationError("\(error)")
         }
-        if remotePrometheus { plan.hasReaderToken = true }
+        if remoteClients { plan.hasReaderToken = true }
+        plan.queue = try queuePlan()
         for (option, values) in [("config", nodeosConfig), ("script", nodeosScript), ("arguments", nodeosArguments)]
         where values.count > 1 && values.count != plan.guarded.count {
             throw ValidationError(
@@ -228,6 +293,9 @@ struct SetupCommand: Command {
             )
         }
         let hasCommandLine = !nodeosScript.isEmpty || !nodeosArguments.isEmpty
+        if nodeosConfig.isEmpty, !queue.isEmpty || !outsideNodes.isEmpty {
+            throw ValidationError("--queue and --p2p-peer need --nodeos-config")
+        }
         guard
             !nodeosConfig.isEmpty || !hasCommandLine && nodeosUrl == nil && finalizerPermission == nil && !soleProducer
         else {
@@ -237,6 +305,7 @@ struct SetupCommand: Command {
         (choices.scripts, choices.arguments) = (try nodeosScript.map(InputFile.init(reading:)), nodeosArguments)
         (choices.isSoleProducer, choices.finalizerPermission) = (soleProducer, finalizerPermission)
         (choices.version, choices.nodeosURL) = (nodeosVersion.flatMap(NodeosVersion.init), nodeosUrl)
+        choices.outsideNodes = try endpoints()
         (choices.accepted, choices.canAsk) = (Set(accept), ask != nil && !dryRun)
         if let ask, !dryRun, !nodeosConfig.isEmpty, !hasCommandLine {
             let answer = ask("Options on nodeos's command line, as `ps -o args= -C nodeos` shows them [none]: ") ?? ""

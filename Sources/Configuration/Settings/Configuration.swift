@@ -46,6 +46,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
     public var apiHostNames: [String] = []
     public var apiUnixSocket: UnixSocket?
     public var apiTLS: APITLS?
+    public var chainErrors = ChainErrorForm.prodha
     public var tokenFile: String?
     public var readTokenFile: String?
     public var dataDirectory = ""
@@ -185,6 +186,10 @@ public struct Configuration: FileObject, Hashable, Sendable {
         FileKey(
             "read_token_file", \.readTokenFile, .file(.required), is: .reloaded,
             "Bearer tokens that only allow reading."),
+        FileKey(
+            "chain_errors", \.chainErrors, .choice,
+            "`nodeos` gives all errors below `/v1/chain/` the form that cleos reads; with `prodha`, `error.details` is an object."
+        ),
         FileKey("tls", \.apiTLS, .object, "TLS of the API, 1.2 or 1.3."),
     ]
 
@@ -209,6 +214,9 @@ public enum LoggingLevel: Int, Hashable, Sendable {
 
     public init(number: Int) { self = Self(rawValue: min(max(number, 2), 6)) ?? .all }
 }
+
+/// The form of prodha's own errors in the calls that it serves in place of nodeos.
+public enum ChainErrorForm: String, Hashable, Sendable, CaseIterable { case prodha, nodeos }
 
 /// Mutual TLS between peers. As in Taurus, paths are relative to the working directory.
 public struct PeerTLS: Hashable, Sendable {

@@ -19,7 +19,7 @@ public struct P2PEndpoint: Hashable, Sendable, CustomStringConvertible {
         self.traffic = traffic
     }
 
-    init(parsing text: String) throws(Malformed) {
+    public init(parsing text: String) throws(Malformed) {
         guard !text.hasSuffix("B/s") else {
             throw Malformed(
                 "\(text.quoted): the gate has no rate cap", "put the cap on nodeos's p2p-listen-endpoint, for all links"

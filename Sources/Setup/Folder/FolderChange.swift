@@ -6,8 +6,8 @@ import Operations
 import POSIX
 import Vocabulary
 
-/// Adds machines or a region to the folder of a group that runs, or takes a machine out. A new machine gets the files of
-/// an existing one, with its own addresses, secret and certificate. Repeating a change gives the same archives.
+/// Changes the folder of a group that runs: its machines, its regions, its queue, or who may call its API. A new machine gets
+/// the files of an existing one, with its own addresses, secret and certificate. Repeating a change gives the same archives.
 public struct FolderChange {
     /// The archives of removed machines keep their ids from being used again.
     private static let removedSuffix = ".removed"
@@ -20,7 +20,14 @@ public struct FolderChange {
     private var summary: [String] = []
     /// The commands that bring the change to the machines.
     private var steps: [SetupStep] = []
+    /// The machines that the command has named, new or not.
+    private var named: [GroupPlan.Machine] = []
+    private var policy: PolicyProposal?
     var springUtil = SpringUtil()
+    /// Set these before a change of machines or regions. The last one is for the machines that such a change names.
+    public var queue: QueuePlan?
+    public var admitsRemoteClients = false
+    public var outsideNodes: [P2PEndpoint] = []
 
     public init(_ folder: SetupFolder) throws(CommandError) {
         self.folder = folder
@@ -41,6 +48,8 @@ public struct FolderChange {
         {
             throw .cannotWrite("\(folder.path)/\(missing).tar is missing: copy it back")
         }
+        // A region may have been removed and added again.
+        removed.removeAll { [archives] old in archives.contains { $0.machine.name == old.machine.name } }
         let order = first.configuration.regions.map(\.name)
         func place(_ machine: GroupPlan.Machine) -> (Int, Int) {
             (order.firstIndex(of: machine.region) ?? order.count, machine.id)
@@ -51,7 +60,9 @@ public struct FolderChange {
     var plan: GroupPlan {
         let regions = archives.map(\.machine).grouped(by: \.region).map { GroupPlan.Region(name: $0, machines: $1) }
         var plan = GroupPlan(regions: regions, name: folder.groupName)
-        plan.hasReaderToken = archives.contains { $0.configuration.readTokenFile != nil }
+        plan.hasReaderToken = admitsRemoteClients || archives.contains { $0.configuration.readTokenFile != nil }
+        plan.hadOtherRegions = archives.contains { !$0.configuration.regions.isEmpty }
+        (plan.queue, plan.chainErrors) = (queue, archives.first?.configuration.chainErrors ?? .prodha)
         return plan
     }
 
@@ -88,7 +99,8 @@ public struct FolderChange {
         if machine.isWitness { command = "\(command) --witness" }
         summary = ["made \(folder.path)/\(machine.name).tar"]
         steps = [SetupStep(["On \(member.address.host):"], on: member, ["\(command) --wait 1s\(plan.configOption)"])]
-        steps += updates(of: others) + installation(on: [machine])
+        named = [machine]
+        steps += updates(of: others) + installation(on: [machine]) + finalizerSteps(of: [machine])
     }
 
     /// - Parameter text: like `west=HOST,HOST,HOST`.
@@ -98,10 +110,69 @@ public struct FolderChange {
         guard present.isEmpty || present.map(\.address.host) == wanted.map(\.address.host) else {
             throw .usage("the region \(wanted[0].region) exists with other machines; extend it with --add-peer")
         }
-        var machines: [GroupPlan.Machine] = []
-        for machine in wanted { machines.append(try add(machine)) }
-        summary = machines.map { "made \(folder.path)/\($0.name).tar" }
-        steps = installation(on: machines) + updates(of: plan.machines.filter { !machines.contains($0) })
+        removed.removeAll { $0.machine.region == wanted[0].region && present.isEmpty }
+        for machine in wanted { named.append(try add(machine)) }
+        admitsRemoteClients = true
+        summary = named.map { "made \(folder.path)/\($0.name).tar" }
+        steps = installation(on: named) + updates(of: plan.machines.filter { !named.contains($0) })
+        proposePolicy()
+        steps += (policy?.steps(in: folder.path) ?? finalizerSteps(of: named)) + [hintForClients]
+    }
+
+    /// The region need not answer. The others stop asking it, so they no longer wait for it after an outage.
+    public mutating func removeRegion(_ name: String) throws(CommandError) {
+        let leaving = (archives + removed).filter { $0.machine.region == name }
+        guard !leaving.isEmpty else {
+            throw .usage("\(folder.path) has no region \(name); it has \(enumeration(plan.regions.map(\.name)))")
+        }
+        guard archives.contains(where: { $0.machine.region != name }) else {
+            throw .usage("\(name) is the only region")
+        }
+        removed += archives.filter { $0.machine.region == name }
+        archives.removeAll { $0.machine.region == name }
+        summary = ["\(name) is in no archive of \(folder.path) any more"]
+        let warning = [
+            "Make sure that prodha status shows another region as active. If \(name) is, switch first: the others will not",
+            "hear it any more. Its machines have the producer's key, so erase them, or replace the key with prodha key.",
+        ]
+        proposePolicy()
+        // The old policy must still reach its threshold when the new one is set.
+        steps =
+            [SetupStep(warning)] + (policy?.steps(in: folder.path) ?? []) + leaving.map(stop)
+            + updates(of: plan.machines)
+    }
+
+    /// Brings `queue` and `admitsRemoteClients` to all machines.
+    public mutating func changeServices() {
+        summary = ["changed the archives in \(folder.path)"]
+        steps = updates(of: plan.machines) + (admitsRemoteClients ? [hintForClients] : [])
+    }
+
+    private var hintForClients: SetupStep { SetupStep([PrometheusFiles(plan: plan).hint(in: folder.path)]) }
+
+    /// Only for a group that makes all blocks, and has a finalizer key for each nodeos.
+    private mutating func proposePolicy() {
+        let guarded = archives.filter(\.hasNodeos)
+        guard guarded.allSatisfy({ $0.finalizer != nil && $0.configuration.nodeos.producers == .all }), !guarded.isEmpty
+        else {
+            return
+        }
+        let earlier = (try? folder.authority.read(PolicyProposal.thirdPlaceFile)).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+        policy = try? PolicyProposal(
+            guarded.map { ($0.machine, try springUtil.key(for: $0.finalizer?.data)) },
+            gates: guarded.compactMap(\.publicGate),
+            earlierFile: earlier, tool: springUtil)
+    }
+
+    private func stop(_ archive: MachineArchive) -> SetupStep {
+        let machine = archive.machine
+        let stop = archive.hasNodeos ? service(of: machine).stop : nil
+        let remarks = archive.hasNodeos && stop == nil ? ["Stop its nodeos, too."] : []
+        return SetupStep(
+            ["On \(machine.address.host), if it still runs:"] + remarks, on: machine,
+            ["systemctl disable --now \(plan.unit(of: machine))", stop].compactMap(\.self))
     }
 
     /// - Parameter name: like `east-1`.
@@ -113,15 +184,11 @@ public struct FolderChange {
         archives.removeAll { $0.machine == machine }
         removed.append(archive)
         let member = plan.machines.first { $0.region == machine.region } ?? machine
-        let stop = archive.hasNodeos ? service(of: machine).stop : nil
-        let remarks = archive.hasNodeos && stop == nil ? ["Stop its nodeos, too."] : []
         summary = ["\(name) is in no archive of \(folder.path) any more"]
         steps = [
             SetupStep(
                 ["On \(member.address.host):"], on: member, ["prodha member remove \(machine.id)\(plan.configOption)"]),
-            SetupStep(
-                ["On \(machine.address.host), if it still runs:"] + remarks, on: machine,
-                ["systemctl disable --now \(plan.unit(of: machine))", stop].compactMap(\.self)),
+            stop(archive),
         ]
         steps += updates(of: plan.machines)
     }
@@ -165,7 +232,16 @@ public struct FolderChange {
             guarded.isEmpty
             ? [] : [SetupStep(["A new nodeos needs the chain: start it from a snapshot or its genesis."])]
         return [installation.preface] + machines.map { installation.step(for: $0) } + hint
-            + guarded.map(finalizerStep).uniqued()
+    }
+
+    private func finalizerSteps(of machines: [GroupPlan.Machine]) -> [SetupStep] {
+        let steps = archives.filter { machines.contains($0.machine) && $0.hasNodeos }.map(finalizerStep).uniqued()
+        guard plan.regions.count > 1, !steps.isEmpty,
+            archives.contains(where: { $0.hasNodeos && $0.configuration.nodeos.producers == .all })
+        else { return steps }
+        let risk =
+            "With Savanna, finality survives the loss of a region only with a finalizer in a third place: see disaster-recovery.md."
+        return steps + [SetupStep([risk])]
     }
 
     private func finalizerStep(for archive: MachineArchive) -> SetupStep {
@@ -184,7 +260,8 @@ public struct FolderChange {
     }
 
     private func updates(of machines: [GroupPlan.Machine]) -> [SetupStep] {
-        let verb = plan.regions.count > 1 ? "restart" : "reload"
+        let verb =
+            plan.regions.count > 1 || plan.hadOtherRegions || queue != nil || admitsRemoteClients ? "restart" : "reload"
         return machines.map { machine in
             SetupStep(
                 ["Copy \(machine.name).tar to \(machine.address.host), and run there:"], on: machine,
@@ -196,9 +273,20 @@ public struct FolderChange {
     @discardableResult public func write(isDryRun: Bool = false) throws(CommandError) -> SetupReport {
         var archives = archives
         let gates = archives.map { $0.machine.isWitness ? nil : $0.gate }
+        let regions = plan.regions.map(\.name)
+        try queue?.check(regions: regions, needed: archives.contains { $0.configuration.amqp != nil } ? [] : regions)
+        let formerGates = removed.compactMap(\.gate)
+        // What any machine dials, apart from the gates and its own loopback.
+        let outside = archives.flatMap { $0.configuration.nodeos.p2p?.peers ?? [] }.filter {
+            !gates.contains($0.address) && !formerGates.contains($0.address) && !$0.address.isLoopback
+        }
         for index in archives.indices {
-            let others = gates.indices.filter { $0 != index }.compactMap { gates[$0] }
-            archives[index].describe(in: plan, gates: others, formerGates: removed.compactMap(\.gate))
+            let (machine, others) = (
+                archives[index].machine, gates.indices.filter { $0 != index }.compactMap { gates[$0] }
+            )
+            archives[index].describe(
+                in: plan, gates: others, formerGates: formerGates,
+                outside: (new.contains(machine) ? outside : []) + (named.contains(machine) ? outsideNodes : []))
             archives[index].put(
                 .init(name: "tls/ca.pem", bytes: try folder.authority.read("ca.pem"), access: .everybody))
             let errors = ConfigurationLoader.load(
@@ -207,6 +295,12 @@ public struct FolderChange {
             ).diagnostics.filter { $0.severity == .error }
             guard errors.isEmpty else {
                 throw .badConfiguration("the files would not be valid, so nothing was written", findings: errors)
+            }
+        }
+        if plan.hasReaderToken {
+            let token = try folder.readerToken(isDryRun: isDryRun)
+            for index in archives.indices where archives[index].text(of: token.name) == nil {
+                archives[index].put(token)
             }
         }
         archives.removeAll {
@@ -218,6 +312,9 @@ public struct FolderChange {
         guard !isDryRun else { return report }
         try record?.write(in: folder.path)
         try PrometheusFiles(plan: plan).write(to: folder.authority)
+        if let text = policy?.thirdPlaceText {
+            try NewFile.update(folder.authority.file(PolicyProposal.thirdPlaceFile), Array(text.utf8))
+        }
         for var archive in archives.reversed() {
             if new.contains(archive.machine) {
                 try folder.authority.enroll(archive.machine)

@@ -95,6 +95,9 @@ struct MachineArchive {
         return listener.map { HostPort(host: machine.address.host, port: $0.port) }
     }
 
+    /// Nil if that gate accepts only the group's hosts.
+    var publicGate: HostPort? { configuration.nodeos.p2p?.groupListen == nil ? gate : nil }
+
     /// This machine's files for another one, with a signing secret of its own and without finalizer keys. It still needs
     /// its certificate, and `describe`.
     func copy(for new: GroupPlan.Machine) -> MachineArchive {
@@ -136,15 +139,22 @@ struct MachineArchive {
         return [" ", "=", ",", "\"", "/"].reduce(String(line)) { $0.replacing($1 + hosts[0], with: $1 + hosts[1]) }
     }
 
-    /// Writes `group.yaml` anew, and keeps its `nodeos` section.
+    /// Writes `group.yaml` anew. It keeps its section `nodeos`, and `amqp` unless the plan has one.
     /// - Parameters:
     ///   - gates: those of the other machines.
     ///   - formerGates: those that must not be dialled any more.
-    mutating func describe(in plan: GroupPlan, gates: [HostPort], formerGates: [HostPort]) {
+    ///   - outside: further nodes to dial.
+    mutating func describe(in plan: GroupPlan, gates: [HostPort], formerGates: [HostPort], outside: [P2PEndpoint]) {
         var text = plan.configuration(of: machine)
+        for file in plan.queue?.files(of: machine) ?? [] { put(file) }
+        if !machine.isWitness, GroupFile(text)["amqp"] == nil,
+            let old = GroupFile(self.text(of: Self.groupFile) ?? "")["amqp"]
+        {
+            text += ([""] + old).joinedLines
+        }
         if !machine.isWitness, let section = GroupFile(self.text(of: Self.groupFile) ?? "")["nodeos"] {
             let seeds = configuration.nodeos.p2p?.peers.filter { !formerGates.contains($0.address) } ?? []
-            let peers = P2PEndpoint.merged(gates.map { P2PEndpoint($0) } + seeds)
+            let peers = P2PEndpoint.merged(gates.map { P2PEndpoint($0) } + seeds + outside)
             let before = section.prefix { !$0.hasPrefix("    peers:") }
             let after = section.dropFirst(before.count + 1).drop { $0.hasPrefix("      - ") }
             let list = ["    peers:\(peers.isEmpty ? " []" : "")"] + peers.map { "      - \(quoted("\($0)"))" }

@@ -35,7 +35,8 @@ struct PrometheusFiles {
     /// What the operator is told after the setup.
     func hint(in folder: String) -> String {
         plan.hasReaderToken
-            ? "For Prometheus, copy prometheus.yaml, \(Self.authority) and \(Self.token) from \(folder)."
+            ? "Clients call https://\(GroupPlan.api(plan.machines[0])) or any other peer, with \(Self.authority) and \(Self.token) "
+                + "from \(folder). Prometheus needs prometheus.yaml, too."
             : "\(folder)/prometheus.yaml is for a Prometheus on one of the group's machines."
     }
 

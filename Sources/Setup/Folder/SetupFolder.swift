@@ -57,7 +57,8 @@ public struct SetupFolder: Sendable {
             InputFile.init(reading:))
     }
 
-    private static let remedy = "extend it with --add-peer or --add-region, or choose another one with --directory"
+    private static let remedy =
+        "extend it with --add-peer, --add-region, --queue or --remote-clients, or choose another one with --directory"
 
     private func cannotMake(_ why: String) -> CommandError { .cannotWrite("cannot make the folder \(path): \(why)") }
 
@@ -82,11 +83,10 @@ public struct SetupFolder: Sendable {
             let prefix = setup.request.files.count == 1 ? "" : "\(setup.plan.guarded[index].name)-"
             try NewFile.write(authority.file(prefix + Self.originalSuffix), Array(original.text.utf8))
         }
-        var random = SystemRandomNumberGenerator()
-        let secret = Data((0..<24).map { _ in random.next() as UInt8 }).base64EncodedString()
-        let readerSecret = Data((0..<24).map { _ in random.next() as UInt8 }).base64EncodedString()
-        if setup.plan.hasReaderToken {
-            try NewFile.write(authority.file(PrometheusFiles.token), Array("\(readerSecret)\n".utf8))
+        let secret = Self.newToken()
+        let readerToken = setup.plan.hasReaderToken ? try readerToken(isDryRun: false) : nil
+        if let text = setup.finalizers.policy?.thirdPlaceText {
+            try NewFile.write(authority.file(PolicyProposal.thirdPlaceFile), Array(text.utf8))
         }
         try PrometheusFiles(plan: setup.plan).write(to: authority)
         let root = try authority.read("ca.pem")
@@ -102,10 +102,7 @@ public struct SetupFolder: Sendable {
                 .init(name: "tls/", bytes: [], access: .folder),
                 .init(name: "tls/ca.pem", bytes: root, access: .everybody),
             ]
-            if setup.plan.hasReaderToken {
-                let line = "prometheus \(readerSecret)\n"
-                items.append(.init(name: PrometheusFiles.peersToken, bytes: Array(line.utf8), access: .daemon))
-            }
+            items += [readerToken].compactMap(\.self) + (setup.plan.queue?.files(of: machine) ?? [])
             items += try authority.issue(machine.name, days: CertificateAuthority.defaultPeerDays)
             if let nodeos {
                 // It has the signature gate's secret.
@@ -117,6 +114,19 @@ public struct SetupFolder: Sendable {
             if let record = setup.serviceRecord(of: machine) { items.append(record.entry) }
             try pack(items, "\(machine.name).tar")
         }
+    }
+
+    private static func newToken() -> String {
+        var random = SystemRandomNumberGenerator()
+        return Data((0..<24).map { _ in random.next() as UInt8 }).base64EncodedString()
+    }
+
+    /// The peers' file with the token that allows reading only. The first call makes that token.
+    func readerToken(isDryRun: Bool) throws(CommandError) -> Tar.Entry {
+        let known = try? authority.read(PrometheusFiles.token)
+        let line = known ?? Array("\(Self.newToken())\n".utf8)
+        if known == nil, !isDryRun { try NewFile.write(authority.file(PrometheusFiles.token), line) }
+        return Tar.Entry(name: PrometheusFiles.peersToken, bytes: Array("prometheus ".utf8) + line, access: .daemon)
     }
 
     /// The names of all peers, such as `east-2`.

@@ -56,7 +56,8 @@ public enum ArchiveInstallation {
             && status.st_uid == owner(of: entry.access).user
     }
 
-    private static func put(_ entry: Tar.Entry) throws(CommandError) {
+    /// Leaves the content of a file that exists.
+    static func put(_ entry: Tar.Entry) throws(CommandError) {
         if entry.name.hasSuffix("/") {
             guard mkdir(entry.name, 0o700) == 0 || errno == EEXIST else {
                 throw .cannotWrite(entry.name, number: errno)

@@ -2,6 +2,7 @@
 
 import Configuration
 import Operations
+import POSIX
 import Vocabulary
 
 /// A `group.yaml` as text, so that single keys can be replaced while all other lines stay as they are.
@@ -31,19 +32,34 @@ public struct GroupFile {
         set { lines.replaceSubrange(range(of: key) ?? lines.count..<lines.count, with: newValue ?? []) }
     }
 
-    /// Takes the members and regions from `new`. With a first other region, the API must also be open to that.
-    mutating func takeMembers(from new: GroupFile) {
+    /// The keys inside a section, as a file of their own.
+    private subscript(inside key: String) -> GroupFile {
+        get { GroupFile((self[key] ?? []).dropFirst().map { String($0.trimmingPrefix("  ")) }.joinedLines) }
+        set { self[key] = [self[key]?.first ?? "\(key):"] + newValue.lines.map { "  \($0)" } }
+    }
+
+    /// Takes the members, the regions and the queue from `new`. With a first other region or a first token for readers, the API
+    /// must also be open to them.
+    mutating func takeSharedKeys(from new: GroupFile) {
         let gainsRegions = self["regions"] == nil && new["regions"] != nil
         for key in Self.sharedKeys { if let section = new[key] { self[key] = section } }
-        guard gainsRegions, let wanted = new["api"] else { return }
-        guard let api = self["api"] else {
-            self["api"] = wanted
-            return
+        if new["amqp"] != nil {
+            var queue = self[inside: "amqp"]
+            for key in ["address", "queue", "password_file", "root_cert_file"] { queue[key] = new[inside: "amqp"][key] }
+            self[inside: "amqp"] = queue
         }
-        var own = GroupFile(api.dropFirst().map { String($0.trimmingPrefix("  ")) }.joinedLines)
-        let given = GroupFile(wanted.dropFirst().map { String($0.trimmingPrefix("  ")) }.joinedLines)
-        for key in ["listen", "tls"] where own[key] == nil { own[key] = given[key] }
-        self["api"] = [api[0]] + own.lines.map { "  \($0)" }
+        let given = new[inside: "api"]
+        var own = self[inside: "api"]
+        guard gainsRegions || own["read_token_file"] == nil && given["read_token_file"] != nil else { return }
+        // An operator who has opened the API with the peer's certificate needs its authority to ask other regions.
+        if own["tls"] != nil, own[inside: "tls"]["ca_file"] == nil,
+            own[inside: "tls"]["cert_file"] == given[inside: "tls"]["cert_file"]
+        {
+            own[inside: "tls"]["ca_file"] = given[inside: "tls"]["ca_file"]
+        }
+        for key in ["listen", "tls", "read_token_file"] where own[key] == nil { own[key] = given[key] }
+        if self["api"] == nil { own = given }
+        self[inside: "api"] = own
     }
 
     /// Makes `nodeos.p2p.peers` follow a change of members, if it has one entry on each line, as `setup` writes it.
@@ -77,24 +93,49 @@ public struct GroupFile {
         }
         var text = GroupFile(String(decoding: data, as: UTF8.self))
         let archived = GroupFile(archive.text(of: MachineArchive.groupFile) ?? "")
-        text.takeMembers(from: archived)
+        text.takeSharedKeys(from: archived)
         let old = try load(data)
-        let hostsBefore = Set(old.peers.map(\.address.host))
-        let hostsAfter = Set(try load(Array(text.text.utf8)).peers.map(\.address.host))
+        func hosts(_ file: Configuration) -> Set<String> {
+            Set(file.peers.map(\.address.host) + file.otherRegions.flatMap(\.peers).map(\.api.host))
+        }
+        let (hostsBefore, hostsAfter) = (hosts(old), hosts(try load(Array(text.text.utf8))))
         text.takeGates(
             from: archived, leaving: hostsBefore.subtracting(hostsAfter), joining: hostsAfter.subtracting(hostsBefore))
         let new = try load(Array(text.text.utf8))
         guard old.regionName == archive.machine.region, old.selfID == archive.machine.id else {
             throw .usage("\(path) is for \(archive.machine.name), and this machine is \(old.regionName)-\(old.selfID)")
         }
-        guard old != new else {
+        let files = sharedFiles(of: archive, in: file.parentFolder, for: new)
+        guard old != new || !files.isEmpty else {
             return SetupReport(isChanged: false, directory: file.parentFolder, summary: ["\(file) is up to date"])
         }
+        for entry in files {
+            try NewFile.replace(entry.name, entry.bytes)
+            try ArchiveInstallation.put(entry)
+        }
         try NewFile.edit([InputFile(name: file, text: text.text)])
-        let verb = old.regions == new.regions ? "reload" : "restart"
+        let isReloaded =
+            old.regions == new.regions && old.apiListen == new.apiListen && old.amqp == new.amqp && files.isEmpty
+        let verb = isReloaded ? "reload" : "restart"
         let instance = archive.groupName ?? String(new.selfID)
         return SetupReport(
             isChanged: true, directory: file.parentFolder, summary: ["updated \(file)"],
             steps: [SetupStep(["Now run:"], on: archive.machine, ["systemctl \(verb) prodha@\(instance)"])])
+    }
+
+    /// The archive's files for readers and for the broker that the machine needs and lacks. It keeps its own readers' tokens.
+    private static func sharedFiles(of archive: MachineArchive, in folder: String, for file: Configuration) -> [Tar
+        .Entry]
+    {
+        let used = [file.readTokenFile, file.amqp?.passwordFile, file.amqp?.tls?.rootFile].compactMap {
+            $0?.lastPathPart
+        }
+        return archive.entries.compactMap { entry in
+            let path = "\(folder)/\(entry.name)"
+            let isDue =
+                entry.name == PrometheusFiles.peersToken ? access(path, F_OK) != 0 : !NewFile.holds(path, entry.bytes)
+            return used.contains(entry.name) && isDue
+                ? Tar.Entry(name: path, bytes: entry.bytes, access: entry.access) : nil
+        }
     }
 }

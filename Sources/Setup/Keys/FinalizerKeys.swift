@@ -27,7 +27,7 @@ struct FinalizerKeys: Sendable {
     /// Before the group produces, because its checks want the keys registered.
     private(set) var registration: [SetupStep] = []
     /// When all machines run, because the keys of a new policy must vote.
-    private(set) var policy: [SetupStep] = []
+    private(set) var policy: PolicyProposal?
 
     init() {}
 
@@ -50,7 +50,9 @@ struct FinalizerKeys: Sendable {
                 + "--finalizer-permission finkeys, the leader activates its own"
             notes.append(SetupNote(.warning, at: place, text))
         }
-        guard old.contains(where: { $0 == nil }) || permission != nil else { return }
+        // Keys that all exist may be in a policy that fits one region, but none of them alone lets two regions survive.
+        let needsPolicy = producers == nil && Set(all.map(\.addresses.machine.region)).count > 1
+        guard old.contains(where: { $0 == nil }) || permission != nil || needsPolicy else { return }
         // A new policy needs the proofs of all keys, and a registration only of those that the chain lacks.
         let known = producers == nil ? [] : choices.running?.finalizerKeys ?? []
         let due = all.indices.filter {
@@ -59,9 +61,17 @@ struct FinalizerKeys: Sendable {
         var keys: [FinalizerKeyPair] = []
         do throws(PlainError) {
             for index in due { keys.append(try choices.springUtil.key(for: old[index]?.data)) }
+            if producers == nil {
+                policy = try PolicyProposal(
+                    zip(all, keys).map { ($0.addresses.machine, $1) },
+                    gates: all.filter { $0.links.groupListen == nil }.map(\.links.address), tool: choices.springUtil)
+            }
         } catch {
             let text =
-                "setup has made no finalizer keys, although each nodeos needs its own: \(error); run setup where Spring is installed"
+                (old.contains { $0 == nil }
+                    ? "setup has made no finalizer keys, although each nodeos needs its own"
+                    : "setup proposes no finalizer policy that survives the loss of a region")
+                + ": \(error); run setup where Spring is installed"
             notes.append(SetupNote(severity, at: place, text))
             return
         }
@@ -70,10 +80,7 @@ struct FinalizerKeys: Sendable {
             all[index].ini.add("signature-provider", key.provider)
             all[index].ini.note(at: nil, "\(machines[index].address.host) gets a new finalizer key")
         }
-        guard let account = producers?.first else {
-            setPolicy(of: keys, on: machines, at: place)
-            return
-        }
+        guard let account = producers?.first else { return }
         registration = zip(due, keys).map {
             Self.registration(of: $1, on: machines[$0], account: account, isNew: old[$0] == nil)
         }
@@ -112,27 +119,6 @@ struct FinalizerKeys: Sendable {
                 "With the wallet of \(account), register the finalizer key of \(machine.address.host)\(isNew ? "" : ", unless the chain has it"):"
             ],
             ["cleos push action eosio regfinkey \(data) -p \(account)"])
-    }
-
-    private mutating func setPolicy(
-        of keys: [FinalizerKeyPair], on machines: [GroupPlan.Machine], at place: SourcePlace
-    ) {
-        let finalizers = zip(machines, keys).map { machine, key -> Tree in
-            ["description": machine.name, "weight": 1, "public_key": key.publicKey, "pop": key.proof]
-        }
-        let threshold = keys.count / 2 + 1
-        let data: Tree = ["threshold": threshold, "finalizers": finalizers]
-        var text = [
-            "When all machines run, replace the chain's finalizer policy, with the bios contract and the wallet of eosio:"
-        ]
-        let regions = machines.grouped(by: \.region).map(\.elements.count)
-        if keys.count - (regions.count > 1 ? regions.max() ?? 1 : 1) < threshold {
-            let risk =
-                "with only these \(keys.count) finalizers, the loss of one \(regions.count > 1 ? "region" : "machine") stops finality"
-            notes.append(SetupNote(.warning, at: place, "\(risk); add finalizers elsewhere before you set the policy"))
-            text.append("First add finalizers elsewhere to this command: \(risk).")
-        }
-        policy = [SetupStep(text, ["cleos push action eosio setfinalizer \([data].document.json(.oneLine)) -p eosio"])]
     }
 }
 

@@ -203,7 +203,7 @@ extension GuardedNodeos {
     // MARK: - The rest of the group
 
     /// Lets this gate dial the other ones, in place of any lines that named those or this machine.
-    mutating func link(with others: [GuardedNodeos]) {
+    mutating func link(with others: [GuardedNodeos], outside: [P2PEndpoint]) {
         let own = links.listeners.map(\.address)
         let seeds = links.peers.filter { peer in
             let isThisMachine = addresses.isOwn(peer.address) || peer.address.isLoopback
@@ -211,7 +211,7 @@ extension GuardedNodeos {
                 $0.port == peer.address.port && ($0 == peer.address || $0.isWildcard && isThisMachine)
             }
         }
-        links.peers = P2PEndpoint.merged(others.map { P2PEndpoint($0.links.address) } + seeds)
+        links.peers = P2PEndpoint.merged(others.map { P2PEndpoint($0.links.address) } + seeds + outside)
     }
 
     /// Keeps nodeos's allow-list in effect, and adds the group to it.

@@ -115,4 +115,51 @@ import Testing
                     == Self.nodeosConfig)
         }
     }
+
+    private func queue(_ brokers: String...) throws -> QueuePlan {
+        try QueuePlan(brokers: brokers, name: "trx", password: InputFile(name: "password", text: "s3cret\r\n"), authority: nil)
+    }
+
+    @Test func aNewRegionGetsTheQueueAndTheOutsideNodesAndBothRegionsDialEachOther() throws {
+        try withGroup { folder, scratch in
+            let installed = try #require(archive(folder, "east-2").text(of: "group.yaml"))
+            try installed.write(toFile: "\(scratch)/group.yaml", atomically: true, encoding: .utf8)
+            try change(folder) {
+                $0.queue = try queue("amqp://bp@10.2.0.1", "amqp://bp@10.2.0.2")
+                $0.changeServices()
+            }
+            try change(folder) { try $0.addRegion("west=10.1.0.1,10.1.0.2,10.1.0.3", witnesses: ["10.1.0.3"]) }
+            let west = try archive(folder, "west-1")
+            let dialled = west.configuration.nodeos.p2p?.peers.map(\.address.host) ?? []
+            #expect(dialled.contains("10.0.0.1") && dialled.contains("seed.example.org"))
+            #expect(west.configuration.amqp?.addresses.count == 2 && west.text(of: "broker.password") != nil)
+            #expect(west.configuration.readTokenFile != nil && west.configuration.chainErrors == .nodeos)
+            #expect(west.text(of: "group.yaml")?.contains("s3cret") == false)
+            #expect(try archive(folder, "west-3").text(of: "broker.password") == nil)
+
+            _ = try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch)
+            let east = ConfigurationLoader.load(file: "\(scratch)/group.yaml", environment: [:], purpose: .tool).configuration
+            #expect(east?.nodeos.p2p?.peers.contains { $0.address.host == "10.1.0.1" } == true && east?.amqp != nil)
+            #expect(FileManager.default.fileExists(atPath: "\(scratch)/broker.password"))
+        }
+    }
+
+    @Test func aQueueNeedsABrokerForEveryRegionAndNoPasswordInItsAddress() throws {
+        #expect(throws: CommandError.self) { try queue("amqp://bp:s3cret@10.2.0.1") }
+        let plan = try queue("east=amqp://bp@10.2.0.1")
+        #expect(throws: CommandError.self) { try plan.check(regions: ["east", "west"], needed: ["east", "west"]) }
+    }
+
+    @Test func aRemovedRegionLeavesEveryListOfTheOthers() throws {
+        try withGroup { folder, scratch in
+            #expect(throws: CommandError.self) { try change(folder) { try $0.removeRegion("east") } }
+            try change(folder) { try $0.addRegion("west=10.1.0.1,10.1.0.2,10.1.0.3", witnesses: []) }
+            let installed = try #require(archive(folder, "west-2").text(of: "group.yaml"))
+            try installed.write(toFile: "\(scratch)/group.yaml", atomically: true, encoding: .utf8)
+            for _ in 0..<2 { try change(folder) { try $0.removeRegion("east") } }
+            _ = try GroupFile.update(from: "\(folder.path)/west-2.tar", in: scratch)
+            let text = try String(contentsOfFile: "\(scratch)/group.yaml", encoding: .utf8)
+            #expect(installed.contains("10.0.0.") && !text.contains("10.0.0.") && !text.contains("east"), "\(text)")
+        }
+    }
 }
