@@ -76,6 +76,8 @@ extension ErrorKind {
     public static let overloaded = Self("overloaded", 503, "This peer is overloaded; nothing was done; try again.")
     public static let tooManyConnections = Self(
         "too_many_connections", 503, "All connections are taken; nothing was done; close some.")
+    public static let noActiveRegion = Self(
+        "no_active_region", 503, "No active region takes the transaction; nothing was sent; try again, or elsewhere.")
     public static let unhealthy = Self("unhealthy", 503, "The health check failed.")
 
     // The peer to which the request was forwarded is at fault.
@@ -92,7 +94,8 @@ extension ErrorKind {
             noQuorum, epochChanged, busy, switchRunning, noSuchSwitch, otherRegionActive, otherRegionSilent,
             baseRefused, transferRefused, maintenanceRefused, memberRefused, snapshotRefused, transferFailed,
             unknownPeer,
-            outcomeUnknown, internalError, overloaded, tooManyConnections, unhealthy, peerUnreachable, peerSilent,
+            outcomeUnknown, internalError, overloaded, tooManyConnections, noActiveRegion, unhealthy, peerUnreachable,
+            peerSilent,
         ] + CommitBlockReason.known.map(\.error)
 }
 

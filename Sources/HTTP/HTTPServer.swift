@@ -41,6 +41,8 @@ public final class HTTPServer {
     public var readingLane: Lane?
     /// A request of up to so many bytes reaches `onAbandonedRequest` even if it was still waiting in that lane.
     public var longestAbandonedRequest = 0
+    /// Has the last word on each response, also on the server's own refusals. The path is nil if it could not be read.
+    public var finish: (_ path: String?, Response) -> Response = { $1 }
     /// Receives a complete request. If the future fails, `failureDocument` makes the response. If it never completes,
     /// the connection stays open, so a handler must limit its own waiting time.
     public typealias Handler = (Request) -> EventLoopFuture<Response>

@@ -309,6 +309,7 @@ final class ServerConnection: ChannelInboundHandler {
         guard case .answering = phase, let context, let request = head, let path = self.request?.path else { return }
         let room = room(limits.maxAnswerBytesInAll)
         releaseRequest()
+        let response = server.finish(path, response)
         switch response.body {
         case .bytes(let bytes):
             // The parser reads nothing more after a request for another protocol.
@@ -323,7 +324,7 @@ final class ServerConnection: ChannelInboundHandler {
                 context.close(promise: nil)
             } else {
                 let refusal = server.response(for: .tooManyAnswers(limitBytes: limits.maxAnswerBytesInAll))
-                write(refusal, to: request, keepAlive: keepAlive, context)
+                write(server.finish(path, refusal), to: request, keepAlive: keepAlive, context)
             }
         case .stream(let start): beginStream(response, to: request, start.value, context)
         }
@@ -362,11 +363,11 @@ final class ServerConnection: ChannelInboundHandler {
             metadata: [
                 "reason": "\(refusal.name)", "client": "\(context?.channel.remoteAddress.map(\.description) ?? "gone")",
             ])
-        let method = head?.method
+        let (method, path) = (head?.method, request?.path)
         releaseRequest()
         phase = .ending
         setTimeout(nil)
-        rejecter.reject(server.response(for: refusal), to: method)
+        rejecter.reject(server.finish(path, server.response(for: refusal)), to: method)
     }
 
     // MARK: - Streams

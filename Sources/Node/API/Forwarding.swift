@@ -75,7 +75,11 @@ struct Forwarding {
         let prefix = Endpoints.prefix(forwardingTo: peer.id, in: region.name)
         let routes = [(peer.api, "")] + region.peers.filter { $0.id != peer.id }.map { ($0.api, prefix) }
         // The other region sees this peer as the caller, and may trust it more than the real one.
-        return admission.guarded(need) { forward($0, over: routes[...], beacon, errors: []) }.handle(request)
+        return admission.guarded(need) {
+            // Some changes are made by GET.
+            beacon.forward(
+                $0, over: routes[...], timeout: Self.timeout, repetition: need == .operating ? .harmful : nil)
+        }.handle(request)
     }
 
     private func serve(_ request: Request) -> EventLoopFuture<Response> {
@@ -91,7 +95,7 @@ struct Forwarding {
         return answer(Self.unreachable(why))
     }
 
-    private static func unreachable(_ why: String) -> Response {
+    fileprivate static func unreachable(_ why: String) -> Response {
         .error(.peerUnreachable, message: "\(why); nothing was done")
     }
 
@@ -160,15 +164,19 @@ struct Forwarding {
             status: Int(response.status.code), contentType: response.headers.first(name: "content-type"))
         return PeerCall.encodedAnswer(head.packed(with: body.readableBytesView))
     }
+}
 
-    // MARK: - In other regions
+// MARK: - In other regions
 
+extension RegionBeacon {
     /// Tries the routes in order, as long as it is certain that the request has not been sent.
-    private func forward(
-        _ request: Request, over routes: ArraySlice<(ServiceURL, String)>, _ beacon: RegionBeacon, errors: [String]
+    /// - Parameter routes: each an API, and the prefix of the path there.
+    func forward(
+        _ request: Request, over routes: ArraySlice<(ServiceURL, String)>, timeout: Duration,
+        repetition: HTTPCall.Repetition?, errors: [String] = []
     ) -> EventLoopFuture<Response> {
         guard let (url, prefix) = routes.first else {
-            return answer(Self.unreachable(errors.joined(separator: "; ")))
+            return group.eventLoop.makeSucceededFuture(Forwarding.unreachable(errors.joined(separator: "; ")))
         }
         var headers: HTTPHeaders = [:]
         for name in ["accept", "content-type"] {
@@ -179,18 +187,19 @@ struct Forwarding {
         }
         let call = HTTPCall(
             request.method, url.appending(prefix + request.path + request.query.suffix), headers: headers,
-            body: request.body, timeout: TimeAmount(Self.timeout), maxAnswerBytes: Self.maxAnswerBytes,
-            // Some changes are made by GET.
-            repetition: router.needForForwarding(request.path) == .operating ? .harmful : nil)
-        return beacon.send(call).map { answer in
+            body: request.body, timeout: TimeAmount(timeout), maxAnswerBytes: Forwarding.maxAnswerBytes,
+            repetition: repetition)
+        return send(call).map { answer in
             let headers: HTTPHeaders = answer.headers.first(name: "content-type").map { ["content-type": $0] } ?? [:]
             return Response(status: answer.status, headers: headers, body: answer.body)
-        }.assumeIsolated().flatMapError { error -> EventLoopFuture<Response> in
+        }.assumeIsolated().flatMapError { [self] error -> EventLoopFuture<Response> in
             guard (error as? HTTPClientError)?.conclusion == .nothingWasSent else {
-                return answer(
+                return group.eventLoop.makeSucceededFuture(
                     .error(.peerSilent, message: "\(url.place): \(error); whether it did anything is unknown"))
             }
-            return forward(request, over: routes.dropFirst(), beacon, errors: errors + ["\(error)"])
+            return forward(
+                request, over: routes.dropFirst(), timeout: timeout, repetition: repetition,
+                errors: errors + ["\(error)"])
         }.nonisolated()
     }
 }

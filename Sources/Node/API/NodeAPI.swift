@@ -65,6 +65,7 @@ struct NodeAPI {
         }
         let (loop, queue, logger) = (group.workers.outerLoop, group.workers.queue, group.logger)
         let (lanes, access) = (forwarding.lanes, admission.live.sharedAccess)
+        let chainErrors = admission.live.configuration.chainErrors
         return RemoteServer(on: loop, ownerLoop: group.eventLoop) {
             var warnings = OnceAMinute()
             let server = HTTPServer(
@@ -81,6 +82,7 @@ struct NodeAPI {
             }
             server.readingLane = WorkQueue(eventLoop: loop, beside: queue).lane(Self.readingLimits)
             server.isTrusted = { request in access.withLockedValue { $0 }.isTrusted(request) }
+            if chainErrors == .nodeos { server.finish = { NodeosErrorForm.apply(to: $1, at: $0) } }
             return server
         }
     }

@@ -14,6 +14,8 @@ import Transactions
 struct TransactionAPI: APISection {
     let group: any Group
     let transactions: TransactionService
+    /// Nil without other regions.
+    var relay: RegionRelay?
 
     /// How long a client may wait for its transaction, in milliseconds.
     static let transactionWait: ClosedRange<UInt64> = 100...300_000
@@ -43,16 +45,21 @@ struct TransactionAPI: APISection {
             let (least, most) = (Self.transactionWait.lowerBound, Self.transactionWait.upperBound)
             throw Rejection.malformed("timeout_ms is a number of milliseconds from \(least) to \(most)")
         }
-        return transactions.handIn(
-            call, body, from: request.origin, wait: wait, timeout: .milliseconds(timeout), over: request.over
-        ).map { .other(Response($0)) }
+        let deadline = Clock.now() + .milliseconds(timeout)
+        func handIn() -> EventLoopFuture<Response> {
+            transactions.handIn(call, body, from: request.origin, wait: wait, by: deadline, over: request.over)
+                .map { Response($0) }
+        }
+        return (relay?.submit(request, timeout: .milliseconds(timeout), handIn: handIn) ?? handIn()).map { .other($0) }
     }
 
     private func transaction(_ request: Request) throws -> Answer<TransactionDocument> {
         guard let id = request.query["id"].flatMap({ TransactionID(hex: $0) }) else {
             throw Rejection.malformed("give id=, a transaction's id of 64 hex digits")
         }
-        return answer(.document(transactions.tracker.lookUp(id)))
+        let own = transactions.tracker.lookUp(id)
+        guard let relay, own.state != .committed, own.state != .expired else { return answer(.document(own)) }
+        return relay.lookUp(request).map { $0.map { .other($0) } ?? .document(own) }
     }
 
     /// Stops or starts consuming the queue. As in EOSIO-Taurus's `amqp_trx_api_plugin`, this affects only this peer.
@@ -136,9 +143,11 @@ extension Response {
             "refusal": .null,
         ]
         var text = unknown.isShuttingDown ? "this peer ends: " : ""
-        text += "no committed block holds transaction \(unknown.id.map { "\($0)" } ?? "(id not known)") yet"
-        if let blocks { text += ", as far as block \(blocks.to)" }
-        text += unknown.mayBeHandedIn ? "; nodeos may have it" : "; no nodeos has had it"
+        text += "the outcome of transaction \(unknown.id.map { "\($0)" } ?? "(id not known)") is unknown: "
+        text +=
+            blocks.map { "it is not in blocks \($0.from) to \($0.to), the only ones that this peer has read" }
+            ?? "this peer has read no block"
+        text += unknown.mayBeHandedIn ? "; nodeos may have it" : "; no nodeos of this region has had it from this peer"
         if let trouble = unknown.trouble { text += " (\(trouble))" }
         if let refusal = unknown.refusal { text += "; this refusal is not final: \(refusal.errorText)" }
         let kind = ErrorKind.transactionUnknown

@@ -11,7 +11,8 @@ extension RunningPeer {
                 snapshot: snapshot),
             LogAPI(group: node),
             BlockAPI(group: node, attachment: attachment, beacon: regions.beacon, head: head, losses: losses),
-            TransactionAPI(group: node, transactions: transactions),
+            TransactionAPI(
+                group: node, transactions: transactions, relay: regions.beacon.map { RegionRelay(node, beacon: $0) }),
             OperatorAPI(group: node, transfers: transfers, membership: membership, leaders: leaders, slots: slots),
             members,
             SurvivorAPI(group: node, attachment: attachment, survivors: survivors, members: { members.members }),

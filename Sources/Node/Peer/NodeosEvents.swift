@@ -35,6 +35,6 @@ extension RunningPeer: NodeosObserver {
 
     func submit(transaction: [UInt8], timeout: Duration) -> EventLoopFuture<TransactionTracker.Answer> {
         transactions.handIn(
-            .sendTransaction, transaction, from: .unknown, wait: .committed, timeout: timeout, over: nil)
+            .sendTransaction, transaction, from: .unknown, wait: .committed, by: Clock.now() + timeout, over: nil)
     }
 }

@@ -22,7 +22,7 @@ final class RegionBeacon {
         var id: Int
     }
 
-    private let group: any Group
+    let group: any Group
     /// Where a nodeos is attached, it has the last blocks of the other regions.
     private let fetchesHeads: Bool
     /// Called for each answer, with the peer that gave it.
@@ -49,7 +49,11 @@ final class RegionBeacon {
         self.fetchesHeads = fetchesHeads
         self.group = group
         client = HTTPClient(eventLoop: group.eventLoop, security: security)
-        forwardingClient = HTTPClient(eventLoop: group.workers.outerLoop, security: security)
+        forwardingClient = Self.forwardingClient(of: group, security)
+    }
+
+    private static func forwardingClient(of group: any Group, _ security: ClientSecurity?) -> HTTPClient {
+        HTTPClient(eventLoop: group.workers.outerLoop, maxIdleConnectionsPerHost: RegionRelay.most, security: security)
     }
 
     func start() { group.eventLoop.assumeIsolated().execute(poll) }
@@ -66,7 +70,7 @@ final class RegionBeacon {
     func renew(_ security: ClientSecurity?) {
         for old in [client, forwardingClient] { _ = old.close() }
         client = HTTPClient(eventLoop: group.eventLoop, security: security)
-        forwardingClient = HTTPClient(eventLoop: group.workers.outerLoop, security: security)
+        forwardingClient = Self.forwardingClient(of: group, security)
     }
 
     /// The last block of another region, in case this one has to go on from there.
@@ -74,6 +78,14 @@ final class RegionBeacon {
 
     /// The id of that region's last block, if it was fetched.
     func held(of region: String) -> BlockID? { heads.held(of: region, as: group.replica.regions) }
+
+    /// The APIs of that region's peers whose last poll has succeeded.
+    func answeringAPIs(of region: String) -> [ServiceURL] {
+        (regions.first { $0.name == region }?.peers ?? []).filter { peer in
+            let member = Member(region: region, id: peer.id)
+            return contacts[member] != nil && trouble[member] == nil
+        }.map(\.api)
+    }
 
     /// For each peer of that region: when it last answered, and why the last request failed.
     func contacts(with region: String, at now: Instant) -> [StatusDocument.OtherRegion.Contact] {

@@ -94,9 +94,9 @@ final class TransactionService {
     /// - Parameter over: completes when the client no longer waits.
     func handIn(
         _ call: TransactionCall, _ body: [UInt8], from origin: ClientOrigin, wait: TransactionTracker.Wait,
-        timeout: Duration, over: EventLoopFuture<Void>?
+        by deadline: Instant, over: EventLoopFuture<Void>?
     ) -> EventLoopFuture<Answer> {
-        let (ticket, deadline) = (nextTicket, Clock.now() + timeout)
+        let ticket = nextTicket
         nextTicket += 1
         let parsed = group.workers.parser.transaction(in: body, of: call, from: origin)
         return parsed.assumeIsolated().flatMap { [self] result in

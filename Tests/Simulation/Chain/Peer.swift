@@ -193,7 +193,7 @@ final class Peer {
 
     /// Somebody reads nodeos's highest block through the API.
     private func serveChainRead(_ facts: NodeosGuard.Facts) {
-        guard let read = nodeosGuard.beginChainRead(facts) else { return }
+        guard let read = nodeosGuard.beginChainRead(of: .blocks, facts) else { return }
         machine.call(.info) { peer, answer in
             guard case .success(.info(let info)) = answer else { return }
             let producer = info.unapplied.flatMap(peer.run.chain.block)?.header.producer

@@ -422,4 +422,26 @@ import Testing
         #expect(!peer.value.publicBlocks.isInChain(first.id))
         #expect(peer.value.findBlockSignedElsewhere(peer.facts) == nil)
     }
+
+    /// The group has committed its own block 100 on its return, and a plain nodeos had made another.
+    @Test func aPublicRivalOfACommittedBlockLeavesOnlyAStandby() throws {
+        let rival = try header(on: BlockID(number: 99, digest: .zero), slot: 7)
+        peer.groupState.region.activity = .standby
+        #expect(peer.judgeIncoming(rival, signature: signature, isFromStranger: false) == .pass)
+        #expect(peer.value.standing(of: signed(rival), peer.facts) == .proved)
+        peer.groupState.region.activity = .active
+        #expect(peer.value.standing(of: signed(rival), peer.facts) == .barred)
+    }
+
+    // MARK: - Reads
+
+    @Test func aLeaderServesBlocksOnlyWhileItHasSignedNoFurtherOne() throws {
+        peer.becomeLeader()
+        #expect(peer.value.beginChainRead(of: .blocks, peer.facts) == nil, "an earlier process may have signed a block")
+        peer.value.signer?.confirmedPaused()
+        let read = try #require(peer.value.beginChainRead(of: .blocks, peer.facts))
+        #expect(peer.value.mayAnswer(read, peer.facts) && peer.value.beginChainRead(of: .state, peer.facts) == nil)
+        try peer.sign(try header(on: head).id.checksum, as: signature)
+        #expect(!peer.value.mayAnswer(read, peer.facts) && peer.value.beginChainRead(of: .blocks, peer.facts) == nil)
+    }
 }
