@@ -100,6 +100,9 @@ extension StatusDocument {
         /// A status lists this many at most.
         public static let limit = 24
 
+        /// The part of a node's id that is the same on all its links. The gate overwrites the rest if a stranger dials in.
+        public static func identity(_ nodeID: String) -> Substring { nodeID.prefix(8) }
+
         public var nodeID: String
         public var address: String
 
@@ -181,6 +184,8 @@ extension StatusDocument {
         @Nullable public var linkedAddresses: [LinkedNode]?
         /// Those of `nodeos.p2p.peers` whose last attempt to link ended because the chain ids differ.
         @Nullable public var peersOfOtherChains: [String]?
+        /// Only present if a link has lately ended because of a fork: entries of `nodeos.p2p.peers`, and hosts that dialled in.
+        public var forkedNodes: [String]?
         /// `nodeos.p2p.node`, while the gate cannot connect to it.
         @Nullable public var unreachedNode: String?
         /// Null unless nodeos has `db_size_api_plugin`. The last value stays while nodeos is down.

@@ -74,7 +74,7 @@ public struct StatusDocument: Document {
     }
 
     public struct Certificate: Codable, Hashable, Sendable {
-        /// `peers` or `api`.
+        /// `peers`, `api` or `broker`.
         public var use: String
         public var subject: String
         public var expiresAt: UTCInstant

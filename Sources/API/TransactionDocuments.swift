@@ -95,6 +95,8 @@ extension StatusDocument {
         public var state = State.idle
         /// Why it is not consumed; null unless failing, or stopped by an operator.
         @Nullable public var reason: String?
+        /// Only present in a standby region: why this peer could not log in to the broker and find the queue.
+        public var brokerProblem: String?
         /// Messages that were delivered and are still in progress.
         public var waiting = 0
         public var delivered: UInt64 = 0

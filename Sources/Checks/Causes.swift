@@ -138,9 +138,9 @@ extension Finding {
     }
 
     /// Complaints come before planned work and notes. Of two with the same impact, the one that cannot be a mere
-    /// consequence comes first.
+    /// consequence comes first, or one with a deadline.
     fileprivate var urgency: (Int, Check.Severity, Int) {
-        (isComplaint ? 1 : 0, impact, check.causes.isEmpty ? 2 : peer == nil ? 0 : 1)
+        (isComplaint ? 1 : 0, impact, check.causes.isEmpty || check == .chainFinal ? 2 : peer == nil ? 0 : 1)
     }
 
     /// A root cause that somebody should mend.

@@ -2,7 +2,7 @@
 
 import API
 
-/// Something that dies with a machine, and that the other peers need.
+/// Something that dies with a machine or a region, and that the other peers need.
 struct Dependency {
     /// What stops without it; nil for the blocks.
     var duty: Survival.Duty?
@@ -13,39 +13,37 @@ struct Dependency {
 extension Facts {
     var singlePointsOfFailure: [Symptom] {
         // A peer that is missing now may have what the others lack.
-        guard all.count == members.count, all.allSatisfy({ $0.nodeos?.reachable != false }) else { return [] }
+        guard isComplete else { return [] }
         return members.flatMap { peer in
-            dependencies(of: all.filter { $0.peer.id != peer && $0.peer.witness != true }, on: [peer], machines: [peer])
-                .map {
-                    Symptom(.it, "must not fail: \($0.text)", remedy: $0.remedy).about(peer)
-                }
+            let others = all.filter { $0.peer.id != peer && $0.peer.witness != true }
+            return dependencies(of: others, in: Outage(peers: [peer], machines: [peer])).map {
+                Symptom(.it, "must not fail: \($0.text)", remedy: $0.remedy).about(peer)
+            }
         }
     }
 
-    /// What the peers that could lead would lack without the lost peers, and without all else on these machines.
-    func dependencies(of candidates: [StatusDocument], on lost: Set<Int>, machines: Set<Int>) -> [Dependency] {
-        let able = candidates.filter { needForBlocks(of: $0, on: machines) == nil }
-        guard !able.isEmpty else { return candidates.prefix(1).compactMap { needForBlocks(of: $0, on: machines) } }
-        // Leadership does not move for the queue's sake, so one peer without a broker is enough.
-        let broker = able.flatMap { $0.evidence?.services ?? [] }.first {
-            $0.kind == .broker && dies($0.address, with: machines)
-        }
-        let queue = broker.map {
-            Dependency(
-                duty: .queue, text: "the broker, \($0.address), runs there",
-                remedy: "run the broker on other machines, and write its address under amqp in every file")
-        }
-        return [needForVotes(of: able, on: lost), queue].compactMap(\.self)
+    /// Every peer and every nodeos of the region answers.
+    var isComplete: Bool { all.count == members.count && all.allSatisfy { $0.nodeos?.reachable != false } }
+
+    /// What the peers that could lead would lack.
+    func dependencies(of candidates: [StatusDocument], in outage: Outage) -> [Dependency] {
+        let able = candidates.filter { needForBlocks(of: $0, in: outage) == nil }
+        guard !able.isEmpty else { return candidates.prefix(1).compactMap { needForBlocks(of: $0, in: outage) } }
+        let ofRegion = outage.region.map { needs(of: able, toReplace: $0) } ?? []
+        return [needForVotes(of: able, in: outage), needForBroker(of: able, in: outage)].compactMap(\.self) + ofRegion
     }
 
     /// Why it cannot be known whether these peers would go on.
-    func doubt(about candidates: [StatusDocument], losing lost: Set<Int>, machines: Set<Int>) -> String? {
-        if let doubt = doubtAboutFinality(losing: lost) { return doubt }
-        guard !machines.isEmpty else { return nil }
-        // As in `dependencies`, one peer without a broker is enough.
-        let brokers = candidates.flatMap { $0.evidence?.services ?? [] }.filter { $0.kind == .broker }
-        if let broker = brokers.first(where: { isPlaceUnknown($0.address) }) {
-            return "the broker at \(broker.address) may run there"
+    func doubt(about candidates: [StatusDocument], in outage: Outage) -> String? {
+        if let doubt = doubtAboutFinality(in: outage) { return doubt }
+        guard !outage.machines.isEmpty || outage.region != nil else { return nil }
+        func isPlaceUnknown(_ address: String) -> Bool {
+            peers(at: address).isEmpty && outage.region?.peers(at: address).isEmpty != false
+                && !isNumeric(host: host(of: address))
+        }
+        for brokers in candidates.map(\.brokers)
+        where brokers.allSatisfy({ isPlaceUnknown($0) || dies($0, in: outage) }) {
+            if let broker = brokers.first(where: isPlaceUnknown) { return "the broker at \(broker) may run there" }
         }
         let doubts: [String] = candidates.compactMap { status in
             guard let services = status.evidence?.services else {
@@ -53,25 +51,32 @@ extension Facts {
                     "the version of peer \(status.peer.id) does not report what it depends on"
                 }
             }
-            if let need = needForBlocks(of: status, on: machines) { return need.text }
-            return services.first { isPlaceUnknown($0.address) }.map {
+            if let need = needForBlocks(of: status, in: outage) { return need.text }
+            return services.first { $0.kind != .broker && isPlaceUnknown($0.address) }.map {
                 "the \($0.kind.rawValue) at \($0.address) may run there"
             }
         }
         return doubts.count == candidates.count ? doubts.first : nil
     }
 
-    private func isPlaceUnknown(_ address: String) -> Bool {
-        peers(at: address).isEmpty && !isNumeric(host: host(of: address))
+    func dies(_ address: String, in outage: Outage) -> Bool {
+        guard !isLoopback(host: host(of: address)) else { return false }
+        let owners = peers(at: address)
+        return owners.isEmpty
+            ? outage.region?.peers(at: address).isEmpty == false : outage.machines.isSuperset(of: owners)
     }
 
-    private func dies(_ address: String, with lost: Set<Int>) -> Bool {
-        let owners = isLoopback(host: host(of: address)) ? [] : peers(at: address)
-        return !owners.isEmpty && lost.isSuperset(of: owners)
+    /// Leadership does not move for the queue's sake, so one peer without a broker is enough.
+    private func needForBroker(of candidates: [StatusDocument], in outage: Outage) -> Dependency? {
+        candidates.map(\.brokers).first { !$0.isEmpty && $0.allSatisfy { dies($0, in: outage) } }.map {
+            Dependency(
+                duty: .queue, text: "the broker, \(enumeration($0)), runs there",
+                remedy: "run the broker on other machines, and write its address under amqp in every file")
+        }
     }
 
-    private func needForBlocks(of status: StatusDocument, on lost: Set<Int>) -> Dependency? {
-        if let service = status.evidence?.services?.first(where: { $0.kind != .broker && dies($0.address, with: lost) })
+    private func needForBlocks(of status: StatusDocument, in outage: Outage) -> Dependency? {
+        if let service = status.evidence?.services?.first(where: { $0.kind != .broker && dies($0.address, in: outage) })
         {
             let name = service.kind.rawValue
             return Dependency(
@@ -82,12 +87,20 @@ extension Facts {
         guard let links = status.liveChain?.linkedAddresses, links.count < StatusDocument.LinkedNode.limit else {
             return nil
         }
-        let members = ownNodes
+        let members = ownNodes.union(outage.region?.ownNodes ?? [])
         let outside = links.filter { !members.contains($0.nodeID) }.map(\.address)
-        guard !outside.isEmpty, outside.allSatisfy({ dies($0, with: lost) }) else { return nil }
+        guard outside.allSatisfy({ dies($0, in: outage) }) else { return nil }
+        let remedy = "add a node on another machine to nodeos.p2p.peers in every file, and reload the peers"
+        guard let region = outage.region else {
+            let text = "the others' only p2p way out of the group, \(enumeration(outside)), runs there"
+            return outside.isEmpty ? nil : Dependency(text: text, remedy: remedy)
+        }
+        // A sole producer makes its blocks without any link.
+        guard isAmongOthers, !links.isEmpty else { return nil }
+        let missing = nodesReachedOnly(by: region)
+        let names = missing.isEmpty ? "" : "; only \(region.name) reaches \(listing(missing))"
         return Dependency(
-            text: "the others' only p2p way out of the group, \(enumeration(outside)), runs there",
-            remedy: "add a node on another machine to nodeos.p2p.peers in every file, and reload the peers")
+            text: "\(name) has no p2p link to other producers but through \(region.name)\(names)", remedy: remedy)
     }
 
     // MARK: - Finalizers
@@ -106,16 +119,30 @@ extension Facts {
     }
 
     /// `needForVotes` takes the keys that it does not see for those of other machines. That needs every nodeos in view.
-    private func doubtAboutFinality(losing lost: Set<Int>) -> String? {
+    private func doubtAboutFinality(in outage: Outage) -> String? {
         guard !isAmongOthers else { return nil }
         guard let policy = finalizerPolicy else {
             return finalizerKeys(of: Set(members)).isEmpty ? nil : "the finalizer policy is not known"
         }
         let inView = Set(ofEachPeer.filter(\.areVotesKnown).map(\.status.peer.id))
-        let seen = finalizerKeys(of: inView.subtracting(lost))
-        if policy.isReached(by: { start in seen.contains { $0.starts(with: start) } }) { return nil }
+        let seen = finalizerKeys(of: inView.subtracting(outage.peers))
+        if policy.isReached(by: seen) { return nil }
         let unseen = members.filter { !inView.contains($0) }
-        return unseen.isEmpty ? nil : "finality may need votes that are not seen, from \(peerNames(unseen))"
+        guard unseen.isEmpty else { return "finality may need votes that are not seen, from \(peerNames(unseen))" }
+        guard let region = outage.region, !region.isComplete else { return nil }
+        return "finality may need votes that are not seen, from \(region.name)"
+    }
+
+    /// For a forced switch, when nobody can say which keys the lost region has.
+    public var riskToFinalityAlone: Symptom? {
+        guard !isAmongOthers, let policy = finalizerPolicy, !policy.isReached(by: finalizerKeys(of: Set(members)))
+        else {
+            return nil
+        }
+        return Symptom(
+            "the finalizer keys that vote in \(name) do not reach the threshold by themselves",
+            remedy:
+                "unless finalizers in a third place vote, no block becomes irreversible; then \(Check.finalityRunbook)")
     }
 
     /// This peer's nodeos votes and can go on voting, or it has had the chance and has no key that counts.
@@ -129,23 +156,27 @@ extension Facts {
         return !finalizerKeys(of: [status.peer.id]).isEmpty
     }
 
-    private func needForVotes(of candidates: [StatusDocument], on lost: Set<Int>) -> Dependency? {
-        let (gone, left) = (finalizerKeys(of: lost), finalizerKeys(of: Set(members).subtracting(lost)))
+    private func needForVotes(of candidates: [StatusDocument], in outage: Outage) -> Dependency? {
+        let gone = finalizerKeys(of: outage.peers) + (outage.region.map { $0.finalizerKeys(of: Set($0.members)) } ?? [])
+        let left = finalizerKeys(of: Set(members).subtracting(outage.peers))
         guard !gone.isEmpty else { return nil }
         if !isAmongOthers, let policy = finalizerPolicy {
             // A key that is not seen here votes elsewhere, unless it may be that of a nodeos that is down.
-            let isComplete = all.count == members.count && all.allSatisfy { $0.nodeos?.reachable != false }
             let isReached = policy.isReached { start in
                 let isEntry = { (key: String) in key.starts(with: start) }
-                return left.contains(where: isEntry) || !gone.contains(where: isEntry) && isComplete
+                return left.contains(where: isEntry)
+                    || !gone.contains(where: isEntry) && (isComplete || outage.region != nil)
             }
             guard !isReached else { return nil }
+            let ofMachine =
+                "give each nodeos a finalizer key of its own, and set a policy whose threshold the others reach without any one"
+            let ofRegion =
+                "set a policy with the keys of all regions and a finalizer in a third place; prodha setup --add-region "
+                + "prints it, also for a region that exists"
             return Dependency(
                 duty: .finality,
                 text: "the other finalizer keys do not reach the threshold, and nodeos stops at max-reversible-blocks",
-                remedy:
-                    "give each nodeos a finalizer key of its own, and set a policy whose threshold the others reach without any one"
-            )
+                remedy: outage.region == nil ? ofMachine : ofRegion)
         }
         let canActivate = candidates.allSatisfy {
             $0.nodeos?.finalizerActivation != nil && $0.liveChain?.finalizerRegistered != false
@@ -159,7 +190,15 @@ extension Facts {
     }
 }
 
+extension StatusDocument {
+    fileprivate var brokers: [String] { (evidence?.services ?? []).filter { $0.kind == .broker }.map(\.address) }
+}
+
 extension StatusDocument.FinalizerPolicy {
+    fileprivate func isReached(by keys: [String]) -> Bool {
+        isReached { start in keys.contains { $0.starts(with: start) } }
+    }
+
     /// - Parameter votes: gets the start of a key.
     fileprivate func isReached(by votes: (String) -> Bool) -> Bool {
         finalizers.filter { votes($0.keyStart) }.reduce(0) { $0 + Double($1.weight) } >= Double(threshold)

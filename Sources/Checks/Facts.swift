@@ -16,6 +16,8 @@ public struct Facts: Sendable {
         public var abandonedBlock: [Symptom] = []
         public var regions: [Symptom] = []
         public var silentRegions: [SilentRegion] = []
+        /// Those that have given a status.
+        public var otherRegions: [Facts] = []
         /// The command has asked other regions, too, and reports by itself if none is active.
         public var hasOtherRegions = false
 
@@ -108,7 +110,7 @@ public enum Margin {
     /// With this many links to nodes outside the group, one more may fail.
     static let outsideLinks = 2
     /// An older report of another region may no longer be true.
-    static let regionReport = Milliseconds(5000)
+    public static let regionReport = Milliseconds(5000)
     /// Attempts in a row after which a p2p peer counts as down. The first one may only have met a restart.
     static let dials = 2
     /// The age of the newest head while every slot is the group's, and while three other producers may be absent.
@@ -117,9 +119,15 @@ public enum Margin {
     /// For how long the irreversible block may stay the same. Before Savanna it moves once a turn, and absent producers
     /// delay it. It then takes two thirds of the producers twice, so under a new schedule it waits for up to two rounds.
     static func irreversible(on chain: StatusDocument.Chain) -> Milliseconds {
+        // With Savanna it moves with every block, and a sole producer has no gaps between turns.
+        if chain.finalizerPolicy != nil, !chain.amongOthers { return Milliseconds(15_000) }
         let hasSavanna = chain.activeFinalizers != nil
         return Milliseconds(max(60_000, hasSavanna ? 0 : 2 * (chain.roundMS?.value ?? 0)))
     }
+    /// Spring's default `max-reversible-blocks`: it produces nothing further above its irreversible block.
+    static let reversibleBlocks: UInt32 = 3600
+    /// Blocks that a standby's nodeos may lack of the active region's: ten seconds, which it catches up on in less than one.
+    public static let replication: UInt32 = 20
     /// A round of 21 producers with 12 blocks each takes 126 s.
     public static let quiet = Milliseconds(180_000)
     /// Blocks without a vote that the gate sees: 6 s, as in Spring's `production-pause-vote-timeout-ms`.

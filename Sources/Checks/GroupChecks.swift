@@ -5,7 +5,8 @@ import API
 // The checks of a region as a whole.
 
 extension Check {
-    public static let ofGroup: [Check] = [oneGroup, oneProcess] + surveyed + chain + redundancy + [snapshots]
+    public static let ofGroup: [Check] =
+        [oneGroup, oneProcess] + surveyed + chain + redundancy + [regionLoss, replicationLag, snapshots]
 
     /// Peers that lose their data begin a group of their own if they are a quorum and reach nobody who has it.
     private static let oneGroup = Check(
@@ -192,7 +193,7 @@ extension Check {
             "chain_advances", .critical, label: "chain stands still", promise: "the chain's head is recent",
             remedy: "check the p2p links of every nodeos, and compare the head with a node outside",
             alert: Alert("ProdhaHeadIsOld", "critical", after: "30s"),
-            explainedBy: [.anywhere("group_current")]
+            explainedBy: [.anywhere("group_current"), .anywhere("chain_final").when { $0.reversibleBlocks != nil }]
                 + (Cause.ofLostBlocks + [.anywhere("quorum", "region_active")]).map { $0.when { !$0.isAmongOthers } }
                 + [Cause.silentActiveRegion.when { $0.lacksActiveRegion && !$0.isAmongOthers }]
                 + [.eachInvolved("p2p_links", "clock")]
@@ -207,24 +208,7 @@ extension Check {
                 ? .failed(Symptom("the chain stands still: its head is \(span(age.value)) old", involving: witnesses))
                 : .passed
         },
-        Check(
-            "chain_final", .critical, label: "no finality", promise: "blocks become irreversible",
-            remedy:
-                "compare the head with a node outside: the group may be on a fork of its own, or finalizers are down",
-            alert: Alert("ProdhaNoFinality", "critical"),
-            explainedBy: [
-                Cause(scope: .leader, checks: ["p2p_links", "finalizer_votes"]),
-                .anywhere("finalizer_active").when { !$0.isAmongOthers },
-            ]
-        ) { facts in
-            let moving = facts.all.compactMap(\.liveChain).filter { $0.headAgeMS ?? 0 <= Margin.sharedHead }
-            // A nodeos that has just started has not seen the standstill.
-            guard let age = moving.compactMap(\.irreversibleAgeMS).max(), !facts.status.production.paused else {
-                return .skipped("the head does not move")
-            }
-            return moving.allSatisfy { age > Margin.irreversible(on: $0) }
-                ? .failed("no block has become irreversible for \(span(age.value))") : .passed
-        },
+        chainFinal,
         Check(
             "last_turn", .critical, label: "turn missed", promise: "the chain has kept blocks of the last turn",
             remedy: "prodha history says why", alert: Alert("ProdhaLastTurnEmpty", after: "0s"),

@@ -5,7 +5,7 @@ import API
 // The checks of a peer's way to the chain.
 
 extension Check {
-    static let p2p: [Check] = [p2pNode, p2pLinks, p2pPeers, p2pGate]
+    static let p2p: [Check] = [p2pNode, p2pLinks, p2pPeers, p2pFork, p2pGate]
 
     /// nodeos closes the links of a node whose clock is wrong, and a gate has no links without its nodeos.
     private static let ofLostLinks = ["peers_answer", "running", "nodeos_answers", "nodeos_fits", "clock", "p2p_node"]
@@ -86,7 +86,9 @@ extension Check {
             guard let p2p = nodeos.p2p else { return .skipped("there is no p2p gate") }
             let chain = facts.status.liveChain ?? .init()
             let hasEnough = Set(chain.linkedNodes).subtracting(facts.ownNodes).count >= Margin.outsideLinks
-            let down = p2p.peers.filter { !$0.linked && $0.failures >= Margin.dials }
+            let down = p2p.peers.filter {
+                !$0.linked && $0.failures >= Margin.dials && chain.forkedNodes?.contains($0.address) != true
+            }
             // The entries on another peer's machine, or in another region, may have a cause there.
             let remote = down.filter { facts.isInSilentRegion($0.address) }
             let machines = Dictionary(grouping: down.filter { !remote.contains($0) }) {
@@ -106,6 +108,27 @@ extension Check {
         }
     }
 
+    private static let p2pFork = Check(
+        "p2p_fork", .warning, label: "forked node", promise: "no node has other irreversible blocks than nodeos",
+        remedy:
+            "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. "
+            + "If it is behind prodha, on its machine: prodha reinit; otherwise start it from a snapshot of this chain",
+        alert: Alert("ProdhaNodeForked"),
+        explainedBy: [.own("nodeos_branch"), .eachInvolved("nodeos_branch")]
+    ) { facts in
+        facts.withGate { p2p, chain in
+            let listed = Set(p2p.peers.map(\.address))
+            return Outcome(
+                (chain.forkedNodes ?? []).prefix(StatusDocument.LinkedNode.limit).map { node in
+                    // Anybody can dial in, and claim a fork.
+                    Symptom(
+                        .its, "nodeos and the node \(printable(node, limit: 100)) are on different forks",
+                        severity: listed.contains(node) ? nil : .note, involving: facts.otherPeers(at: node)
+                    ).from([node])
+                })
+        }
+    }
+
     private static let p2pGate = Check(
         "p2p_gate", .fault, label: "link past gate", promise: "nodeos has no p2p link past the gate",
         remedy:
@@ -120,9 +143,13 @@ extension Check {
     }
 
     private static func listing(_ entries: [StatusDocument.P2P.Peer]) -> String {
-        let named = entries.prefix(3).map { entry in entry.address + (entry.lastFailure.map { " (\($0))" } ?? "") }
-        return enumeration(named + (entries.count > named.count ? ["\(entries.count - named.count) more"] : []))
+        Checks.listing(entries.map { entry in entry.address + (entry.lastFailure.map { " (\($0))" } ?? "") })
     }
+}
+
+/// Names the first three.
+func listing(_ items: [String]) -> String {
+    enumeration(items.prefix(3) + (items.count > 3 ? ["\(items.count - 3) more"] : []))
 }
 
 extension StatusDocument.Chain {

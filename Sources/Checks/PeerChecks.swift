@@ -357,12 +357,16 @@ extension Check {
             }
             let expiring: [String] = due.map { kind, certificate in
                 let left = Double(certificate.expiresAt.unixMilliseconds - facts.now.unixMilliseconds)
-                let name = "\(kind) for \(certificate.use == "peers" ? "other peers" : "its API")"
+                let name =
+                    "\(kind) for \(["peers": "other peers", "broker": "the broker"][certificate.use] ?? "its API")"
                 return left > 0 ? "\(name) expires in \(span(left))" : "\(name) has expired, so new connections fail"
             }
             // Certificates that were made together expire on one day.
             let days = due.map { "\($0) until day \($1.expiresAt.unixMilliseconds / 86_400_000)" }
-            return expiring.isEmpty ? .passed : .its(expiring.joined(separator: "; its ")).from(days)
+            let ofBroker =
+                "on {host}, replace the files that the section amqp of {file} names; the next connection uses them"
+            let remedy = due.allSatisfy { $1.use == "broker" } ? ofBroker : nil
+            return expiring.isEmpty ? .passed : .its(expiring.joined(separator: "; its "), remedy: remedy).from(days)
         },
         files,
         Check(

@@ -41,7 +41,8 @@ extension Facts {
             return Symptom(
                 "region \(region.name) does not answer, and no other one is active",
                 remedy:
-                    "\(start). If \(region.name) is lost, make sure that it cannot produce, and then switch without it: "
+                    "\(start). If \(region.name) is lost, verify that it cannot produce (by its power, consoles or network links), "
+                    + "and that no node outside has later blocks than the nodeos here. Then switch without it: "
                     + shell("prodha failover --region \(status.peer.region) --force --accept-loss"), severity: .critical
             ).from(region.hosts)
         }

@@ -2,10 +2,16 @@
 
 import API
 
-/// What would happen if some peers' machines were lost now.
+/// What would happen if some peers' machines, or another region, were lost now.
 public enum Survival: Hashable, Sendable {
     /// What would stop although blocks go on.
-    public enum Duty: String, Sendable { case votes, finality, queue }
+    public enum Duty: String, Sendable {
+        case votes, finality, queue
+        /// Nodes outside the group, such as API nodes, get the blocks.
+        case outsideNodes = "outside_nodes"
+        /// The regions hear each other, so that the old one stops after a forced switch.
+        case fencing
+    }
 
     case survives
     case stops(because: String)
@@ -13,12 +19,53 @@ public enum Survival: Hashable, Sendable {
     case unknown(because: String)
 }
 
+extension Survival {
+    public var text: String {
+        switch self {
+        case .survives: "survives"
+        case .stops(let reason): "stops, because \(reason)"
+        case .impaired(let duties, let reason):
+            "blocks go on, \(enumeration(duties.uniqued().map(Self.end))), because \(reason)"
+        case .unknown(let reason): "unknown, because \(reason)"
+        }
+    }
+
+    private static func end(of duty: Duty) -> String {
+        switch duty {
+        case .votes: "votes stop"
+        case .finality: "finality stops"
+        case .queue: "the queue stops"
+        case .outsideNodes: "nodes outside are cut off"
+        case .fencing: "fencing fails"
+        }
+    }
+}
+
+/// What a region would have to do without.
+struct Outage {
+    /// Peers of the region itself.
+    var peers: Set<Int> = []
+    /// Those of them whose machines' other programs are lost, too.
+    var machines: Set<Int> = []
+    /// Another region, with all its machines.
+    var region: Facts?
+}
+
 extension Facts {
-    public func survival(ofLosing lost: Set<Int>) -> Survival { survival(without: lost, machines: lost) { _ in nil } }
+    public func survival(ofLosing lost: Set<Int>) -> Survival { survival(of: Outage(peers: lost, machines: lost)) }
+
+    /// For a standby, this is what follows a forced switch.
+    public func survival(ofLosing region: Facts) -> Survival { survival(of: Outage(region: region)) }
+
+    /// Whether a follower's nodeos would be left. The leader's serves only `get_info` and blocks.
+    public func keepsAllReads(losing lost: Set<Int>) -> Bool {
+        let left = all.filter { !lost.contains($0.peer.id) && $0.nodeos?.reachable == true }
+        return left.count != 1 || !status.production.regionActive
+    }
 
     /// The machine's relay, keosd and broker go on. A restart can wait, so another nodeos must have proved itself.
     public func survival(ofRestartingNodeosOf peer: Int) -> Survival {
-        survival(without: [peer], machines: []) { able in
+        survival(of: Outage(peers: [peer])) { able in
             let isCovered = able.contains {
                 $0.liveChain?.productionTest?.proved == true || $0.nodeos?.scheduled == false
             }
@@ -29,13 +76,9 @@ extension Facts {
         }
     }
 
-    /// - Parameters:
-    ///   - machines: those whose other programs are lost, too.
-    ///   - objection: gets the peers that could lead, and returns why they may not be enough.
-    private func survival(without lost: Set<Int>, machines: Set<Int>, objection: ([StatusDocument]) -> String?)
-        -> Survival
-    {
-        let left = ofEachPeer.filter { !lost.contains($0.status.peer.id) }
+    /// - Parameter objection: gets the peers that could lead, and returns why they may not be enough.
+    private func survival(of outage: Outage, objection: ([StatusDocument]) -> String? = { _ in nil }) -> Survival {
+        let left = ofEachPeer.filter { !outage.peers.contains($0.status.peer.id) }
         let voters = Set(left.map(\.status).filter(\.canVote).map(\.peer.id))
         let quorum = status.raft.quorumSize
         guard voters.count >= quorum else {
@@ -59,7 +102,7 @@ extension Facts {
         }
         guard !able.isEmpty else { return .stops(because: reasons.joined(separator: "; ")) }
         if let reason = objection(able) { return .unknown(because: reason) }
-        let needs = dependencies(of: able, on: lost, machines: machines)
+        let needs = dependencies(of: able, in: outage)
         if let fatal = needs.first(where: { $0.duty == nil }) { return .stops(because: fatal.text) }
         if !needs.isEmpty {
             return .impaired(needs.compactMap(\.duty), because: needs.map(\.text).joined(separator: "; "))
@@ -67,7 +110,7 @@ extension Facts {
         if able.allSatisfy({ $0.liveChain?.productionTest?.failedBefore == true }) {
             return .unknown(because: "each nodeos that is left has failed before, and has not proved itself since")
         }
-        return doubt(about: able, losing: lost, machines: machines).map { .unknown(because: $0) } ?? .survives
+        return doubt(about: able, in: outage).map { .unknown(because: $0) } ?? .survives
     }
 }
 

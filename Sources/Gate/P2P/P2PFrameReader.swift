@@ -201,6 +201,9 @@ struct P2PFrame: Sendable {
     /// Whether a go_away has the reason `wrong_chain`.
     var reportsWrongChain: Bool { goAwayReason == 3 }
 
+    /// Whether a go_away has the reason `forked`: the two nodes have different irreversible blocks.
+    var reportsFork: Bool { goAwayReason == 5 }
+
     /// The content of a vote; nil if it is malformed.
     var vote: FinalizerVote? { content.withUnsafeReadableBytes { try? FinalizerVote(parsing: $0) } }
 

@@ -70,6 +70,7 @@ final class P2PGate {
     var localNodeID: P2PNodeID?
     /// Keeps announced heads long enough for the owner to read them, even if their links end at once.
     var announced = RecentMaximum<AnnouncedHead>(over: .seconds(3))
+    var forkedNodes = P2PForkedNodes()
     var counters = StatusDocument.P2P()
     private(set) var turnedAway: UInt64 = 0
     /// Why hosts were refused since the last sweep or the end of a link. A flood then costs only the system's calls.
@@ -243,6 +244,8 @@ final class P2PGate {
     func end(_ link: P2PLink, reason: String, by cause: P2PLinkEnd.Side?) {
         let wasUp = link.isUp
         let address = link.outsideAddress
+        let reason = link.isForked ? "it is on another fork than the local nodeos" : reason
+        if link.isForked { forkedNodes.insert(link.nodeName, isListed: link.peer != nil, at: now()) }
         guard link.shut(by: cause) else { return }
         links.removeAll { $0 === link }
         refusals = [:]

@@ -46,6 +46,8 @@ final class P2PLink {
     var isDuplicate = false
     /// One of the two nodes has said so (go_away, `wrong_chain`).
     var isOfAnotherChain = false
+    /// Likewise (go_away, `forked`).
+    var isForked = false
     /// From the other node's first handshake.
     var outsideNodeID: P2PNodeID?
     /// Nil unless the gate has dialled the node. One that dials in may be a stranger at a listed node's address.

@@ -133,9 +133,14 @@ extension P2PLink {
         }
         // The node must get what it asks for, even a second time.
         if frame.type == .request || frame.type == .syncRequest { expectedCopies.removeAll() }
-        if frame.type == .goAway, frame.reportsDuplicate { isDuplicate = true }
-        if frame.type == .goAway, frame.reportsWrongChain { isOfAnotherChain = true }
+        if frame.type == .goAway { noteReason(of: frame) }
         return message.isRewritten ? .replace(frame.bytes) : .pass
+    }
+
+    private func noteReason(of goAway: P2PFrame) {
+        if goAway.reportsDuplicate { isDuplicate = true }
+        if goAway.reportsWrongChain { isOfAnotherChain = true }
+        if goAway.reportsFork { isForked = true }
     }
 
     private func noteHead(in handshake: P2PFrame) {
@@ -190,8 +195,7 @@ extension P2PLink {
             // nodeos names only transactions that another node has sent to it, and nobody can execute an id.
             return .pass
         case .goAway:
-            if frame.reportsDuplicate { isDuplicate = true }
-            if frame.reportsWrongChain { isOfAnotherChain = true }
+            noteReason(of: frame)
             return .pass
         case .chainSize, .time, .notice, .request, .syncRequest, .blockNack, .producerGossip: return .pass
         case .unknown: return .swallow

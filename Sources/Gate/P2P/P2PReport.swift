@@ -4,6 +4,7 @@ import API
 import Antelope
 import Configuration
 import Keys
+import NIOCore
 import Raft
 import Vocabulary
 
@@ -25,6 +26,7 @@ struct P2PReport: Sendable {
 public struct P2PLinkEvidence: Hashable, Sendable {
     public var working: [StatusDocument.LinkedNode] = []
     public var peersOfOtherChains: [String] = []
+    public var forkedNodes: [String] = []
     public var reachesNodeos = true
 }
 
@@ -36,6 +38,8 @@ extension P2PGate {
         let working = links.filter {
             $0.isUp && $0.traffic.carries(.signedBlock) && $0.outside?.isUnresponsive == false
         }
+        // nodeos finds a fork in the first handshakes.
+        let lasting = working.filter { $0.upSince.map { .now() - $0 > .seconds(3) } == true }
         let heads = links.map(\.announcedHead) + [announced.value(at: now())]
         return P2PReport(
             status: status, turnedAway: turnedAway, nodeosClockOffset: nodeosClockOffset, localNode: localNodeID?.short,
@@ -45,6 +49,7 @@ extension P2PGate {
                     link.outsideNodeID.map { .init(nodeID: $0.short, address: link.outsideAddress) }
                 },
                 peersOfOtherChains: peers.filter(\.isOfAnotherChain).map(\.address.description),
+                forkedNodes: forkedNodes.names(at: now(), besides: Set(lasting.map(\.nodeName))),
                 reachesNodeos: nodeos.isFirstWait || nodeos.wait.isPortOpen),
             finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),
             announcedHead: heads.compactMap(\.self).max(),

@@ -48,9 +48,11 @@ extension PeerSnapshot {
 
 extension Configuration {
     fileprivate var remoteServices: [StatusDocument.Service] {
-        var all: [(StatusDocument.Service.Kind, HostPort?)] = [
-            (.nodeos, nodeos.http?.endpoint), (.broker, amqp?.address.endpoint),
-        ]
+        var all: [(StatusDocument.Service.Kind, HostPort?)] = [(.nodeos, nodeos.http?.endpoint)]
+        // One node of the broker is enough, and one on this machine lives as long as the peer.
+        if let brokers = amqp?.addresses.map(\.endpoint), !brokers.contains(where: \.isLoopback) {
+            all += brokers.map { (.broker, $0) }
+        }
         for case .keosd(let url) in nodeos.signer?.keys.map(\.source) ?? [] where url.unixSocket == nil {
             all.append((.keosd, url.endpoint))
         }
@@ -93,6 +95,7 @@ extension NodeosAttachment {
         chain.linkedNodes = p2p.outsideNodes.withBlocks
         chain.linkedAddresses = Array(p2p.linkEvidence.working.prefix(StatusDocument.LinkedNode.limit))
         chain.peersOfOtherChains = p2p.linkEvidence.peersOfOtherChains
+        chain.forkedNodes = p2p.linkEvidence.forkedNodes.isEmpty ? nil : p2p.linkEvidence.forkedNodes
         chain.unreachedNode = p2p.linkEvidence.reachesNodeos ? nil : gate.node?.description
         chain.expectsLinks = !gate.peers.isEmpty || !gate.listeners.isEmpty
         // nodeos passes a vote on only over the links from which it did not come.

@@ -28,6 +28,12 @@ extension Scrape {
                 $0.peerResults.obstacle == nil
             },
             Metric("prodha_check_failed", "1 if the check has a finding.") { CheckGauges(facts: $0) },
+            Metric("prodha_replication_lag_blocks", "In a standby: blocks of the active region that it lacks.") {
+                $0.replicationLag?.blocks
+            },
+            Metric("prodha_replication_lag_seconds", "In a standby that lacks blocks: the age of its last one.") {
+                $0.replicationLag.map { Duration.milliseconds($0.time.value) }
+            },
         ]
         let general: [Metric<PeerSnapshot>] = [
             Metric("prodha_lease_remaining_seconds", "Remaining time of the lease; 0 without one.") {

@@ -33,7 +33,7 @@ extension PeerSnapshot {
                 id: id.value, region: settings.region, address: me?.address.description ?? "",
                 api: me?.api.description ?? "", version: settings.versions.software,
                 uptimeMS: Milliseconds(now - settings.startedAt),
-                time: time, certificates: certificates.documents,
+                time: time, certificates: certificates.documents + [probes.files.brokerCertificate].compactMap(\.self),
                 site: me?.site, witness: me?.isWitness, joining: raft.members.learners.contains(raft.id)),
             raft: .init(
                 role: role, term: raft.term, leaderID: Int(replica.leaderID), commitIndex: raft.commitIndex,

@@ -6,8 +6,8 @@ import Checks
 /// Which nodeos of a standby region could continue the chain. The checks before a switch and the switch itself ask for the
 /// same, so a switch that has passed them does not wait for another nodeos.
 struct NodeosReadiness {
-    /// How far a nodeos may lag on a chain that grows: ten seconds of blocks, which it catches up on in less than one.
-    static let reach: Int64 = 20
+    /// How far a nodeos may lag on a chain that grows.
+    static let reach = Int64(Margin.replication)
 
     let attached: [(peer: PeerView, nodeos: StatusDocument.Nodeos)]
     /// Those without a fault that are too far from the old region's head, as sentences.
@@ -56,9 +56,6 @@ extension StatusDocument {
 }
 
 extension StatusDocument.Nodeos {
-    /// Nil unless this nodeos answers and is on the group's chain.
-    var usableHead: BlockReference? { reachable && condition != .wrongChain && condition != .diverged ? head : nil }
-
     /// What lies between this nodeos and the other region's head; nil if it can continue from there.
     fileprivate func gap(to height: UInt32?, reach: Int64) -> String? {
         if condition == .diverged { return "nodeos is on another branch" }

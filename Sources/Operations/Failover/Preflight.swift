@@ -11,7 +11,7 @@ public struct Preflight: Sendable {
     /// after.
     public static let maxClockOffset = 1000.0
     /// A region counts as alive if it was heard within this time. Peers poll other regions once a second.
-    public static let recentlyHeard = Milliseconds(5_000)
+    public static let recentlyHeard = Margin.regionReport
 
     /// The name of the region that is to take over.
     public let target: String
@@ -62,6 +62,7 @@ public struct Preflight: Sendable {
         checkTarget(new)
         compare(new, others)
         addFaults(of: new)
+        warnOfDependencies(of: new)
     }
 
     /// The record with which this switch begins.
@@ -153,8 +154,7 @@ public struct Preflight: Sendable {
                 .headAhead, new, "\(new.label) holds block \(theirs) and \(old.label) has come to block \(ours) only",
                 "wait until \(old.label) has passed block \(theirs)")
         }
-        checkHearing(new, of: old)
-        checkHearing(old, of: new)
+        findings += [(new, old), (old, new)].compactMap { $0.facts?.troubleHearing($1.label) }
         checkNodeos(new, old)
         return old
     }
@@ -245,21 +245,15 @@ public struct Preflight: Sendable {
             shell("prodha resume --region \(target)"))
     }
 
-    private mutating func checkHearing(_ region: RegionView, of other: RegionView) {
-        // Older versions do not report what they have heard.
-        guard let heard = region.heard else { return }
-        guard let entry = heard.first(where: { $0.name == other.name }) else {
-            add(
-                .regionNotListed, region, "the peers of \(region.label) do not know of \(other.label)",
-                "list it under regions in their files")
-            return
+    /// The verdict of `status` and `doctor`. It refuses nothing, because the switch may be the lesser evil.
+    private mutating func warnOfDependencies(of new: RegionView) {
+        // The regions' hearing has findings of its own here.
+        let hearing = findings.filter { [.regionNotListed, .regionNotHeard].contains($0.check) }.map(\.remedy)
+        for finding in new.findings where finding.check == .regionLoss && !hearing.contains(finding.remedy) {
+            adopt(finding, of: new, as: .warning)
         }
-        let age = entry.age.map { "for \(span($0.value))" } ?? "yet"
-        if entry.isRecent { return }
-        add(
-            .regionNotHeard, region, "\(region.label) has not heard \(other.label) \(age)",
-            "check that its peers reach the APIs that the files name, and with https trust their certificates "
-                + "(api.tls.ca_file)")
+        guard kind == .forced, new.regionLosses.isEmpty, let risk = new.facts?.riskToFinalityAlone else { return }
+        findings.append(Finding(.regionLoss, risk, region: new.name))
     }
 
     // MARK: - nodeos

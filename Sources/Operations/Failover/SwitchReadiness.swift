@@ -8,6 +8,7 @@ public struct SwitchReadiness: Hashable, Sendable {
     /// Forced while the active region is unreachable, and otherwise planned.
     let kind: SwitchKind
     let refusals: [Finding]
+    /// A switch would begin, and the region could then serve without the active one.
     public let isReady: Bool
     /// "ready, last drill 12 days ago: 0.8 s", "not ready: west: peer 5's chain is 1,200 blocks behind".
     public let text: String
@@ -19,7 +20,10 @@ public struct SwitchReadiness: Hashable, Sendable {
         guard others.contains(where: { $0.isActive != false }) else { return nil }
         kind = others.contains { $0.isActive == true } ? .planned : .forced
         refusals = Preflight(regions, to: name, kind: kind).refusals
-        let obstacles = refusals.map(\.text)
+        let needs = region.regionLosses.filter(\.isHarmful).map {
+            "it cannot serve without \(printable($0.region ?? ""))"
+        }
+        let obstacles = refusals.isEmpty ? needs : refusals.map(\.text)
         let ready = kind == .forced ? "ready for a forced switch" : "ready"
         isReady = obstacles.isEmpty
         text = isReady ? "\(ready), \(Self.lastDrill(of: region))" : "not ready: " + obstacles.joined(separator: "; ")

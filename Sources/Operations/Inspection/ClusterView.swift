@@ -33,14 +33,16 @@ public struct ClusterView: Hashable, Sendable {
                 localPeer: name == inspection.localPeer?.region ? inspection.localPeer : nil)
         }
         let silent = silentRegions
-        for index in regions.indices where regions[index].up > 0 && !silent.isEmpty {
+        let statuses = regions.map { $0.respondents.compactMap(\.status) }
+        for index in regions.indices where regions[index].up > 0 && regions.count > 1 {
             regions[index].silentRegions = silent
+            regions[index].otherRegions = statuses.indices.filter { $0 != index }.map { statuses[$0] }
             regions[index].assess()
         }
         // Whether a region is ready follows from its findings, and is one of them.
         for index in regions.indices where regions.count > 1 {
             regions[index].readiness = SwitchReadiness(of: regions[index], among: regions)
-            if regions[index].readiness?.isReady == false { regions[index].assess() }
+            if regions[index].readiness?.refusals.isEmpty == false { regions[index].assess() }
         }
     }
 

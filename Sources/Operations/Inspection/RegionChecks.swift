@@ -14,7 +14,7 @@ extension RegionView {
     }
 
     /// Nil if no peer answered.
-    private var facts: Facts? {
+    var facts: Facts? {
         let producer = answers.first(where: \.status.production.canProduce)
         guard let first = producer ?? respondents.first?.report.answer else { return nil }
         // A peer that was removed and still runs proves nothing about the group.
@@ -41,21 +41,43 @@ extension RegionView {
             .uniqued()
     }
 
-    /// What would happen if a machine or a site were lost now.
+    /// What would happen if a machine, a site or another region were lost now.
     struct Loss: Hashable, Sendable {
-        var peers: [Int]
+        var peers: [Int] = []
         var site: String?
+        var region: String?
         var survival: Survival
+        var keepsAllReads = true
 
         /// "loss of peer 2: survives".
         var text: String {
-            "loss of \(site.map { "site \(printable($0, limit: 64))" } ?? peerNames(peers)): \(survival.text)"
+            let place = site.map { "site \($0)" } ?? region.map { "region \($0)" }
+            let reads = keepsAllReads ? "" : "; of the reads, only get_info and blocks are served"
+            return "loss of \(place.map { printable($0, limit: 80) } ?? peerNames(peers)): \(survival.text)\(reads)"
         }
+
+        /// Blocks, or something else that the chain's users need, are known to stop.
+        var isHarmful: Bool { survival.isSurvived == false }
     }
 
+    /// Those of its own machines and sites.
     var losses: [Loss] {
-        let machines = peers.compactMap(\.id).map { Loss(peers: [$0], survival: survival(ofLosing: [$0])) }
-        return machines + sites.map { Loss(peers: $0.peers, site: $0.name, survival: survival(ofLosing: $0.peers)) }
+        func loss(of lost: [Int], site: String? = nil) -> Loss {
+            let survival = survival(ofLosing: lost)
+            let stops = if case .stops = survival { true } else { false }
+            return Loss(
+                peers: lost, site: site, survival: survival,
+                keepsAllReads: stops || facts?.keepsAllReads(losing: Set(lost)) != false)
+        }
+        return peers.compactMap(\.id).map { loss(of: [$0]) } + sites.map { loss(of: $0.peers, site: $0.name) }
+    }
+
+    /// Those of the other regions that answer.
+    var regionLosses: [Loss] {
+        guard let facts else { return [] }
+        return facts.regionsThatMatter.map {
+            Loss(region: $0.status.peer.region, survival: facts.survival(ofLosing: $0))
+        }
     }
 
     /// Why blocks or votes could be lost while this peer's nodeos restarts.
@@ -94,24 +116,7 @@ extension Survival {
         switch self {
         case .survives, .unknown: []
         case .stops: ["blocks"]
-        case .impaired(let duties, _): duties.map(\.rawValue)
-        }
-    }
-
-    var text: String {
-        switch self {
-        case .survives: "survives"
-        case .stops(let reason): "stops, because \(reason)"
-        case .impaired(let duties, let reason): "blocks go on, \(enumeration(duties.map(Self.end))), because \(reason)"
-        case .unknown(let reason): "unknown, because \(reason)"
-        }
-    }
-
-    private static func end(of duty: Duty) -> String {
-        switch duty {
-        case .votes: "votes stop"
-        case .finality: "finality stops"
-        case .queue: "the queue stops"
+        case .impaired(let duties, _): duties.uniqued().map(\.rawValue)
         }
     }
 }

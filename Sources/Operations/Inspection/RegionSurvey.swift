@@ -28,6 +28,9 @@ extension RegionView {
         survey.abandonedBlock = [stopOnAbandonedBlock].compactMap(\.self)
         survey.regions = [switchSymptom].compactMap(\.self)
         survey.silentRegions = silentRegions
+        survey.otherRegions = otherRegions.compactMap { statuses in
+            statuses.first.map { Facts($0, others: Array(statuses.dropFirst()), now: answers.first?.at ?? .now) }
+        }
         survey.hasOtherRegions = hasOtherRegions
         return survey
     }
@@ -79,7 +82,7 @@ extension RegionView {
 
     private var switchSymptom: Symptom? {
         if let openSwitch { return Symptom("\(openSwitch.text) has not ended") }
-        guard let readiness, !readiness.isReady else { return nil }
+        guard let readiness, !readiness.refusals.isEmpty else { return nil }
         let isOwnFault = readiness.refusals.allSatisfy { $0.region == name }
         return Symptom(
             readiness.text, remedy: readiness.refusals.map(\.remedy).uniqued().joined(separator: "; "),

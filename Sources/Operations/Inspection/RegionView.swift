@@ -58,6 +58,8 @@ public struct RegionView: Hashable, Sendable {
     let hasOtherRegions: Bool
     /// The other regions that give no status. `ClusterView` sets it.
     var silentRegions: [SilentRegion] = []
+    /// The statuses of each other region that gives any, its leader's first. `ClusterView` sets it.
+    var otherRegions: [[StatusDocument]] = []
     let localPeer: PeerPorts.LocalPeer?
     /// The results of all checks; nil if no peer answered. `assess` sets it and `findings`.
     public internal(set) var assessment: Assessment?

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 
 // The output of `prodha status` in JSON and YAML.
 
@@ -27,6 +28,7 @@ extension RegionView: TreeValue {
             "best_commit_index": bestCommitIndex, "max_lag": ClusterView.maxLag,
             "alarms": alarms, "disagreements": disagreements, "concerns": concerns, "notices": notices,
             "peers": peers, "sites": sites, "chain": chainDocument, "findings": findings,
+            "region_losses": regionLosses, "replication_lag": facts?.replicationLag,
         ]
     }
 
@@ -37,6 +39,10 @@ extension RegionView: TreeValue {
     private static func document(_ act: OperatorAct) -> Tree {
         ["operation": act.operation, "who": act.who, "from": act.from, "reason": act.reason, "at": act.at]
     }
+}
+
+extension ReplicationLag: TreeValue {
+    public var document: Tree { ["behind": region, "blocks": blocks, "time_ms": time] }
 }
 
 extension Disagreement: TreeValue {

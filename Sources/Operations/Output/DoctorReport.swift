@@ -3,7 +3,7 @@
 import API
 import Checks
 
-/// The result of `prodha doctor`: every check for every peer, and what the loss of each machine and site would mean.
+/// The result of `prodha doctor`: every check for every peer, and what the loss of each machine, site and region would mean.
 public struct Examination: TreeValue, Sendable {
     public enum Layout: Sendable {
         /// The verdicts, then only the checks that fail: for a terminal.
@@ -34,6 +34,7 @@ public struct Examination: TreeValue, Sendable {
             return [
                 "name": region.name, "verdict": region.verdict.rawValue, "chain": region.chainDocument,
                 "checks": region.groupResults, "peers": peers, "losses": region.up == 0 ? [] : region.losses,
+                "region_losses": region.regionLosses,
             ]
         }
         return [
@@ -58,7 +59,7 @@ extension Report<Examination> {
         let headline = wrapped(view.headline, width: width).map { style.verdict(view.verdict, $0) }
         let losses = regions.flatMap { region in
             let prefix = view.regions.count > 1 ? "\(printable(region.label)), " : ""
-            return region.losses.flatMap { loss in
+            return (region.losses + region.regionLosses).flatMap { loss in
                 wrapped(prefix + loss.text, width: width, indent: 2).map {
                     loss.survival == .survives ? $0 : style.yellow($0)
                 }
@@ -199,7 +200,8 @@ extension RegionView.Loss: TreeValue {
     var document: Tree {
         [
             "peers": peers, "site": site, "survives": survival == .survives, "obstacle": survival.obstacle,
-            "stops": survival.stopped, "certain": survival.isSurvived != nil,
+            "stops": survival.stopped, "certain": survival.isSurvived != nil, "region": region,
+            "all_reads": keepsAllReads,
         ]
     }
 }

@@ -33,7 +33,7 @@ public struct StatusScreen: Sendable {
             lines += causes.merged.flatMap { paragraph($0, in: region) } + region.notices.flatMap(bullet)
             if !table.showsVersions, let versions = region.versions { lines += bullet(versions) }
             for fact in facts(region, view) { lines += bullet(fact) }
-            if let readiness = region.readiness, readiness.isReady {
+            if let readiness = region.readiness, readiness.refusals.isEmpty {
                 lines += bullet(readiness.text)
                 if readiness.kind == .planned, region.superseded != nil {
                     lines += bullet("to fail back: " + shell("prodha failover --region \(region.label)"))
@@ -99,6 +99,13 @@ public struct StatusScreen: Sendable {
     private func facts(_ region: RegionView, _ view: ClusterView) -> [String] {
         var facts: [String] = []
         if let superseded = region.superseded { facts.append(superseded.text) }
+        if let lag = region.facts?.replicationLag { facts.append("replication lag: \(lag.text)") }
+        // A dependency on the other region is a finding.
+        if region.isActive == false, !region.findings.contains(where: { $0.check == .regionLoss }) {
+            facts += region.regionLosses.filter {
+                $0.survival != .survives && region.readiness?.refusals.isEmpty == true
+            }.map(\.text)
+        }
         if let missed = region.missedSlots { facts.append(missed) }
         let answering = view.regions.filter { $0.up > 0 }.map(\.name)
         for other in region.heard ?? [] where !answering.contains(other.name) { facts.append(other.text) }

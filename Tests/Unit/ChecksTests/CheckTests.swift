@@ -18,7 +18,7 @@ import Testing
     }
 
     /// For each check, groups in which it must fail, and a part of the finding.
-    static let spoiled: [(check: String, text: String, group: Group)] = ofPeers + ofNodeos + ofGroups
+    static let faulty: [(check: String, text: String, group: Group)] = ofPeers + ofNodeos + ofGroups
 
     private static let ofPeers: [(check: String, text: String, group: Group)] = [
         ("running", "shutting down", Group { $0.peers[0].evidence?.shuttingDown = true }),
@@ -94,6 +94,10 @@ import Testing
                 group.peers[0].nodeos?.p2p?.peers[0].failures = 2
             }
         ),
+        (
+            "p2p_fork", "api:9876 are on different forks",
+            Group { ($0.peers[0].nodeos!.p2p!.peers, $0.chain.forkedNodes) = ([.init(address: "api:9876")], ["api:9876"]) }
+        ),
         ("p2p_gate", "seed:9876", Group { $0.chain.linksPastGate = ["seed:9876"] }),
         ("signer", "locked", Group { $0.chain.signerTest = .init(problem: "locked") }),
         (
@@ -162,8 +166,8 @@ import Testing
         }
     }
 
-    @Test(arguments: spoiled.indices) func aSpoiledGroupFailsItsCheck(_ index: Int) throws {
-        let (name, text, group) = Self.spoiled[index]
+    @Test(arguments: faulty.indices) func aFaultyGroupFailsItsCheck(_ index: Int) throws {
+        let (name, text, group) = Self.faulty[index]
         let finding = try #require(group.findings.first { $0.check.name == name }, "\(name): \(group.status)")
         #expect(finding.sentence.contains(text) && !finding.remedy.contains("{"), "\(finding.sentence)")
         #expect(group.view.exitCode == (finding.check.severity == .note ? 0 : 2))
@@ -222,8 +226,8 @@ import Testing
         #expect(Set(Check.all.map(\.name)).count == Check.all.count)
         // These need a file or two regions, and have tests of their own.
         #expect(
-            Set(Check.all.map(\.name)).subtracting(Self.spoiled.map(\.check)) == [
-                "local_peer", "regions_answer", "region_switch", "timings", "abandoned_block",
+            Set(Check.all.map(\.name)).subtracting(Self.faulty.map(\.check)) == [
+                "local_peer", "regions_answer", "region_switch", "timings", "abandoned_block", "region_loss", "replication_lag",
             ])
     }
 
@@ -340,5 +344,10 @@ import Testing
             text.contains("this machine's peer 1 does not run") && text.contains("remedy: systemctl start prodha@wax"),
             "\(text)")
         #expect(!text.contains("of 3 up") && !text.contains("east is unreachable"), "\(text)")
+    }
+
+    @Test func aForkThatANodeClaimsAfterDiallingInIsOnlyANote() {
+        let group = Group { $0.chain.forkedNodes = ["203.0.113.7"] }
+        #expect(group.view.exitCode == 0 && group.doctor().contains("203.0.113.7 are on different forks"))
     }
 }

@@ -39,6 +39,8 @@ import Testing
             outcomes(.init(.broker, at: "10.0.0.1:5672")) == ["blocks go on, the queue stops", "survives", "survives"])
         #expect(outcomes(.init(.keosd, at: "10.0.0.9:8900")) == ["survives", "survives", "survives"])
         #expect(outcomes(.init(.keosd, at: "wallet.example:8900")) == ["unknown", "unknown", "unknown"])
+        let cluster: [StatusDocument.Service] = [1, 2].map { .init(.broker, at: "10.0.0.\($0):5672") }
+        #expect(losses(Group { $0.everywhere { $0.evidence?.services = cluster } }).allSatisfy { $0 == "survives" })
         var named = Group()
         named.peers[2].evidence?.services = [.init(.broker, at: "queue.example:5672")]
         #expect(losses(named) == ["unknown", "unknown", "survives"])

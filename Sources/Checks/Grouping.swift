@@ -17,5 +17,5 @@ extension Array where Element: Hashable {
     package func uniqued() -> [Element] { uniqued { $0 } }
 
     /// The first value wins a tie.
-    var mostFrequent: Element? { grouped { $0 }.max { $0.elements.count < $1.elements.count }?.key }
+    package var mostFrequent: Element? { grouped { $0 }.max { $0.elements.count < $1.elements.count }?.key }
 }

@@ -1,0 +1,31 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Raft
+
+/// The nodes whose links have ended because their irreversible blocks differ from the local nodeos's.
+struct P2PForkedNodes {
+    /// A nodeos that dials in does not try again after such an end, so only this memory shows it.
+    static let memory = Duration.seconds(600)
+    /// Of the nodes that dial in, which may be anybody.
+    private static let mostUnlisted = 8
+
+    /// An entry of `nodeos.p2p.peers`, or the host of a node that has dialled in.
+    private var nodes: [(name: String, isListed: Bool, at: Instant)] = []
+
+    mutating func insert(_ name: String, isListed: Bool, at now: Instant) {
+        nodes.removeAll { $0.name == name || now - $0.at >= Self.memory }
+        if isListed || nodes.count(where: { !$0.isListed }) < Self.mostUnlisted { nodes.append((name, isListed, now)) }
+    }
+
+    /// - Parameter linked: the nodes that have a lasting link again, because they were restored.
+    func names(at now: Instant, besides linked: Set<String>) -> [String] {
+        nodes.filter { now - $0.at < Self.memory && !linked.contains($0.name) }.map(\.name).sorted()
+    }
+}
+
+extension P2PLink {
+    /// How `P2PForkedNodes` calls the other node. The port of one that dials in differs each time.
+    var nodeName: String {
+        peer?.description ?? String(outsideAddress[..<(outsideAddress.lastIndex(of: ":") ?? outsideAddress.endIndex)])
+    }
+}
