@@ -72,6 +72,7 @@ test-runbooks: test-packages
 test-rehearsal: test-packages
 	$(SWIFT) build --product prodha
 	Tests/System/Hosts/rehearsal $(if $(SPRING),--nodeos "$(SPRING)")
+	$(if $(SPRING),PRODHA_NODEOS="$(SPRING)" Tests/System/Hosts/finality)
 
 # The test targets under a sanitizer, in a folder of its own; those beside three real nodeos would take hours. A crash
 # would else wait for Swift's own report; a process in which a race is found ends, and so fails its test; XCTest and

@@ -3,6 +3,7 @@
 accounts. Never use that key for anything of value."""
 import hashlib
 import hmac
+import json
 import struct
 from collections.abc import Sequence
 from typing import Any
@@ -173,6 +174,13 @@ def transaction(chain_id: bytes, block_id: bytes, expiration: int, actions: Sequ
     body = ('{"signatures":["%s"],"compression":"none","packed_context_free_data":"","packed_trx":"%s"}'
             % (signature, packed.hex()))
     return hashlib.sha256(packed).hexdigest(), body.encode()
+
+
+def queue_message(body: bytes) -> bytes:
+    """The same transaction as a `packed_transaction_v0` for the message queue."""
+    packed = json.loads(body)
+    signature = base58_decode(packed['signatures'][0].removeprefix('SIG_K1_'))[:-4]
+    return b'\0\1\0' + signature + b'\0\0' + sized(bytes.fromhex(packed['packed_trx']))
 
 
 def set_code(account: str, module: bytes) -> Action:

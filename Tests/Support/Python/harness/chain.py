@@ -1,12 +1,14 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """Makes a new chain more like a public one: protocol features, Savanna's finalizers, and a second producer."""
 import graphlib
+import json
+import re
 import struct
 from typing import Any
 
 from . import antelope
 from .antelope import ADDRESS, I64, SIZE, ZERO, Action, contract, name, sized
-from .keys import FinalizerKey
+from .keys import FinalizerKey, bls_bytes
 from .nodeos import Nodeos
 from .waiting import PATIENCE, eventually, until
 
@@ -32,11 +34,23 @@ def activate_features(producer: Nodeos) -> None:
     producer.wait_for_blocks(2)
 
 
+def packed_policy(threshold: int, entries: list[tuple[str, int, bytes]]) -> bytes:
+    return struct.pack('<QB', threshold, len(entries)) + b''.join(
+        sized(description.encode()) + struct.pack('<Q', weight) + sized(key) for description, weight, key in entries)
+
+
 def finalizer_policy(threshold: int, keys: dict[str, FinalizerKey], weights: dict[str, int] | None = None) -> bytes:
     """Keys and weights are by the finalizers' descriptions. By default each has the weight 1."""
-    return struct.pack('<QB', threshold, len(keys)) + b''.join(
-        sized(description.encode()) + struct.pack('<Q', weights[description] if weights else 1) + sized(key.public)
-        for description, key in keys.items())
+    return packed_policy(threshold, [(description, weights[description] if weights else 1, key.public) for description, key in keys.items()])
+
+
+def proposed_policy(output: str) -> bytes:
+    """That of the command `setfinalizer` which `prodha setup` has printed."""
+    found = re.search(r"setfinalizer '(.*?)'", output, re.S)
+    assert found, output
+    policy = json.loads(found[1])[0]
+    return packed_policy(policy['threshold'], [
+        (entry['description'], entry['weight'], bls_bytes(entry['public_key'].removeprefix('PUB_BLS_'))) for entry in policy['finalizers']])
 
 
 def begin_savanna(node: Nodeos, policy: bytes, account: str = 'eosio') -> None:

@@ -21,6 +21,7 @@ RECOVERY_SECONDS = 180
 class Group:
     def __init__(self, peers: Iterable[Peer], region: str = 'east') -> None:
         self.peers, self.region = list(peers), region
+        self.setup_output = ''
 
     @classmethod
     def on_new_machines(cls, workspace: Workspace, numbers: Iterable[int] = (1, 2, 3), network: Switch | None = None,
@@ -72,7 +73,7 @@ class Group:
     def setup(self, *arguments: str | Path) -> Path:
         """Runs `prodha setup`, installs this region's archives, and returns their folder. The region is standby."""
         machine = self.peers[0].machine
-        machine.prodha('setup', self.setup_argument(), *arguments, must=True)
+        self.setup_output = machine.prodha('setup', self.setup_argument(), *arguments, must=True)[1]
         self.unpack(machine.folder / 'prodha-setup')
         return machine.folder / 'prodha-setup'
 

@@ -50,15 +50,21 @@ def bls_text(data: bytes) -> str:
     return base64.urlsafe_b64encode(with_checksum(data)).decode().rstrip('=')
 
 
+def bls_bytes(text: str) -> bytes:
+    return base64.urlsafe_b64decode(text + '===')[:-4]
+
+
 class FinalizerKey:
     """The key with which a nodeos votes under Savanna."""
 
-    def __init__(self, label: str) -> None:
-        secret, point = secret_of(f'finalizer key {label}'), BLS_GENERATOR
+    def __init__(self, label: str = '', private_text: str = '') -> None:
+        given = int.from_bytes(bls_bytes(private_text.removeprefix('PVT_BLS_')), 'little')
+        secret, point = given or secret_of(f'finalizer key {label}'), BLS_GENERATOR
         for bit in f'{secret:b}'[1:]:
             point = bls_add(point, point)
             if bit == '1':
                 point = bls_add(point, BLS_GENERATOR)
         self.public = b''.join(coordinate.to_bytes(48, 'little') for coordinate in point)
         self.public_text = f'PUB_BLS_{bls_text(self.public)}'
-        self.provider = f'{self.public_text}=KEY:PVT_BLS_{bls_text(secret.to_bytes(32, "little"))}'
+        self.private_text = f'PVT_BLS_{bls_text(secret.to_bytes(32, "little"))}'
+        self.provider = f'{self.public_text}=KEY:{self.private_text}'

@@ -12,7 +12,8 @@ from typing import Any
 
 from . import antelope, chain
 from .audit import Loss, violations
-from .clients import Clients
+from .broker import Broker
+from .clients import Clients, HTTPClients, QueueClients
 from .group import Group, follows
 from .keys import FinalizerKey, SigningKey
 from .machine import Machine
@@ -23,7 +24,7 @@ from .peer import Peer
 from .results import Failure, require
 from .slots import SLOT_SECONDS, TURN_SLOTS, time_of
 from .waiting import eventually, until
-from .workspace import Workspace
+from .workspace import PROJECT, Workspace
 
 # With three other producers, 18 s pass between two turns of the group, which is well above `return_gate_ms`.
 OTHERS = ('eosio', 'alice', 'bob')
@@ -33,6 +34,8 @@ PATIENCE = 6 * ROUND_SECONDS
 FULL_BLOCK_BYTES = 40_000
 # Where blocks are to be empty, a small transaction comes only in every fourth one.
 SMALL_TRANSACTION_BYTES, SMALL_TRANSACTION_SECONDS = 8, 2
+# Shorter than a planned switch, so that some of their transactions meet it.
+OTHER_CLIENTS_SECONDS = 0.7
 # The exit code of a command that has changed nothing.
 REFUSED = 3
 # That of `prodha run`. On a shared computer, six busy peers would otherwise keep nodeos from making its blocks.
@@ -52,7 +55,7 @@ class Deployment:
 class Regions:
     """The east is activated first. `distance` is the round trip between the regions and to the node outside, in ms."""
 
-    def __init__(self, workspace: Workspace, deployment: Deployment, distance: float = 0) -> None:
+    def __init__(self, workspace: Workspace, deployment: Deployment, distance: float = 0, has_queue: bool = False) -> None:
         self.workspace, self.deployment = workspace, deployment
         self.network = Sites(workspace, distance / 2000) if distance else Switch(workspace)
         self.groups = [
@@ -69,8 +72,15 @@ class Regions:
         for node in (self.outside, *(peer.nodeos for peer in self.guards)):
             node.niceness = NICENESS
         self.observer = Observer(self.outside)
-        self.clients = Clients(
-            self.outside, lambda: self.active.running(), FULL_BLOCK_BYTES if deployment.has_full_blocks else SMALL_TRANSACTION_BYTES)
+        size = FULL_BLOCK_BYTES if deployment.has_full_blocks else SMALL_TRANSACTION_BYTES
+        self.clients = HTTPClients("the active region's clients", self.outside, size, lambda: self.active.running())
+        # They stay with their address in the east for as long as it answers, whichever region is active.
+        steady = HTTPClients('the clients with one address in each region', self.outside, SMALL_TRANSACTION_BYTES, lambda: [
+            group[3] for group in self.groups if group[3].is_running][:1])
+        self.broker = Broker(self.outside.machine) if has_queue else None
+        self.other_clients: list[Clients] = [steady, QueueClients(self.outside, SMALL_TRANSACTION_BYTES, self.broker)] if self.broker else []
+        # The folder of `prodha setup`.
+        self.folder = Path()
         if isinstance(self.network, Sites):
             self.network.start()
 
@@ -82,8 +92,10 @@ class Regions:
 
     def start(self) -> None:
         """Returns when the east produces, and the clients send."""
-        self.start_outside()
+        if self.broker:
+            self.broker.start()
         self.install()
+        self.start_outside()
         for group in self.groups:
             group.start(with_nodeos=True)
         if not self.deployment.is_sole_producer:
@@ -94,13 +106,18 @@ class Regions:
         if self.deployment.is_sole_producer and self.deployment.has_savanna:
             self.begin_private_savanna()
         self.clients.start(SLOT_SECONDS if self.deployment.has_full_blocks else SMALL_TRANSACTION_SECONDS)
+        for clients in self.other_clients:
+            clients.start(OTHER_CLIENTS_SECONDS)
 
     def start_outside(self) -> None:
         if not self.deployment.is_sole_producer:
             self.outside.produce_as_eosio()
             for name in OTHERS:
                 self.outside.produce_as(name)
-        self.outside.vote_as(*OTHERS)
+        if (third_place := self.folder / 'third-place.ini').exists():
+            self.outside.add(third_place.read_text())
+        else:
+            self.outside.vote_as(*OTHERS)
         self.outside.start()
         self.observer.start()
 
@@ -121,7 +138,9 @@ class Regions:
         options = ['--sole-producer'] if self.deployment.is_sole_producer else []
         for peer in east.peers + west.peers:
             options += ['--witness', peer.machine.address] if peer.is_witness else ['--nodeos-config', str(self.old_configuration(peer))]
-        west.unpack(east.setup(west.setup_argument(), *options))
+        (east[1].machine.folder / 'bin/spring-util').symlink_to(PROJECT / 'Tests/Support/Python/spring-util')
+        self.folder = east.setup(west.setup_argument(), *options, *(self.broker.setup_options() if self.broker else []))
+        west.unpack(self.folder)
 
     def begin_public_chain(self) -> None:
         """The other producers reach finality without the group, of whose finalizer keys the chain counts one."""
@@ -134,11 +153,13 @@ class Regions:
         self.outside.push('the schedule is proposed', chain.schedule_actions({name: SigningKey(name).public for name in schedule}))
 
     def begin_private_savanna(self) -> None:
-        """Finality needs the finalizer outside and any one of the group's, so it survives the loss of a region."""
-        weights = {peer.machine.name: 1 for peer in self.guards} | {OTHERS[0]: len(self.guards) - 1}
         node = self.active.leader().nodeos
         chain.activate_features(node)
-        chain.begin_savanna(node, chain.finalizer_policy(len(self.guards), {name: FinalizerKey(name) for name in weights}, weights))
+        chain.begin_savanna(node, self.private_policy())
+
+    def private_policy(self) -> bytes:
+        """The one that setup proposes. The node outside is its third place."""
+        return chain.proposed_policy(self.groups[0].setup_output)
 
     # What the node outside sees
 
@@ -152,6 +173,11 @@ class Regions:
         with self.explained():
             return until('the node outside gets a new block of the group', look, PATIENCE, every=0.05)
 
+    def wait_for_finality(self) -> None:
+        height = self.outside.head()
+        with self.explained():
+            until(f'block {height} is irreversible outside', lambda: self.outside.info()['last_irreversible_block_num'] >= height, PATIENCE)
+
     def wait_for_nodeos(self) -> None:
         running = [peer for peer in self.guards if peer.is_running and peer.nodeos.is_running]
         with self.explained():
@@ -160,8 +186,8 @@ class Regions:
 
     def audit(self, loss: Loss) -> str:
         """Fails unless all guarantees have held so far. Returns what was compared."""
-        confirmations = list(self.clients.confirmations)
-        require('transactions were confirmed', confirmations, dict(self.clients.errors))
+        confirmations = [told for clients in (self.clients, *self.other_clients) for told in list(clients.confirmations)]
+        require('transactions were confirmed', confirmations, self.clients.errors)
         height = max(height_of(told.block_id) for told in confirmations)
         until(f'the node outside has block {height}', lambda: height_of(self.observer.head_id) >= height, PATIENCE)
         blocks = self.observer.chain()
