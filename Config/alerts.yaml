@@ -83,7 +83,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }}: region {{ $labels.region }} is active, and another one is too"
-          action: "it gives way by itself if the other became active later; else neither produces: prodha failover --region NAME --accept-loss says which one goes on"
+          action: "it gives way by itself if the other became active later; else neither produces: prodha failover --region NAME --accept-loss says which one continues"
       - alert: ProdhaSwitchOpen
         expr: max by (job, region) (prodha_region_switch_open) == 1
         for: 5m
@@ -152,7 +152,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: region {{ $labels.region }}: two groups"
           description: "prodha doctor has the finding. Expected: all peers have the data of the same group."
-          action: "choose the group that goes on; stop the other one's peers, empty their data directories, and start them again"
+          action: "choose the group that continues; stop the other one's peers, empty their data directories, and start them again"
       - alert: ProdhaPeerRunsTwice
         expr: max by (job, region) (prodha_check_failed{check="one_process"} and on (job, region, peer) prodha_is_leader == 1) == 1
         for: 0s

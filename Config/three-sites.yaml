@@ -1,5 +1,5 @@
 # One group over three sites: two machines with a nodeos in each of two, and a small one in the third. If a site is lost, the
-# others go on by themselves. The same file on every peer; each is started with its own --self. The two `nodeos` of a site are
+# others continue by themselves. The same file on every peer; each is started with its own --self. The two `nodeos` of a site are
 # configured as in nodeos.yaml, and TLS and tokens as in tls.yaml.
 region: bp
 is_active_raft_cluster: true

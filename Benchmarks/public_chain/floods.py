@@ -178,7 +178,7 @@ class Sender:
         key.fileobj.close()
 
     def serve(self, key: selectors.SelectorKey, events: int) -> bool:
-        """Whether the link goes on."""
+        """Whether the link continues."""
         link, manner = key.data, key.data.flood.manner
         if manner is Manner.CHURN:
             return False

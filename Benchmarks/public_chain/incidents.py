@@ -78,7 +78,7 @@ def by_hand(chain: Chain, rounds: int) -> list[Row]:
 def send_last_blocks_late(chain: Chain, producer: str, count: int) -> int:
     """Returns the turn. The delay begins with a block, not at a time, so that it hits the same blocks of both producers."""
     turn = chain.schedule.wait_for_slot(producer, 0)
-    until('the turn goes on', lambda: chain.after.head_slot() >= turn + TURN - 1 - count, every=0.02)
+    until('the turn continues', lambda: chain.after.head_slot() >= turn + TURN - 1 - count, every=0.02)
     with chain.relays.late(producer, DROPPED_SECONDS):
         sleep_until(turn + TURN + 1)
     return turn

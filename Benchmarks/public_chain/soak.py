@@ -45,7 +45,7 @@ class Soak:
                 self.snapshot = self.chain.outside.snapshot()
             except NO_ANSWER as error:
                 if not self.done.is_set():
-                    say(f'faults go on with an older snapshot, because a new one failed: {error}')
+                    say(f'faults continue with an older snapshot, because a new one failed: {error}')
             self.done.wait(SNAPSHOT_PAUSE_SECONDS)
 
     def inflict(self, fault: Fault, at_leader: bool, when: str) -> None:
@@ -62,7 +62,7 @@ class Soak:
                 self.killed_leaders += at_leader
             else:
                 peer.stop()
-            # The others must go on without it.
+            # The others must continue without it.
             group.leader()
             peer.start()
         group.wait_until_well(self.chain.outside)

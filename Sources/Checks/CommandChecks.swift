@@ -39,7 +39,7 @@ extension Check {
     public static let regionNotHeard = Check("region_not_heard", .warning, "the regions hear each other")
     public static let noNodeos = Check("no_nodeos", .fault, "the new region has nodeos if the old one has")
     public static let nodeosNotReady = Check(
-        "nodeos_not_ready", .fault, "the new region's nodeos can go on from the old region's head")
+        "nodeos_not_ready", .fault, "the new region's nodeos can continue from the old region's head")
     public static let blocksElsewhere = Check(
         "blocks_elsewhere", .warning, "no node has announced blocks that the nodeos of a forced switch lack")
     public static let chainsDiffer = Check("chains_differ", .fault, "all nodeos are on one chain")

@@ -12,7 +12,7 @@ extension Check {
     private static let oneGroup = Check(
         "one_group", .critical, label: "two groups", promise: "all peers have the data of the same group",
         remedy:
-            "choose the group that goes on; stop the other one's peers, empty their data directories, and start them again",
+            "choose the group that continues; stop the other one's peers, empty their data directories, and start them again",
         alert: Alert("ProdhaTwoGroups", "critical", after: "30s"), explainedBy: [.anywhere("group_current")]
     ) { facts in
         let reporter = facts.all.first { $0.evidence?.peersOfOtherGroups?.isEmpty == false }
@@ -62,7 +62,7 @@ extension Check {
         ) { $0.withSurvey(\.timings) },
         Check(
             "abandoned_block", .fault, label: "abandoned block",
-            promise: "a running nodeos can go on from the committed block",
+            promise: "a running nodeos can continue from the committed block",
             remedy:
                 "bring back the peer that made the committed block; only if it is lost, on the machine of this nodeos: prodha reinit",
             alert: nil
@@ -136,7 +136,7 @@ extension Check {
     public static let regionSwitch = Check(
         "region_switch", .fault, label: "not ready for a switch",
         promise: "no switch is open, and a standby region could take over",
-        remedy: "prodha failover --resume goes on with an open switch, and --rollback undoes it", alert: nil,
+        remedy: "prodha failover --resume continues with an open switch, and --rollback undoes it", alert: nil,
         explainedBy: [Cause(scope: .oneInvolved, checks: nil)]
     ) { $0.withSurvey(\.regions) }
 

@@ -25,7 +25,7 @@ extension Survival {
         case .survives: "survives"
         case .stops(let reason): "stops, because \(reason)"
         case .impaired(let duties, let reason):
-            "blocks go on, \(enumeration(duties.uniqued().map(Self.end))), because \(reason)"
+            "blocks continue, \(enumeration(duties.uniqued().map(Self.end))), because \(reason)"
         case .unknown(let reason): "unknown, because \(reason)"
         }
     }

@@ -50,7 +50,7 @@ public enum Step: String, CaseIterable, Hashable, Sendable {
         case .stop: "makes \(old) standby: its last block is signed and committed, and it stops signing"
         case .hold: "waits until the nodeos of \(new) can continue from the last block of \(old)"
         case .handOver: "records that \(old) may start again only if \(new) can no longer start"
-        case .activate: "makes \(new) active, to go on from that block"
+        case .activate: "makes \(new) active, to continue from that block"
         case .standDown: "makes \(old) standby"
         case .prove: "waits until a peer of \(new) that does not lead has a new block"
         case .close: "writes into \(logs) how the switch ended"
@@ -64,7 +64,7 @@ public enum Step: String, CaseIterable, Hashable, Sendable {
     public func wayBack(_ record: SwitchRecord) -> String {
         switch self {
         case .look: "nothing has been begun"
-        case .begin, .catchUp: "\(record.from) goes on; the switch is closed"
+        case .begin, .catchUp: "\(record.from) continues; the switch is closed"
         case .stop, .hold, .handOver: "\(record.from) is made active again"
         case .activate: "\(record.to) is kept from starting, then \(record.from) is made active again"
         case .standDown, .prove, .close: "\(record.to) stays active; the switch can no longer be rolled back"

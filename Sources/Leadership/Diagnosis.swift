@@ -60,7 +60,7 @@ public struct Diagnosis: Hashable, Sendable {
     /// The chain has kept the latest turns, whichever peer made them.
     public var haveDropsCeased = false
 
-    /// See `Stalls`.
+    /// See `StallDetector`.
     public var isStalling = false
     public var peersThatStall: Set<PeerID> = []
     /// All nodeos of the group have stalled together at least twice within the last ten minutes.

@@ -24,7 +24,7 @@ public struct BlockIndex: Sendable {
     /// Adds an entry that was applied and accepted.
     /// - Parameter head: the head after it.
     public mutating func applied(_ entry: Entry, leaving head: Head?) {
-        if let turn = entry.turn { follow(turn) }
+        if let change = entry.branchChange { follow(change) }
         guard let head, head.index == entry.index else { return }
         append(number: head.block.number, index: entry.index)
         remember(head.block.id)
@@ -58,8 +58,8 @@ public struct BlockIndex: Sendable {
     }
 
     /// Removes blocks that left the chain with this entry. To be called before `append`.
-    public mutating func follow(_ turn: ChainTurn) {
-        if let first = branch.follow(turn, id: { number in ids.last { $0.blockNumber == number } }) {
+    public mutating func follow(_ change: BranchChange) {
+        if let first = branch.follow(change, id: { number in ids.last { $0.blockNumber == number } }) {
             remove(from: first)
         }
     }
@@ -67,10 +67,10 @@ public struct BlockIndex: Sendable {
     /// Like `follow(_:)`, for an index without ids.
     /// - Parameter entry: reads an entry of the log.
     public mutating func follow<Failure: Error>(
-        _ turn: ChainTurn, entry: (LogIndex) throws(Failure) -> Entry?
+        _ change: BranchChange, entry: (LogIndex) throws(Failure) -> Entry?
     ) throws(Failure) {
         let known = self
-        let first = try branch.follow(turn) { (number) throws(Failure) in
+        let first = try branch.follow(change) { (number) throws(Failure) in
             try known.index(ofHeight: number).flatMap(entry)?.blockID
         }
         if let first { remove(from: first) }

@@ -25,20 +25,20 @@ public struct Branch: Sendable {
     /// - Parameter id: finds the id of the log's block at a height.
     /// - Returns: from this height on, earlier blocks have left the chain, or may have; nil if none have.
     public mutating func follow<Failure: Error>(
-        _ turn: ChainTurn, id: (UInt32) throws(Failure) -> BlockID?
+        _ change: BranchChange, id: (UInt32) throws(Failure) -> BlockID?
     ) throws(Failure) -> UInt32? {
-        lostFrom = turn.lostFrom ?? lostFrom
-        let lost = turn.discardsOrphans ? lostFrom : nil
-        if turn.discardsOrphans { lostFrom = nil }
-        guard let base = turn.base, let block = try? BlockHeader(parsingPrefixOf: base) else { return lost }
+        lostFrom = change.lostFrom ?? lostFrom
+        let lost = change.discardsOrphans ? lostFrom : nil
+        if change.discardsOrphans { lostFrom = nil }
+        guard let base = change.base, let block = try? BlockHeader(parsingPrefixOf: base) else { return lost }
         let below = block.previous.blockNumber
-        defer { (head, blindBase) = (block.number, turn.isBlind ? block.number : nil) }
+        defer { (head, blindBase) = (block.number, change.isBlind ? block.number : nil) }
         guard let head else { return lost }
         guard below <= head else {
             defer { givenFrom = block.number }
             // The blocks between the head and the new base are unknown. Only the other regions can say where they begin,
             // and they say nothing of an earlier base, which may be of a branch that they have given up.
-            return [lost ?? (turn.isBlind ? 0 : nil), givenFrom].compactMap(\.self).min()
+            return [lost ?? (change.isBlind ? 0 : nil), givenFrom].compactMap(\.self).min()
         }
         let (own, parent) = (try id(block.number), try id(below))
         if own != block.id { givenFrom = min(givenFrom ?? .max, block.number) }

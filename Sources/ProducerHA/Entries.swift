@@ -128,15 +128,15 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
     /// Makes a change that keeps the region's activity a rebase.
     public mutating func rebase(onto block: [UInt8]) {
         base = block
-        // Otherwise it would look like an activation, for which the other regions have vouched (`ChainTurn.isBlind`).
+        // Otherwise it would look like an activation, for which the other regions have vouched (`BranchChange.isBlind`).
         if activity == .active { (isForced, renews) = (true, false) }
     }
 
     /// True if the log rejoins the chain with this change, so that its orphaned blocks no longer count.
     public var discardsOrphans: Bool { superseder == nil && (activity == .active || base != nil) }
 
-    public var turn: ChainTurn {
-        ChainTurn(
+    public var branchChange: BranchChange {
+        BranchChange(
             lostFrom: superseder == nil ? nil : lostFrom, discardsOrphans: discardsOrphans, base: base,
             isBlind: isForced || activity != .active || followsForcedSwitch)
     }
@@ -190,7 +190,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
 }
 
 /// How an entry changes which of the log's blocks belong to the chain. Every cache of blocks must apply it.
-public struct ChainTurn: Hashable, Sendable {
+public struct BranchChange: Hashable, Sendable {
     /// Another region may have continued without the blocks from this height on.
     public var lostFrom: UInt32?
     /// The orphaned blocks no longer count as part of the log's chain.
@@ -203,12 +203,12 @@ public struct ChainTurn: Hashable, Sendable {
 
 extension Entry {
     /// Nil if the entry does not affect earlier blocks.
-    public var turn: ChainTurn? {
+    public var branchChange: BranchChange? {
         switch kind {
-        case .region: return RegionChange(encoded: payload)?.turn
+        case .region: return RegionChange(encoded: payload)?.branchChange
         case .operation:
             guard case .leftBehind(_, let first, _) = Record(encoded: payload) else { return nil }
-            return ChainTurn(lostFrom: first, discardsOrphans: false)
+            return BranchChange(lostFrom: first, discardsOrphans: false)
         default: return nil
         }
     }

@@ -70,7 +70,7 @@ public struct GroupState: Hashable, Sendable {
     /// The last block that is proved to be committed.
     public internal(set) var head: Head?
     /// A later block that may or may not be part of the chain: see ProvisionalBlock.swift.
-    var doubt: Doubt?
+    var doubt: ProvisionalBlock?
     public internal(set) var region = RegionState()
     /// The latest refused entries, oldest first; at most `refusedKept`.
     public internal(set) var refused: [LogIndex] = []
@@ -108,7 +108,7 @@ public struct GroupState: Hashable, Sendable {
     }
 
     /// The block stays provisional until an entry says what has become of it.
-    private mutating func change(by entry: Entry, decoded block: BlockRef?, beside origin: Doubt.Origin) -> Applied {
+    private mutating func change(by entry: Entry, decoded block: BlockRef?, beside origin: ProvisionalBlock.Origin) -> Applied {
         let proved = head
         settle()
         let applied = change(by: entry, decoded: block)

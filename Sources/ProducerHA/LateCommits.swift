@@ -10,6 +10,10 @@ import Raft
 // activated later lacks it, or if it is older than the return gate and may be from before the region was away. It is
 // released on the same evidence that lets a leader produce.
 //
+// Say east loses its power while block 51e is on the disks of peers 1 and 2, but not known to be committed. West is forced from 50
+// and makes 51w. An hour later east starts, peer 1 is elected, and Raft commits 51e with the first entry of the new term. If the
+// gate sent it then, nodes would get a second block 51, and waiting clients would be told that their transactions are in it.
+//
 // Each peer decides this by itself, and keeps the result in its `GroupState`. The snapshot of that state is stored in
 // the same transaction as the commit index (`Replica.keepSnapshotIfDue`), so no restart replays the block as committed.
 

@@ -6,9 +6,13 @@ import Raft
 // A provisional block is in the log, but nothing proves that it is part of the chain. So it must not be shown, and must
 // not get a rival either. `GroupState.head` never holds it, which keeps it from everything that shows or sends blocks.
 // Only the choice of a base and the limits of signing read `lastBlock`. Snapshots keep it apart from the head, too.
+//
+// Say peer 3 survives alone, with block 41 as an uncommitted entry. Either leader 1 counted peer 3's copy and published 41, or peers
+// 1 and 2 went on with another 41. If peer 3 showed its block, it could publish a rival. If it dropped the block and continued from
+// 40, it could sign a rival. So it keeps the block to itself until the chain shows which one it has.
 
 /// A provisional block, and why it is one. Blocks between it and the head are provisional with it.
-struct Doubt: Hashable, Sendable {
+struct ProvisionalBlock: Hashable, Sendable {
     enum Origin: Hashable, Sendable {
         /// It was uncommitted when a survivor went on alone. The lost peers may have published it, or replaced it.
         case survival
@@ -19,9 +23,9 @@ struct Doubt: Hashable, Sendable {
         /// Whether this entry, if it is accepted, says what has become of the block.
         func isDecided(by entry: Entry) -> Bool {
             switch self {
-            case .survival: entry.kind == .block || entry.turn?.discardsOrphans == true
+            case .survival: entry.kind == .block || entry.branchChange?.discardsOrphans == true
             // A block that is lost is then kept from clients and nodes like the others: see `Replica.mayHaveLost`.
-            case .lateCommit: entry.turn.map { $0.base != nil || $0.lostFrom != nil } ?? false
+            case .lateCommit: entry.branchChange.map { $0.base != nil || $0.lostFrom != nil } ?? false
             }
         }
     }
@@ -56,8 +60,8 @@ extension GroupState {
     mutating func settle() { (head, doubt) = (lastBlock, nil) }
 
     /// Makes `proved` the head again, and the last block provisional if it is another one.
-    mutating func unsettle(to proved: Head?, as origin: Doubt.Origin) {
-        if let last = lastBlock, last != proved { (head, doubt) = (proved, Doubt(block: last, origin: origin)) }
+    mutating func unsettle(to proved: Head?, as origin: ProvisionalBlock.Origin) {
+        if let last = lastBlock, last != proved { (head, doubt) = (proved, ProvisionalBlock(block: last, origin: origin)) }
     }
 }
 

@@ -105,6 +105,10 @@ public struct RegionWatch: Sendable {
     /// forced. While both are active, neither produces. Afterwards a region gives way if the other has got further with
     /// blocks of its own, or as far with a lower id. One that is not producing also gives way to any higher block
     /// at which the other has stopped.
+    ///
+    /// Say both start from block 50 at epoch 2. East makes 51e to 53e and west 51w before they hear each other. The epochs cannot
+    /// decide, and if each trusted its own log, the next activation could continue either branch. Both compute that east has got
+    /// further, so west records 51w as lost.
     private static func hasGoneFurther(_ report: RegionReport, than state: GroupState) -> Bool {
         let isTie = report.activatedEpoch == state.region.activatedEpoch
         let (isActive, isOtherActive) = (state.region.activity == .active, report.activity == .active)

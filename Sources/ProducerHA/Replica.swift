@@ -86,7 +86,7 @@ public struct Replica: Sendable {
     var waiting: [LogIndex: [@Sendable (Term?) -> Void]] = [:]
     var releaseQueue: ReleaseQueue
     /// What the store has of a provisional block, once the writes so far are done.
-    private var storedDoubt: Doubt?
+    private var storedDoubt: ProvisionalBlock?
     var steppedAt: Instant?
     /// This leader was away with an uncommitted block. Only a new term tells every peer that the block is late.
     var mustResign = false

@@ -105,7 +105,7 @@ extension GroupState: BinaryCodable {
             let has = try input.flags(count: 2)
             hasMembers = has[0]
             region.authorship = try Authorship(isActiveByFiles: has[1], commandEpoch: input.value())
-            if version >= 7 { doubt = try input.value() as Doubt }
+            if version >= 7 { doubt = try input.value() as ProvisionalBlock }
             try require(lowestVersion == version)
         }
         if hasMembers {
@@ -130,7 +130,7 @@ extension Head: BinaryCodable {
     }
 }
 
-extension Doubt: BinaryCodable {
+extension ProvisionalBlock: BinaryCodable {
     func encode(to out: inout BinaryEncoder) {
         out.value(block)
         out.flags(origin != .survival)

@@ -45,7 +45,7 @@ extension SlotLedger {
     }
 
     package static func text(ofDropped id: BlockID) -> String {
-        "the chain has gone on without the group's block \(id.blockNumber), \(id.hex)"
+        "the chain has continued without the group's block \(id.blockNumber), \(id.hex)"
     }
 
     package var droppedHeadText: String? {

@@ -67,8 +67,8 @@ public struct Recovery: Sendable {
             }
             guard let turning else { break }
             for entry in try store.entries(from: turning, through: turning) {
-                guard let turn = entry.turn else { continue }
-                try blocks.follow(turn) { (index) throws(StoreError) in try header(of: store, at: index) }
+                guard let change = entry.branchChange else { continue }
+                try blocks.follow(change) { (index) throws(StoreError) in try header(of: store, at: index) }
                 if let id = entry.blockID { blocks.append(number: id.blockNumber, index: turning) }
             }
         }

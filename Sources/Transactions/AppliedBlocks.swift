@@ -56,7 +56,7 @@ package struct AppliedBlocks {
     package mutating func follow(_ action: ProducerHA.Action, _ facts: () -> Facts) -> [Action] {
         switch action {
         case .applied(let entry, .accepted, let block):
-            let turned = entry.turn.map { follow($0, facts()) } ?? []
+            let turned = entry.branchChange.map { follow($0, facts()) } ?? []
             return entry.kind == .block && block != nil ? turned + [parse(entry.payload)] : turned
         case .released(let head): return [parse(head.bytes)]
         case .restored: return restored(facts())
@@ -95,13 +95,13 @@ package struct AppliedBlocks {
     }
 
     /// The region was superseded, or continues from another block.
-    private mutating func follow(_ turn: ChainTurn, _ facts: Facts) -> [Action] {
-        let isLost = turn.lostFrom != nil
-        guard let base = turn.base, let header = try? BlockHeader(parsingPrefixOf: base) else {
+    private mutating func follow(_ change: BranchChange, _ facts: Facts) -> [Action] {
+        let isLost = change.lostFrom != nil
+        guard let base = change.base, let header = try? BlockHeader(parsingPrefixOf: base) else {
             return isLost ? [breakOff(.forget)] : []
         }
         if awaitsFinality {
-            let isKept = !turn.isBlind || facts.keepsFinalBlocksAtBase(facts.lastKnown?.blockNumber ?? .max, header.id)
+            let isKept = !change.isBlind || facts.keepsFinalBlocksAtBase(facts.lastKnown?.blockNumber ?? .max, header.id)
             return isKept && !isLost ? [] : [breakOff(.forget)]
         }
         let last = isLost ? nil : lastUnparsed ?? facts.lastKnown

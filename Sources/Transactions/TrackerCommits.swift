@@ -9,6 +9,10 @@ import Raft
 /// A transaction is expired when a block is later than its expiration, and it is proved that no block up to that one
 /// contains it. The index is linked by ids and shows that for its own blocks. For those before it, there are two proofs:
 /// the index reaches back to the transaction's reference block, or a nodeos that had them executed the transaction.
+///
+/// Say a payment is in block 100, and its client got no answer. Peer 2 restarts with an index that begins at 105, and the client
+/// sends the payment there. Block 130 is later than its expiration, and the index does not have it. If peer 2 answered "expired",
+/// the client would sign it anew, and pay twice.
 extension TransactionTracker {
     mutating func committed(_ block: CommittedBlock, _ now: Instant) {
         guard block.reference != index.last else { return }

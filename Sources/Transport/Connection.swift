@@ -137,7 +137,7 @@ final class Connection: ChannelInboundHandler {
     /// A side that has had no link has no reason to send more than its greeting.
     private func discard(_ bytes: ByteBuffer) {
         discardedBytes += bytes.readableBytes
-        if upSince == nil, discardedBytes > 2 * LinkLimits.maxGreetingBytes { end("it goes on sending") }
+        if upSince == nil, discardedBytes > 2 * LinkLimits.maxGreetingBytes { end("it continues sending") }
     }
 
     private var isOpen: Bool { phase != .refusing && phase != .ended }

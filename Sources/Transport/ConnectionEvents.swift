@@ -103,7 +103,7 @@ extension PeerLinks {
         remote?.status.lastFailure = reason
         if case .otherGroup = refusal { remote?.metOtherGroupAt = .now() }
         let from = connection.remoteAddress
-        let who = connection.peer.map { "peer \($0)" } ?? "a stranger"
+        let who = connection.peer.map { "peer \($0)" } ?? "an unauthenticated client"
         // It happens at ordinary restarts. If the link stays down, the peer that is to connect warns of its own attempts.
         if case .wrongDirection = refusal { return logger.debug("the inquiry with \(who) at \(from) ends: \(reason)") }
         switch refuser {

@@ -71,7 +71,7 @@ struct DeactivateCommand: ActCommand {
 struct SurviveCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "survive",
-        abstract: "Let the remaining peers go on without a quorum.",
+        abstract: "Let the remaining peers continue without a quorum.",
         discussion: """
             Be certain first that the other machines are off, and not only cut off: two groups that produce fork the \
             chain. The remaining peer with the longest log becomes the only voter, and continues at the chain's head. \
@@ -81,14 +81,14 @@ struct SurviveCommand: ClientCommand, SessionCommand {
               prodha survive --confirm east --reason "bp2 and bp3 have no power"
 
             Exit codes: 0 done; 3 refused, nothing was done; 5 unknown, `prodha status` shows whether it was done; 6 the \
-            peer goes on, but the region is standby; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; \
+            peer continues, but the region is standby; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; \
             78 the configuration file cannot be used.
             """)
 
     @Option(help: ArgumentHelp("The region's name, in place of typing it.", valueName: "region"), completion: .regions)
     var confirm: String?
 
-    @Flag(help: "Go on although another peer has done so before, because that one is lost, too.")
+    @Flag(help: "Continue although another peer has done so before, because that one is lost, too.")
     var force = false
 
     @OptionGroup var options: ActOptions

@@ -88,7 +88,7 @@ struct NewMemberOptions: ParsableArguments {
             valueName: "time"))
     var wait = Timeout(.milliseconds(ActRunner.joiningMS))
 
-    @Flag(help: "Go on even if the group gets weaker or its files invalid.")
+    @Flag(help: "Continue even if the group gets weaker or its files invalid.")
     var force = false
 
     func validate() throws { _ = try request }
@@ -229,7 +229,7 @@ struct MemberSetCommand: ActCommand {
     @Flag(help: "The peer may produce from now on.")
     var noWitness = false
 
-    @Flag(help: "Go on even if the group gets weaker or its files invalid.")
+    @Flag(help: "Continue even if the group gets weaker or its files invalid.")
     var force = false
 
     @Flag(help: "Do not wait for the end of the producer's turn.")

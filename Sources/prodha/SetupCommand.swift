@@ -353,10 +353,10 @@ struct SetupCommand: Command {
         guard !missing.isEmpty else { return }
         guard let ask, !dryRun else {
             let options = missing.map { "--accept \($0.rawValue)" }.joined(separator: " ")
-            throw refusal(of: setup, "to go on despite the warning above, give \(options)")
+            throw refusal(of: setup, "to continue despite the warning above, give \(options)")
         }
         for consent in missing {
-            let question = ActQuestion(text: "Go on despite the warning above (\(consent.rawValue))?")
+            let question = ActQuestion(text: "Continue despite the warning above (\(consent.rawValue))?")
             guard question.isConfirmed(by: ask(question.prompt)) else {
                 throw CommandError("nothing was written", name: "not_confirmed", exitCode: 1)
             }

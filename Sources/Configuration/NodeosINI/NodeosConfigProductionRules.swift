@@ -155,7 +155,7 @@ extension NodeosConfigRules {
         case .all? where !flag("enable-stale-production"):
             require(
                 "enable-stale-production", "true", near: Self.near,
-                "nodeos does not go on with a chain that stands still, and this group makes all its blocks")
+                "nodeos does not continue with a chain that stands still, and this group makes all its blocks")
         case .only? where flag("enable-stale-production"):
             require(
                 "enable-stale-production", "false", near: Self.near, as: .warning,

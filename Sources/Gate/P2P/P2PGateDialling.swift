@@ -66,7 +66,7 @@ struct P2PNodeosState {
     var waiting: [P2PLink] = []
     var probe: Scheduled<Void>?
     var probePause: Duration = .zero
-    var wait = LinkWait()
+    var wait = ReconnectDelay()
 }
 
 extension P2PGate {

@@ -5,6 +5,9 @@ import Raft
 /// The head that a listed node has named in a p2p handshake, or has sent. It proves no block, but a sole producer that starts below it
 /// would sign published heights again. So it can keep the group from starting, and never lets it start.
 ///
+/// Say the old producer has stopped after block 500, which an API node has, while the group's nodeos have only got to 480. They
+/// agree, and their heads are at rest. Only the API node's handshake shows that a start at 480 would fork the chain.
+///
 /// It must outlast its link: links end whenever nodeos is to ask for blocks again, and within milliseconds if the other node
 /// lacks the first block that nodeos asks for.
 package struct AnnouncedHead: Hashable, Comparable, Sendable {

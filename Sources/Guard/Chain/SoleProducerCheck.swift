@@ -95,7 +95,7 @@ extension NodeosGuard {
         guard let other = unexpectedProducers(facts).first, let schedule = turns.active else { return nil }
         let cause = "the group expects to make all blocks, but the chain has other producers, such as \(other)"
         guard producers == .all else {
-            return "\(cause): it goes on when every peer runs with nodeos.producers in its file"
+            return "\(cause): it continues when every peer runs with nodeos.producers in its file"
         }
         let own = soleCheck.own(in: schedule, foreignHead: foreignHead(facts)).map { "\($0)" }
         let names = own.isEmpty ? "YOUR_PRODUCER" : own.joined(separator: ", ")

@@ -17,7 +17,8 @@ import Raft
 /// - After a pause was confirmed, nodeos may send one more signing request: see `NodeosTiming.settleTime`.
 /// - A block beside nodeos's own head becomes visible only when its child has arrived, too.
 ///
-/// None of this is needed for safety, which the signature gate ensures. A wrong assumption here costs time.
+/// A wrong assumption about the feed costs only time. But safety rests on what this type says of a pause: `pausedAt` frees the
+/// `SignaturePermit`, and `isKnownPaused` allows a `ChainRead`. Neither may hold before nodeos has confirmed it.
 public struct NodeosControl: Sendable {
     public typealias CallID = UInt64
 
@@ -149,7 +150,7 @@ public struct NodeosControl: Sendable {
     var infoCall: (id: CallID, sentAt: Instant)?
     var infoDue: Instant
     var infoFailures = 0
-    var stalls = Stalls()
+    var stalls = StallDetector()
     var linksLostAt: Instant?
     var confirmCall: (id: CallID, question: UInt64, sentAt: Instant)?
     var confirmWaiting: UInt64?

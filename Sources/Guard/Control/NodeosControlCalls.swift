@@ -36,7 +36,7 @@ extension NodeosControl {
             confirmCall = (call(.info), question, now)
         }
         if infoCall == nil, isDue(infoDue, now) { infoCall = (call(.info), now) }
-        if let infoCall, now < infoCall.sentAt + Stalls.shortest { wake(at: infoCall.sentAt + Stalls.shortest) }
+        if let infoCall, now < infoCall.sentAt + StallDetector.shortest { wake(at: infoCall.sentAt + StallDetector.shortest) }
     }
 
     // MARK: - Ordered calls

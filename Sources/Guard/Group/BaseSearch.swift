@@ -145,7 +145,7 @@ extension NodeosGuard {
 
     /// - Returns: whether the local nodeos's head can be trusted to be the last one that it will get by itself.
     mutating func observe(_ heads: Set<BlockID>, _ facts: Facts) -> Bool {
-        baseSearch.progress.observe(heads, isHeldUp: doesAnyGateDefer, at: facts.now)
+        baseSearch.progress.observe(heads, isDeferred: doesAnyGateDefer, at: facts.now)
         return isKnownPaused && !awaitsLostBlocks(at: facts.now)
     }
 

@@ -32,12 +32,12 @@ struct BootstrapProgress {
     /// The height that a forced switch first asked for, how far it has come, and since when.
     private var fetch: (goal: UInt32, reached: UInt32, since: Instant)?
 
-    /// - Parameter isHeldUp: the heads may only stand still because blocks wait in a gate.
-    mutating func observe(_ new: Set<BlockID>, isHeldUp: Bool = false, at now: Instant) {
+    /// - Parameter isDeferred: the heads may only stand still because blocks wait in a gate.
+    mutating func observe(_ new: Set<BlockID>, isDeferred: Bool = false, at now: Instant) {
         since = since ?? now
-        guard new != heads || stableSince == nil || isHeldUp else { return }
+        guard new != heads || stableSince == nil || isDeferred else { return }
         heads = new
-        (stableSince, spreadsSince) = (isHeldUp ? nil : now, nil)
+        (stableSince, spreadsSince) = (isDeferred ? nil : now, nil)
     }
 
     /// When the heads will have stood still for long enough; nil if they have.

@@ -56,7 +56,7 @@ extension NodeosGuard {
     mutating func follow(_ action: ProducerHA.Action, _ facts: Facts) {
         switch action {
         case .applied(let entry, .accepted, let block):
-            if let turn = entry.turn { applied(turn, facts) }
+            if let change = entry.branchChange { applied(change, facts) }
             if entry.kind == .block, let block { committed(block, entry.payload, facts) }
         case .released(let head): committed(head.block, head.bytes, facts)
         case .passedOver(let id): committedIDs.insert(id)
@@ -66,10 +66,10 @@ extension NodeosGuard {
         }
     }
 
-    private mutating func applied(_ turn: ChainTurn, _ facts: Facts) {
-        committedIDs.follow(turn)
+    private mutating func applied(_ change: BranchChange, _ facts: Facts) {
+        committedIDs.follow(change)
         // The region continues at this block, which somebody else may have made.
-        guard let base = turn.base, let header = try? BlockHeader(parsingPrefixOf: base) else { return }
+        guard let base = change.base, let header = try? BlockHeader(parsingPrefixOf: base) else { return }
         publicBlocks.forgetProofs()
         signedElsewhere.logJumped(to: header.number)
         publish(BlockRef(header), base, facts)

@@ -52,7 +52,7 @@ package struct GuardReport: Hashable, Sendable {
     package var record = LeadingRecord()
     /// See `AnnouncedHead`.
     package var announcedHeight: UInt32?
-    /// See `Stalls`.
+    /// See `StallDetector`.
     package var isStalling = false
     /// Blocks may wait in its p2p gate, and later ones unread behind them: see `DeferredBlocks.swift`.
     package var defersBlocks = false

@@ -38,8 +38,8 @@ package struct CommittedIDs {
     }
 
     /// Applies what an entry says about earlier blocks. Must be called before its block is inserted.
-    package mutating func follow(_ turn: ChainTurn) {
-        guard let first = branch.follow(turn, id: { [self] in self[$0] }) else { return }
+    package mutating func follow(_ change: BranchChange) {
+        guard let first = branch.follow(change, id: { [self] in self[$0] }) else { return }
         ids.removeSubrange(place(of: first)...)
     }
 

@@ -53,6 +53,10 @@ public enum P2PProduction: Hashable, Sendable {
 public enum P2PGateRule {
     /// The standing of a block that is about to leave. Only its id can prove it: a height or a moment may bar it, but
     /// never lets it pass. The first row that fits decides.
+    ///
+    /// Say peer 1 signs block 101a and is cut off, and 101a waits behind a slow link. Peer 2 commits 101b and 102b, and peer 1
+    /// catches up. When 101a is about to leave, the log is at 102, and nothing is outstanding. Judged by its height or by the
+    /// moment, it would pass, and the node outside would have two blocks 101.
     /// - Parameters:
     ///   - doesLogDecide: the group is active, and not among other producers. Otherwise a public block may leave even if the
     ///     group committed another at its height. Say block 24 was uncommitted when all peers stopped, and a plain nodeos made

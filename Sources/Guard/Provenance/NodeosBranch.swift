@@ -4,6 +4,10 @@ import Antelope
 import ProducerHA
 
 /// Whether the blocks that the local nodeos has made irreversible can be taken for the chain's.
+///
+/// Usually they can, because the signature gate lets nodeos build on no uncommitted block. But say east made 51e to 55e, so 54e is
+/// irreversible for its nodeos, and west was forced from 50. A node that syncs from east asks for block 52. nodeos answers with
+/// 52e and calls it irreversible. Without a proof for 54e itself, the gate would lead that node onto the orphaned branch.
 package enum NodeosBranch: Hashable, Sendable {
     case verified
     /// nodeos may have made blocks irreversible that the chain lacks.

@@ -60,6 +60,10 @@ extension NodeosGuard {
     }
 
     /// The log forgets a loss at the next base. Only the log or a later block shows that the chain has such a block.
+    ///
+    /// Say east committed 51e and 52e, which an API node has, and west was forced from 50. After the failback, east's log is at
+    /// 90, and a nodeos of east is restored at 50. The API node, which never left its fork, sends it 51e. That block has come
+    /// from outside with a valid signature, but if that counted as a proof, the gate would spread an orphaned block.
     private func mayBeLost(_ id: BlockID, _ record: Provenance.Record, _ facts: Facts) -> Bool {
         if record == .maybeOrphaned { return true }
         guard record != .committed, mayGetLostBlocks(above: id, facts) else { return false }
@@ -83,7 +87,9 @@ extension NodeosGuard {
         guard state.region.epoch.isSet, state.region.activity != .active else { return nil }
         // The rest relies on the signature gate, past which a nodeos with its own key signs in a test.
         guard !productionTest.mayBeRival(in: slot) else { return nil }
-        // An earlier process may have signed it: by a wrong clock, or under a longer log that `rejoin` has replaced.
+        // An earlier process may have signed it: by a wrong clock, or under a longer log that `rejoin` has replaced. Say peer 1
+        // signed 61 under a log that ended at 60, and rejoins a survivor whose log ends at 58. Its nodeos's head, 61, is now too
+        // high to be its own, but it was never committed. So only a head that has come later counts.
         let isAfterFirstHead = firstHeight.map { id.blockNumber > $0 } ?? false
         guard isAfterFirstHead || isAtOtherPeer(id) else { return nil }
         guard let last = state.lastBlock?.block else { return .emptyLog }

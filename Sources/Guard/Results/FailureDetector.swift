@@ -6,7 +6,7 @@ import ProducerHA
 import Raft
 
 // The failure detector: all that the guard knows against the local nodeos as the producer, as one `Diagnosis`.
-// `OverdueBlockWatch` sees missing blocks, `ProductionRecord` keeps the results, and `Stalls` times the calls.
+// `OverdueBlockWatch` sees missing blocks, `ProductionRecord` keeps the results, and `StallDetector` times the calls.
 
 /// Counts the group's blocks in consecutive slots.
 struct BlockRun {

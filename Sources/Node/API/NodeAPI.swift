@@ -57,7 +57,7 @@ struct NodeAPI {
     }
 
     /// - Parameter security: called on the server's loop. Nil serves the API without TLS.
-    func makeServer(security: @escaping @Sendable () -> ChannelSecurity?) -> RemoteServer {
+    func makeServer(security: @escaping @Sendable () -> ChannelSecurity?) -> ServerHandle {
         let handler = RemoteHandler(on: group.eventLoop) { request in
             admission.traffic.requests += 1
             if let refusal = admission.rejectForeign(request) { return forwarding.answer(refusal) }
@@ -66,7 +66,7 @@ struct NodeAPI {
         let (loop, queue, logger) = (group.workers.outerLoop, group.workers.queue, group.logger)
         let (lanes, access) = (forwarding.lanes, admission.live.sharedAccess)
         let chainErrors = admission.live.configuration.chainErrors
-        return RemoteServer(on: loop, ownerLoop: group.eventLoop) {
+        return ServerHandle(on: loop, ownerLoop: group.eventLoop) {
             var warnings = OnceAMinute()
             let server = HTTPServer(
                 eventLoop: loop, limits: Self.limits, logger: logger, errorDocument: Self.refusalDocument,

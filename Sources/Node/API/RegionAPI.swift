@@ -13,7 +13,7 @@ import RegionRules
 struct RegionAPI: APISection {
     let group: any Group
     let regions: RegionService
-    let bootstrap: GroupBootstrap?
+    let bootstrap: ActivationWaiters?
 
     var routes: [ServedEndpoint] {
         [

@@ -12,7 +12,7 @@ extension RegionReport {
     var forkText: String { Self.forkText(name, from: inherited?.blockNumber, epoch: activatedEpoch) }
 
     static func forkText(_ region: String, from fork: UInt32?, epoch: Epoch) -> String {
-        "\(region) went on\(fork.map { " from block \($0)" } ?? ""), epoch \(epoch)"
+        "\(region) continued\(fork.map { " from block \($0)" } ?? ""), epoch \(epoch)"
     }
 }
 

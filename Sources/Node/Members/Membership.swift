@@ -15,7 +15,7 @@ final class Membership {
     private let live: LiveSettings
     private let attachment: NodeosAttachment?
     private let transfers: Transfers
-    private let bootstrap: GroupBootstrap?
+    private let bootstrap: ActivationWaiters?
     /// This peer is no longer a member, and its process is ending.
     private(set) var wasRemoved = false
     private var news: [PeerID: MemberNews] = [:]
@@ -26,7 +26,7 @@ final class Membership {
 
     init(
         _ group: any Group, live: LiveSettings, attachment: NodeosAttachment?, transfers: Transfers,
-        bootstrap: GroupBootstrap?
+        bootstrap: ActivationWaiters?
     ) {
         self.group = group
         self.live = live

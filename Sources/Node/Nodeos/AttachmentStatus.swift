@@ -75,7 +75,7 @@ extension NodeosAttachment {
         if isOrphaned, let superseder = group.replica.state.region.superseded?.by {
             document.condition = .diverged
             document.problem =
-                "\(superseder.name) went on without what is irreversible here, and nodeos never undoes that: stop it, remove "
+                "\(superseder.name) continued without what is irreversible here, and nodeos never undoes that: stop it, remove "
                 + "its data, and start it from a snapshot of the chain or from the genesis"
         }
         if nodeosGuard.isHeadStampedAhead(facts) {

@@ -37,7 +37,7 @@ final class SigningServer {
     ])
     private let settings: SignerSettings
     private let group: any Group
-    private var server: RemoteServer?
+    private var server: ServerHandle?
 
     init(_ settings: SignerSettings, port: SigningPort, group: any Group) {
         (self.settings, self.port, self.group) = (settings, port, group)
@@ -57,7 +57,7 @@ final class SigningServer {
         return server?.stop() ?? group.eventLoop.makeSucceededVoidFuture()
     }
 
-    private func makeServer(access: SigningAccess, onAbandonedRequest: @escaping () -> Void) -> RemoteServer {
+    private func makeServer(access: SigningAccess, onAbandonedRequest: @escaping () -> Void) -> ServerHandle {
         let handler = makeHandler(access: access)
         let ofNodeos = RemoteHandler(on: group.eventLoop, onAbandonedRequest: onAbandonedRequest, handler: handler)
         let ofStrangers = RemoteHandler(on: group.eventLoop, handler: handler)
@@ -66,7 +66,7 @@ final class SigningServer {
         // With the priority of the node's loop, because every block waits for it.
         let loop = MultiThreadedEventLoopGroup._makePerpetualGroup(threadNamePrefix: "signer-", numberOfThreads: 1)
             .next()
-        return RemoteServer(on: loop, ownerLoop: group.eventLoop) { [logger = group.logger] in
+        return ServerHandle(on: loop, ownerLoop: group.eventLoop) { [logger = group.logger] in
             var limits = HTTPLimits()
             limits.maxBodyBytes = { _, _ in 4096 }
             limits.maxConnections = 32

@@ -24,7 +24,7 @@ final class RunningPeer {
     let losses: LossKeeper
     let reports: PeerReports
     let survivors: SurvivorWatch
-    let bootstrap: GroupBootstrap?
+    let bootstrap: ActivationWaiters?
     let handOvers: HandOvers
     let flags: FlagFollower
     let membership: Membership
@@ -56,7 +56,7 @@ final class RunningPeer {
         reports = PeerReports(node, attachment: attachment, beacon: beacon, leaders: leaders)
         survivors = SurvivorWatch(node, attachment: attachment)
         if let attachment {
-            bootstrap = GroupBootstrap(attachment, regions: regions)
+            bootstrap = ActivationWaiters(attachment, regions: regions)
         } else {
             bootstrap = nil
         }

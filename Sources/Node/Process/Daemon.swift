@@ -54,7 +54,7 @@ public struct Daemon {
         }
         do {
             let directory = try DataDirectory(path: configuration.dataDirectory)
-            let marks = DataMarks(directory: directory.path)
+            let marks = MarkerFiles(directory: directory.path)
             try marks.setDataAsideIfMarked()
             if marks.mustJoin { settings.raft.joins = true }
             settings.replica.supersededBy = marks.supersededBy

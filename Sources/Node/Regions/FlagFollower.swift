@@ -9,12 +9,12 @@ final class FlagFollower {
     private let group: any Group
     private let regions: RegionService
     /// nil when no nodeos is configured.
-    private let bootstrap: GroupBootstrap?
+    private let bootstrap: ActivationWaiters?
     private let handOvers: HandOvers
     /// Why the last edit of `is_active_raft_cluster` was refused.
     private var flagObjection: ErrorKind?
 
-    init(_ group: any Group, regions: RegionService, bootstrap: GroupBootstrap?, handOvers: HandOvers) {
+    init(_ group: any Group, regions: RegionService, bootstrap: ActivationWaiters?, handOvers: HandOvers) {
         self.group = group
         self.regions = regions
         self.bootstrap = bootstrap

@@ -138,7 +138,7 @@ extension LossReason {
         switch self {
         case .higherTerm(let term): "term \(term) has begun"
         case .quorumLost: "no quorum answered"
-        case .stalled: "one slow peer stalled commits; a new term can go on without it"
+        case .stalled: "one slow peer stalled commits; a new term can continue without it"
         case .handOverFailed: "it had given up its lease, and its successor did not take over"
         case .storageBlocked: "its disk is full or hangs"
         case .resigned: "the other peers need a new term, because it is a witness or was away"

@@ -24,7 +24,7 @@ extension Scrape {
             Metric("prodha_has_leader", "1 if this peer knows a leader.") { $0.replica.raft.leader != nil },
         ]
         let checks: [Metric<Facts>] = [
-            Metric("prodha_ready", "1 if this peer could take over, or go on leading.") {
+            Metric("prodha_ready", "1 if this peer could take over, or continue leading.") {
                 $0.peerResults.obstacle == nil
             },
             Metric("prodha_check_failed", "1 if the check has a finding.") { CheckGauges(facts: $0) },

@@ -22,7 +22,7 @@ final class SurvivorWatch {
         self.attachment = attachment
     }
 
-    private var marks: DataMarks { DataMarks(directory: group.settings.atStart.dataDirectory) }
+    private var marks: MarkerFiles { MarkerFiles(directory: group.settings.atStart.dataDirectory) }
 
     /// Call this after each step of the replica.
     func follow() {
@@ -87,7 +87,7 @@ final class SurvivorWatch {
     /// `Replica.refusalOfSurvival` must be nil.
     func survive(_ act: OperatorAct) {
         let linked = Set(group.others.filter(group.isLinked))
-        group.links?.closeAll(because: "peer \(group.id) goes on alone")
+        group.links?.closeAll(because: "peer \(group.id) continues alone")
         group.perform { $0.survive(act, takingAlong: linked, at: $1) }
         group.announce(.member, "peer \(group.id) continues the group as its only voter", act.details, level: .warning)
         attachment?.handle(.group(.survived))
@@ -97,7 +97,7 @@ final class SurvivorWatch {
         guard !isRejoining else { return }
         try marks.markForRejoining()
         isRejoining = true
-        group.logger.warning("starts again without data, which moves to \(marks.directory)/\(DataMarks.formerFolder)")
+        group.logger.warning("starts again without data, which moves to \(marks.directory)/\(MarkerFiles.formerFolder)")
         kill(getpid(), SIGTERM)
     }
 }

@@ -201,7 +201,7 @@ final class QueueService {
         if isLasting {
             group.logger.error(
                 """
-                the queue \(settings.queue) has not been consumed for \(Int(time.inSeconds)) s: \(reason). This peer goes on \
+                the queue \(settings.queue) has not been consumed for \(Int(time.inSeconds)) s: \(reason). This peer continues \
                 trying; transactions wait in the queue
                 """)
         } else if isNew {

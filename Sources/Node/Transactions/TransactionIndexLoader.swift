@@ -30,7 +30,7 @@ extension TransactionService {
     }
 
     private static func block(in entry: Entry) -> CommittedBlock? {
-        (entry.kind == .block ? entry.payload : entry.turn?.base).flatMap { CommittedBlock(packed: $0) }
+        (entry.kind == .block ? entry.payload : entry.branchChange?.base).flatMap { CommittedBlock(packed: $0) }
     }
 
     /// Adds the entry's block to the index. Returns false if no earlier entry is needed.
@@ -42,10 +42,10 @@ extension TransactionService {
             else { return true }
             return block.map(prepend) ?? false
         default:
-            guard let turn = entry.turn else { return true }
+            guard let change = entry.branchChange else { return true }
             if let block { _ = prepend(block) }
             // Earlier entries may belong to another chain.
-            return turn.base == nil && turn.lostFrom == nil
+            return change.base == nil && change.lostFrom == nil
         }
     }
 }

@@ -117,7 +117,7 @@ public final class ActRunner: Sendable {
     private func check(_ act: some Act, in region: RegionView, of view: ClusterView) -> String? {
         guard !skipsChecks, region.leaderStatus != nil else { return nil }
         let findings = act.findings(in: region, of: view)
-        return findings.isEmpty ? nil : "\(findings.joined(separator: "; ")). To go on all the same, give --force"
+        return findings.isEmpty ? nil : "\(findings.joined(separator: "; ")). To continue all the same, give --force"
     }
 
     /// The leader cannot be removed or become a witness, so another peer takes over first.

@@ -60,7 +60,7 @@ extension FailoverPlan {
         let stages = SwitchStage.plan(fromIsLost: isForced).enumerated().map { place, stage in
             "  \(place + 1). \(stage.text(record, fromIsLost: isForced))"
         }
-        return [title] + stages + (isForced ? [] : ["If a step fails before \(new) has started, \(old) goes on."])
+        return [title] + stages + (isForced ? [] : ["If a step fails before \(new) has started, \(old) continues."])
     }
 
     private mutating func describePlanned(_ record: SwitchRecord, _ new: RegionView, isAmongOthers: Bool) {
@@ -71,7 +71,7 @@ extension FailoverPlan {
         let slots = max(0, Int((min(gap, 1e9) / Double(Incident.slot)).rounded(.up)) - 1)
         // Among other producers, the switch happens between two turns.
         missedSlots = isAmongOthers ? 0 : kind == .drill ? 2 * slots : slots
-        loss = "nothing, since \(to) goes on from the last block of \(from)"
+        loss = "nothing, since \(to) continues from the last block of \(from)"
         if kind == .drill { loss += "; then the same back from \(to) to \(from)" }
         loss += new.remarkOnEarlierLoss
     }

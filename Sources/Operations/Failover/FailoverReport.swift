@@ -179,7 +179,7 @@ extension OpenSwitch {
         return "\(sort)\(origin) to \(printable(self.to, limit: 64)) \(act.attribution())"
     }
 
-    var unended: String { "\(text) has not ended: prodha failover --resume goes on, --rollback undoes it" }
+    var unended: String { "\(text) has not ended: prodha failover --resume continues, --rollback undoes it" }
 }
 
 extension GivenUpRegion {

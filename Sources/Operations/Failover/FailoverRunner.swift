@@ -101,7 +101,7 @@ public final class FailoverRunner {
                 region: region)
         }
         var outcome = FailoverOutcome(
-            .wouldBegin, "This would begin; so far nothing was done.", region: region)
+            .wouldBegin, "Dry run: all checks passed. Nothing was changed.", region: region)
         outcome.findings = preflight.findings
         outcome.plan = FailoverPlan(preflight, view.regions)
         guard preflight.passes else {
@@ -186,7 +186,7 @@ public final class FailoverRunner {
                 region: record.to)
         }
         willBegin()
-        progress("\(document.text): \(goal == .forward ? "going on with it" : "undoing it")")
+        progress("\(document.text): \(goal == .forward ? "continuing with it" : "undoing it")")
         return carryOut(job)
     }
 

@@ -62,7 +62,7 @@ extension FailoverRunner {
                 "refused, nothing was done: no peer in \(name) could take over: \(obstacles.joined(separator: "; "))")
         }
         let plan = "Leadership of \(group.label) goes to \(name), without a loss and without a gap."
-        if request.isDryRun { return ended(.wouldBegin, "\(plan) This would begin; so far nothing was done.") }
+        if request.isDryRun { return ended(.wouldBegin, "\(plan) Dry run: all checks passed. Nothing was changed.") }
         progress(plan)
         if let objection = confirm(request, site.name) { return objection }
         willBegin()

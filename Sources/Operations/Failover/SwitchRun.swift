@@ -249,14 +249,14 @@ final class SwitchRun {
         case .overtaken(let states, let remedy):
             return FailoverOutcome(
                 .failed, reason: "overtaken",
-                "somebody else changed the regions, so this switch cannot go on: \(states); \(remedy)")
+                "somebody else changed the regions, so this switch cannot continue: \(states); \(remedy)")
         }
     }
 
     private func denied(_ why: String) -> FailoverOutcome {
         var outcome = FailoverOutcome.tokenRefused(why)
         if job.isSeen {
-            outcome.message += "; the switch is open as before: go on with it, or undo it, with a token that they take"
+            outcome.message += "; the switch is open as before: continue with it, or undo it, with a token that they take"
         }
         return outcome
     }

@@ -107,7 +107,7 @@ public struct ClusterView: Hashable, Sendable {
                 + (isHarmless ? "makes no blocks, and becomes standby" : "must stop and does so") + " on hearing of it"
         }
         return "; none of \(enumeration(right)) is newer, so they stop: prodha failover --region NAME --accept-loss "
-            + "says which one goes on"
+            + "says which one continues"
     }
 
     public var verdict: Verdict {

@@ -26,7 +26,7 @@ public struct SiteView: Hashable, Sendable {
         let loss =
             switch survival {
             case nil: ""
-            case .survives: ": without it the group goes on"
+            case .survives: ": without it the group continues"
             case .stops(let reason): ": without it the group stops, since \(reason)"
             case let other?: ": without it: \(other.text)"
             }

@@ -121,7 +121,7 @@ extension Report<RegionLoss> {
         guard let document = loss.document else { return loss.note ?? "no peer answered" }
         guard let superseded = document.superseded else { return "it has no record of a loss" }
         let base = superseded.base.map { " from block \($0.blockNum)" } ?? ""
-        let before = "\(printable(superseded.by, limit: 64)) went on\(base), epoch \(superseded.epoch)"
+        let before = "\(printable(superseded.by, limit: 64)) continued\(base), epoch \(superseded.epoch)"
         if document.records != nil { return "\(before); no peer that answers has a record of what was lost" }
         let count = counted(document.blocks.count, "block")
         let transactions = counted(document.blocks.reduce(0) { $0 + $1.transactions.count }, "transaction")
@@ -189,7 +189,7 @@ extension RegionLoss.GivenUp {
             case let lost?:
                 "at least \(counted(lost, "block")) \(lost == 1 ? "is" : "are") lost if it does not return"
             }
-        return "it has not answered; when it was given up\(time) \(last); \(printable(by, limit: 64)) went on from "
+        return "it has not answered; when it was given up\(time) \(last); \(printable(by, limit: 64)) continued from "
             + "\(base): \(count)"
     }
 

@@ -108,7 +108,7 @@ extension RecordedLoss: TreeValue {
             " from block \($0.blockNum)"
         }
         let before =
-            "\(printable(summary.superseded.by, limit: 64)) went on\(from ?? ""), epoch \(summary.superseded.epoch)"
+            "\(printable(summary.superseded.by, limit: 64)) continued\(from ?? ""), epoch \(summary.superseded.epoch)"
         func count(_ blocks: [LostBlocksDocument.Block]) -> String {
             "\(counted(blocks.count, "block")) with \(counted(blocks.reduce(0) { $0 + $1.outstanding.count }, "transaction"))"
         }

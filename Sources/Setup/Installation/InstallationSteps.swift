@@ -83,7 +83,7 @@ struct InstallationSteps {
             old.turn.map { "prodha after-turn \($0.url) \($0.producers.joined(separator: ",")) " } ?? ""
         guard let listener = old.listener else {
             let heading =
-                "If \(host) produces now, production stops with these commands there, and goes on with the last:"
+                "If \(host) produces now, production stops with these commands there, and continues with the last:"
             return steps + [step(for: old.machine, heading: heading, wait: wait, then: [activate])]
         }
         return steps + [

@@ -98,7 +98,7 @@ struct GuardedNodeos: Sendable {
             guard looksGuarded, url.endpoint.isLoopback, url.port != Self.usualKeosdPort else { continue }
             ini.note(
                 at: entry,
-                "this nodeos may already be behind prodha's gates; go on only if \(url.endpoint) is a keosd, and not "
+                "this nodeos may already be behind prodha's gates; continue only if \(url.endpoint) is a keosd, and not "
                     + "a signature gate", needs: .realKeosd)
         }
     }

@@ -105,7 +105,7 @@ struct NodeosStart {
         notes.append(
             SetupNote(
                 .warning, at: isolation.place,
-                "\(isolation.cause) may give nodeos a network of its own; go on only if it shares the machine's, as with "
+                "\(isolation.cause) may give nodeos a network of its own; continue only if it shares the machine's, as with "
                     + "--network host", consent: .hostNetwork))
     }
 

@@ -105,7 +105,7 @@ final class Nodeos {
         note { "hangs" }
         hang = (timeline.time + length, isFrozen)
         after(length) { [self] in
-            note { "goes on" }
+            note { "continues" }
             hang = nil
             runMainQueue()
         }

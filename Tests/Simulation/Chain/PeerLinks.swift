@@ -17,7 +17,7 @@ extension Peer {
         var runs: [ProofQueue.Ticket: (blocks: [Block], port: Port)] = [:]
         var heldVotes: [ProofQueue.Ticket: (vote: Vote, port: Port)] = [:]
         var lastTicket: ProofQueue.Ticket = 0
-        var wait = LinkWait()
+        var wait = ReconnectDelay()
         /// The highest head that another node has named or sent.
         var announcedHeight: UInt32 = 0
         /// The node id in nodeos's latest handshake, which is new at each of its starts.

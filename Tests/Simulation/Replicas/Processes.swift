@@ -113,7 +113,7 @@ extension World {
 
     func resume(_ host: Int) {
         guard hosts[host].isStopped else { return }
-        trace.add(time, host) { "goes on, \(hosts[host].inbox.count) events wait" }
+        trace.add(time, host) { "continues, \(hosts[host].inbox.count) events wait" }
         if let frozenSince = hosts[host].frozenSince { hosts[host].clock.stoodStill(for: time - frozenSince) }
         hosts[host].frozenSince = nil
         hosts[host].isStopped = false

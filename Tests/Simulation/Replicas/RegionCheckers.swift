@@ -138,18 +138,18 @@ final class RegionCheckers {
         isOvertaken[region] = true
         let (name, model) = (RegionsPlan.names[region], worlds[region].checkers.region)
         check(
-            !isPlanned, "nothing is lost", "\(name) says that \(report) went on without it, and nobody forced anything")
+            !isPlanned, "nothing is lost", "\(name) says that \(report) continued without it, and nobody forced anything")
         check(
             report.name == RegionsPlan.names[1 - region] && report.activatedEpoch > model.activatedEpoch
                 && activatedAt[1 - region].contains(report.activatedEpoch) && activity[region] != .active,
             "the region that is right",
-            "\(name), active since \(model.activatedEpoch), says that \(report) went on without it")
+            "\(name), active since \(model.activatedEpoch), says that \(report) continued without it")
         guard producers == .sole, let own = heads[region], let other = heads[1 - region],
             own.blockNumber >= takenBack, !wasOvertaken
         else { return }
         check(
             !isBelow(own, other), "nothing is lost",
-            "\(name) says that \(report) went on without its block \(own), and the other one's head \(other) is on it")
+            "\(name) says that \(report) continued without its block \(own), and the other one's head \(other) is on it")
     }
 
     /// A confirmation applies only to the epoch that its operator saw.
@@ -235,7 +235,7 @@ final class RegionCheckers {
         let last = worlds[region].checkers.lastBlock
         check(
             last?.id == head.id, "nothing is lost",
-            "\(name) goes on from block \(last?.number ?? 0); the last one of both regions was \(head.number)")
+            "\(name) continues from block \(last?.number ?? 0); the last one of both regions was \(head.number)")
     }
 
     private func goesOn(_ region: Int, from base: BlockHeader, byHand: Bool, wasOvertaken: Bool) {

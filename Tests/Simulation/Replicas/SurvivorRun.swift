@@ -233,7 +233,7 @@ final class SurvivorRun {
         (survivor, holdsActivation) = (host, true)
         world.perform(world.hosts[host].replica?.survive(act, at: now(host)) ?? [], host)
         group = world.hosts[host].replica?.state.groupID
-        if group == before.state.groupID { try fail("a survivor goes on", "peer \(host + 1) refuses") }
+        if group == before.state.groupID { try fail("a survivor continues", "peer \(host + 1) refuses") }
         try require("the survivor leads") { self.world.hosts[host].replica?.isCurrent(at: self.now(host)) == true }
         if world.random.chance(1, in: 2) {
             count("restarts before the activation")
@@ -242,7 +242,7 @@ final class SurvivorRun {
         (holdsActivation, holdsProduction) = (false, false)
         try require("the survivor produces") { self.producer == host }
         let base = world.hosts[host].replica?.state.head?.block.number ?? 0
-        try require("the chain goes on") { self.world.hosts[host].replica?.state.head?.block.number ?? 0 > base }
+        try require("the chain continues") { self.world.hosts[host].replica?.state.head?.block.number ?? 0 > base }
         guard let confirmed = clients?.confirmed, let lastSent else {
             return try fail("the simulator itself", "the survivor has no clients, or has sent no block")
         }
@@ -395,7 +395,7 @@ final class SurvivorRun {
         }
     }
 
-    /// As `GroupBootstrap` does. Where it finds no base, the operator sets the chain's head.
+    /// As `ActivationWaiters` does. Where it finds no base, the operator sets the chain's head.
     private func activate(_ host: Int, _ replica: Replica) {
         let region = replica.state.region
         guard isLinkedToChain, region.activity != .active, let end = audience.head else {

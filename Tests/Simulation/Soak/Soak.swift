@@ -11,7 +11,7 @@ import Simulation
     static let configuration = CommandConfiguration(
         abstract: "Runs the simulator over many seeds, and stops at the first broken promise.",
         discussion: """
-            Prints the seeds and simulated hours that were clean, and how many seeds a second. Without --seeds it goes on \
+            Prints the seeds and simulated hours that were clean, and how many seeds a second. Without --seeds it continues \
             until it is stopped. Exit code 1: a promise was broken, or too little happened.
             """,
         subcommands: [Run.self, Play.self, Moments.self], defaultSubcommand: Run.self)
@@ -28,12 +28,12 @@ struct Run: ParsableCommand {
     @Flag(help: "Two regions, and operators who switch between them; with --chain, of whole peers.") var regions = false
     @Flag(help: "Change the members in every seed, instead of in about half of them.") var members = false
 
-    @Flag(help: "A group loses its quorum, one peer goes on alone, and the others return.") var survivor = false
+    @Flag(help: "A group loses its quorum, one peer continues alone, and the others return.") var survivor = false
     @Flag(help: "Whole peers on a chain, compared with a plain producer.") var chain = false
     @Flag(help: "With --chain: faults that nobody repairs, after which blocks must come.") var lasting = false
     @Flag(help: "With --chain: make no exception in the comparison with a plain producer.") var strict = false
     @Flag(help: "With --chain: check only what outside nodes and clients see.") var outside = false
-    @Flag(help: "Go on after a broken promise, and print one line for each.") var keepGoing = false
+    @Flag(help: "Continue after a broken promise, and print one line for each.") var keepGoing = false
 
     private static let batch = 250
 
@@ -129,7 +129,7 @@ struct Moments: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Run the written plans on a chain, until one fails.")
 
     @Argument(help: "Only these.") var names: [String] = []
-    @Flag(help: "Go on after a moment has failed.") var keepGoing = false
+    @Flag(help: "Continue after a moment has failed.") var keepGoing = false
 
     func validate() throws {
         let known = Moment.all.map(\.name)

@@ -51,7 +51,7 @@ import Testing
             try await shell.type("fg\n")
             try await shell.shows("it has handed over again") { $0.lines().contains { $0.text == "cat" } }
             try await shell.type("again\n")
-            try await shell.shows("cat goes on") { $0.lines().count { $0.text == "again" } == 2 }
+            try await shell.shows("cat continues") { $0.lines().count { $0.text == "again" } == 2 }
             try await shell.press(.interrupt)
             try await prompt(shell)
             try await shell.type("echo $?\r")

@@ -187,7 +187,7 @@ extension Acceptance {
                 for word in ["run", "demo", "console", "bench", "run --config x"] {
                     let refused = try await session.run(word)
                     #expect(!refused.isEmpty, "\(word)")
-                    try await session.prompt("the session goes on after \(word)")
+                    try await session.prompt("the session continues after \(word)")
                 }
                 // Commands may be abbreviated.
                 let timing = try await session.run("tim on")

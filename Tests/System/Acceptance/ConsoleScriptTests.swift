@@ -62,7 +62,7 @@ extension Acceptance {
                 ] as [(String, Int32)] {
                     let wrong = try await run(cluster, commands("enable", line, "help transfer"))
                     #expect(wrong.ending == .exit(code) && !wrong.errors.isEmpty, "\(line): \(wrong)")
-                    #expect(!wrong.output.contains("Move leadership"), "it went on: \(wrong)")
+                    #expect(!wrong.output.contains("Move leadership"), "it continued: \(wrong)")
                 }
                 for minutes in ["0", "121", "soon"] {
                     let wrong = try await run(cluster, ["--idle-minutes", minutes] + commands("help"))

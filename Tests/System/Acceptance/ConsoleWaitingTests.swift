@@ -86,7 +86,7 @@ extension Acceptance {
                 let words = printed.joined(separator: " ")
                 #expect(words.contains("stopped waiting") && words.contains("history"), "\(printed)")
                 #expect(!words.contains("nothing was done"), "\(printed)")
-                try await session.prompt("the session goes on") { $0.isEnabled && $0.state == "ok" }
+                try await session.prompt("the session continues") { $0.isEnabled && $0.state == "ok" }
                 try await session.run("history")
                 // If no peer could name the leader, nothing was sent, and the message says so.
                 let late = try await session.run("pause", asking: "[y/N]")

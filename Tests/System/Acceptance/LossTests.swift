@@ -114,7 +114,7 @@ extension Acceptance {
                 }
                 let text = try await run(regions, "history", "--loss")
                 for part in [
-                    "west went on from block 1001, epoch 1000000; 1 block with 2 transactions exists only here",
+                    "west continued from block 1001, epoch 1000000; 1 block with 2 transactions exists only here",
                     "block 1002 is from 2000-01-01T00:01:00.000Z", "1 transaction expired", "must be signed anew",
                     lost.id,
                     id(expired), "token::transfer by carol@active",

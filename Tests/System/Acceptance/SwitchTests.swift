@@ -161,7 +161,7 @@ extension Acceptance {
                         /its last known block was \d+ \([0-9a-f]{16}\), reported by its peer \d; the region was heard last [\d.]+ m?s before/
                     let loss = try await printed("history", "--loss")
                     try #require(loss.contains("east: it has not answered; when it was given up at "), "\(loss)")
-                    try #require(loss.contains(record) && loss.contains(/; west went on from block \d+:/), "\(loss)")
+                    try #require(loss.contains(record) && loss.contains(/; west continued from block \d+:/), "\(loss)")
                     for command in ["history", "log"] {
                         let text = try await printed(command)
                         try #require(text.contains("east was given up; ") && text.contains(record), "\(text)")

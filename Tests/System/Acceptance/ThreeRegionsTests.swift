@@ -141,7 +141,7 @@ extension Acceptance {
                 try await eventually("east is superseded") {
                     try await regions.east.leader().status()["production.superseded.by"]?.string == "west"
                 }
-                try await eventually("west goes on") {
+                try await eventually("west continues") {
                     try await regions.west.leader().canProduce()["can_produce"]?.bool == true
                 }
                 try #require(try await north.leader().status()["production.state"]?.string == "standby")

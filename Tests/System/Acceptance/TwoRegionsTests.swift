@@ -210,7 +210,7 @@ extension Acceptance {
                 let loss = try await leader.get("/v1/prodha/loss").document()
                 try #require(loss["blocks"]?.array?.map { $0["block_id"]?.string } == [far[2].id], "\(loss)")
                 try #require(loss["fork_known"]?.bool == true)
-                let words = "west went on from block \(far[1].number), epoch 1000000"
+                let words = "west continued from block \(far[1].number), epoch 1000000"
                 let entries = try await leader.get("/v1/prodha/history").document()["entries"]?.array ?? []
                 try #require(entries.filter { $0["event"]?.string == "left_behind" }.count == 1, "\(entries)")
                 try #require(entries.last { $0["event"]?.string == "left_behind" }?["about"]?.string == words)
@@ -422,7 +422,7 @@ extension Acceptance {
                 var chain = try Chain()
                 try await leader.says("no other region is active any more")
                 try #require(try await metrics().contains(/prodha_regions_in_conflict\{[^}]*\} 0\n/))
-                try await eventually("east goes on") {
+                try await eventually("east continues") {
                     try await regions.east.leader().canProduce()["can_produce"]?.bool == true
                 }
                 try await regions.east.commit(try chain.next(2))

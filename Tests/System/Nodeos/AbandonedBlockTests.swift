@@ -147,7 +147,7 @@ extension Guarded {
                     where try await machine.peer.canProduce()["can_produce"]?.bool == true { return true }
                     return false
                 }
-                try await eventually("its chain goes on") { try await machines[0].nodeos.head().number > height + 5 }
+                try await eventually("its chain continues") { try await machines[0].nodeos.head().number > height + 5 }
                 _ = try await Heights.compare(machines.map(\.nodeos) + [alone], 2...height)
                 _ = try await Heights.compare(machines.map(\.nodeos), 2...height + 3)
             }
@@ -165,7 +165,7 @@ extension Guarded {
                 }
                 try await alone.startAndServe(
                     .usual, machines.flatMap { ["--p2p-peer-address", "127.0.0.1:\($0.gatePort)"] })
-                try await eventually("the chain goes on") { try await alone.head().number > 5 }
+                try await eventually("the chain continues") { try await alone.head().number > 5 }
                 try set(active: false, machines)
                 // One nodeos may have a block above it that was signed and never committed: its next one replaces that.
                 try await eventually("all have stopped at one committed head") {
@@ -181,7 +181,7 @@ extension Guarded {
                 }
                 let first = try await alone.head().number
                 try await alone.resume()
-                try await eventually("the chain goes on elsewhere, and all follow") {
+                try await eventually("the chain continues elsewhere, and all follow") {
                     for machine in machines where try await machine.nodeos.head().number < first + 10 { return false }
                     return true
                 }
@@ -196,7 +196,7 @@ extension Guarded {
                 }
                 let last = try await alone.head().number
                 try set(active: true, machines)
-                try await eventually("the region's chain goes on") { try await alone.head().number > last + 4 }
+                try await eventually("the region's chain continues") { try await alone.head().number > last + 4 }
                 let ids = try await Heights.compare(machines.map(\.nodeos) + [alone], 2...last + 3)
                 for machine in machines {
                     for (number, id) in try await machine.peer.committedEntries().compactMap({ $0.block?.first })

@@ -17,7 +17,7 @@ extension Machine {
             let opening = try RawLink.handshake(try await self.nodeos.info(), version: 1216)
             let link = LinkWatch(port: self.gatePort, opening: opening)
             let goal = try await self.nodeos.head().number + 5
-            try await eventually("the chain goes on") { try await self.nodeos.head().number >= goal }
+            try await eventually("the chain continues") { try await self.nodeos.head().number >= goal }
             if link.seen.blocks.count >= 3 { return link }
             link.stop()
             return nil

@@ -54,7 +54,7 @@ extension Guarded {
                 }
                 try await chain.groupMakesATurn()
                 #expect(try await chain.rival.id(at: dropped.number) != dropped.id)
-                let line = "the chain has gone on without the group's block \(dropped.number), "
+                let line = "the chain has continued without the group's block \(dropped.number), "
                 #expect(chain.machines.contains { $0.peer.log.contains(line) })
             }
         }
@@ -107,7 +107,7 @@ extension Guarded {
 
                 chain.cutOff(chain.machines)
                 let height = try await chain.rival.head().number + 12
-                try await eventually("the chain goes on without the group") {
+                try await eventually("the chain continues without the group") {
                     try await chain.rival.head().number > height
                 }
                 #expect(try await second.peer.canProduce()["can_produce"]?.bool == true)

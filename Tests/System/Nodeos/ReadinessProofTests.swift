@@ -44,11 +44,11 @@ struct ReadinessProofTests {
     /// `doctor` says that the group survives is killed, and the outside node must get final blocks.
     @Test(.enabled(if: FakeClock.library != nil, "there is no libfaketime: install the Debian package faketime"))
     func greenMeansReady() async throws {
-        try #require(Spoil.harmful.count >= 25)
+        try #require(InjectedFault.harmful.count >= 25)
         var dice = Dice(state: Proof.seed)
         let pattern = try Regex(Proof.spoils)
-        let hidden = Spoil.hidden.filter { $0.name.contains(pattern) }
-        var (hiddenLeft, harmfulLeft): ([Spoil], [Spoil]) = ([], [])
+        let hidden = InjectedFault.hidden.filter { $0.name.contains(pattern) }
+        var (hiddenLeft, harmfulLeft): ([InjectedFault], [InjectedFault]) = ([], [])
         try await Scene.run { scene in
             try await scene.verdict("a new group is ready", until: \.isGreen)
             for round in 1...Proof.rounds {
@@ -59,7 +59,7 @@ struct ReadinessProofTests {
                     outcome = try await play(hidden: spoil, dice.pick(spoil.exposures), follower: places[1], in: scene)
                 } else {
                     let isHarmless = round % 8 == 4
-                    let pool = isHarmless ? Spoil.harmless : Spoil.harmful
+                    let pool = isHarmless ? InjectedFault.harmless : InjectedFault.harmful
                     var spoils = [isHarmless ? dice.pick(pool) : dice.deal(from: &harmfulLeft, refilledWith: pool)]
                     if dice.pick([false, true]) { spoils.append(dice.pick(pool.filter(spoils[0].goesWith))) }
                     outcome = try await play(spoils, places: places, in: scene)
@@ -74,7 +74,7 @@ struct ReadinessProofTests {
     @Test(.enabled(if: FakeClock.library != nil, "there is no libfaketime: install the Debian package faketime"))
     func eachSpoilIsTheOnlyCauseAndItsRemedyHealsTheGroup() async throws {
         let pattern = try Regex(Proof.spoils)
-        let spoils = (Spoil.harmful + Spoil.failingTheTest).filter { $0.name.contains(pattern) }
+        let spoils = (InjectedFault.harmful + InjectedFault.failingTheTest).filter { $0.name.contains(pattern) }
         try await Scene.run { scene in
             try await scene.verdict("a new group is ready", until: \.isGreen)
             for spoil in spoils {
@@ -84,7 +84,7 @@ struct ReadinessProofTests {
         }
     }
 
-    private func heal(_ spoil: Spoil, in scene: Scene) async throws {
+    private func heal(_ spoil: InjectedFault, in scene: Scene) async throws {
         let victim = scene.chain.others(than: try await scene.chain.producer())[0]
         try await spoil.apply(scene, victim)
         try await scene.verdict("it is the only cause, with its remedy") { verdict in
@@ -104,7 +104,7 @@ struct ReadinessProofTests {
 
     /// - Parameter places: which machine a single spoil gets, which follower the first one gets otherwise, and which
     ///   machine is killed. The leader is place 0.
-    private func play(_ spoils: [Spoil], places: [Int], in scene: Scene) async throws -> String {
+    private func play(_ spoils: [InjectedFault], places: [Int], in scene: Scene) async throws -> String {
         let leader = try await scene.chain.producer()
         let followers = scene.chain.others(than: leader)
         let victims =
@@ -139,7 +139,7 @@ struct ReadinessProofTests {
         return "\(named); " + (try await killMachine(at: places[2], in: scene, mustSurvive: false))
     }
 
-    private func play(hidden spoil: Spoil, _ exposure: Exposure, follower: Int, in scene: Scene) async throws -> String
+    private func play(hidden spoil: InjectedFault, _ exposure: Exposure, follower: Int, in scene: Scene) async throws -> String
     {
         let followers = scene.chain.others(than: try await scene.chain.producer())
         let victims = exposure == .onBothSpares ? followers : [followers[follower]]
@@ -262,7 +262,7 @@ private enum Exposure {
     case leading
 }
 
-extension Spoil {
+extension InjectedFault {
     fileprivate var exposures: [Exposure] {
         checks.isEmpty ? [.leading] : reach == .group ? [.onOneSpare] : [.onOneSpare, .onBothSpares, .leading]
     }
@@ -273,7 +273,7 @@ extension Spoil {
     }
 
     /// Whether both causes can be seen at once, on different followers.
-    fileprivate func goesWith(_ other: Spoil) -> Bool {
+    fileprivate func goesWith(_ other: InjectedFault) -> Bool {
         let reaches = [reach, other.reach]
 
         return other.name != name && reaches.contains(.machine)

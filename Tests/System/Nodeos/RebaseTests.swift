@@ -60,7 +60,7 @@ extension Guarded {
                 if !isOnStandby { _ = try await leader.peer.post("/v1/prodha/region/resume", [:]).document() }
 
                 let successor = try await chain.producer(among: restored)
-                try await eventually("the group goes on") { try await successor.nodeos.head().number > fork + 1 }
+                try await eventually("the group continues") { try await successor.nodeos.head().number > fork + 1 }
                 #expect(try await successor.nodeos.id(at: fork + 1) != givenUp)
                 for machine in chain.machines {
                     let reported = try await machine.peer.get("/v1/prodha/transaction?id=\(id)").document()

@@ -98,7 +98,7 @@ extension Guarded {
                 try #require(try await machine.nodeos.id(at: base + 1) == lost[base + 1])
                 let status = try await machine.status()
                 try #require(status["condition"]?.string == "diverged")
-                try #require(status["problem"]?.string?.contains("west went on without") == true, "\(status)")
+                try #require(status["problem"]?.string?.contains("west continued without") == true, "\(status)")
             }
             let status = try await chain.prodha(["status"], at: "east")
             try #require(

@@ -85,7 +85,7 @@ struct RivalChain {
                 try await rival.push([try HostCallContract.propose(keys)])
             }
             let height = try await rival.head().number + 3
-            try await eventually("the chain goes on") { try await rival.head().number >= height }
+            try await eventually("the chain continues") { try await rival.head().number >= height }
         }
     }
 

@@ -17,7 +17,7 @@ extension GroupSettings {
 
 extension Peer {
     func survive() async throws {
-        try await eventually("the peer goes on alone") {
+        try await eventually("the peer continues alone") {
             try await self.post("/v1/prodha/survive", ["id": .int(self.id)]).status == 200
         }
         try await eventually("the survivor leads") { try await self.leaderID() == self.id }

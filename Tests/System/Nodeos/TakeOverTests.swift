@@ -34,7 +34,7 @@ extension Guarded {
         }
 
         private func goesOn(_ node: Nodeos, from height: Int) async throws {
-            try await eventually("the chain goes on from \(height)") { try await node.head().number > height + 3 }
+            try await eventually("the chain continues from \(height)") { try await node.head().number > height + 3 }
         }
 
         @Test func aChainThatRunsIsTakenOverAndGivenBack() async throws {

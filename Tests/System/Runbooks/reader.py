@@ -55,7 +55,7 @@ class PageReader:
         return host.shell(command, N=str(host.identity), **variables)
 
     def has_finished(self, place, commands):
-        """Called before the commands go on to the next machine."""
+        """Called before the commands continue to the next machine."""
 
     def follow(self, heading, index=0, machine=None, **variables):
         """Runs a block of commands, and returns their outputs. `machine` is the one that the runbook is about."""
@@ -94,7 +94,7 @@ class PageReader:
             self.mismatch(heading, look.output, real)
 
     def mismatch(self, heading, page, real):
-        """The run goes on, so that it finds all outdated outputs."""
+        """The run continues, so that it finds all outdated outputs."""
         self.outdated.append(heading)
         print(f'FAIL under "{heading}" the page has\n{page}but the output is\n{real}', flush=True)
 

@@ -98,9 +98,9 @@ struct World {
         if allowsTwoActive { return }
         if other.activity == .active { breaks("both regions are active") }
         if other.head.blockNum > new.head.blockNum {
-            breaks("\(new.name) goes on from \(new.head.blockNum), and \(other.name) has \(other.head.blockNum)")
+            breaks("\(new.name) continues from \(new.head.blockNum), and \(other.name) has \(other.head.blockNum)")
         }
-        if let base = new.base, base != other.head { breaks("\(new.name) goes on from a block that is not the last") }
+        if let base = new.base, base != other.head { breaks("\(new.name) continues from a block that is not the last") }
         if new.activatedEpoch <= other.activatedEpoch {
             breaks("\(new.name) is active below the epoch of \(other.name)")
         }

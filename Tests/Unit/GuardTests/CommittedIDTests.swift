@@ -57,7 +57,7 @@ import Vocabulary
         private func add(_ kind: EntryKind, _ payload: [UInt8]) throws {
             let entry = Entry(index: state.index + 1, term: 1, kind: kind, payload: payload)
             try #require(state.apply(entry) == .accepted)
-            if let turn = entry.turn { ids.follow(turn) }
+            if let change = entry.branchChange { ids.follow(change) }
             guard let head = state.head, head.index == entry.index else { return }
             ids.insert(head.block.id)
             made[head.block.number] = head.block.id

@@ -160,7 +160,7 @@ struct NodeosSimulation {
         case .groupMoves: moveGroup()
         case .fault: fault()
         case .wakes:
-            note("goes on")
+            note("continues")
             isHung = false
             let calls = inbox
             inbox = []

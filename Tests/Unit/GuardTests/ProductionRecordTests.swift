@@ -59,15 +59,15 @@ import Testing
     }
 
     @Test(arguments: [false, true]) func commonStallsRepeatOnlyIfTheLocalOneHasEnded(hasEnded: Bool) {
-        var stalls = Stalls()
+        var stalls = StallDetector()
         stalls.note(isStalling: true, doOthersStall: true, at: at(1))
         stalls.note(isStalling: !hasEnded, doOthersStall: false, at: at(2))
         stalls.note(isStalling: true, doOthersStall: true, at: at(3))
         #expect(stalls.tendToBeCommon(at: at(60)) == hasEnded)
     }
 
-    private func stalls(_ calls: String) -> Stalls {
-        var stalls = Stalls()
+    private func stalls(_ calls: String) -> StallDetector {
+        var stalls = StallDetector()
         for (second, call) in zip(Int64(1)..., calls) {
             stalls.callEnded(sentAt: at(call == "x" ? second - 1 : second), at: at(second))
         }

@@ -36,12 +36,12 @@ import Testing
         #expect(
             SigningWait.usualLimit < SigningWait.usualCommitLimit
                 && SigningWait.usualCommitLimit < NodeosRequest.usualTimeout)
-        #expect(Stalls.shortest < NodeosRequest.usualTimeout && NodeosRequest.usualTimeout < NodeosTiming.unhealthyTime)
+        #expect(StallDetector.shortest < NodeosRequest.usualTimeout && NodeosRequest.usualTimeout < NodeosTiming.unhealthyTime)
         #expect(NodeosTiming.stuckTime < NodeosTiming.unhealthyTime)
     }
 
     @Test func aLeaderHearsOfCommonStallsBeforeItsPatienceEnds() {
-        #expect(Stalls.shortest + reportInterval < Overload.patience)
+        #expect(StallDetector.shortest + reportInterval < Overload.patience)
         #expect(Overload.patience < LastResort.patience && LastResort.patience < turn)
     }
 

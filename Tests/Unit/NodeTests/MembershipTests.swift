@@ -57,7 +57,7 @@ import Vocabulary
         let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
-        let (marks, database) = (DataMarks(directory: folder.path), folder.appending(path: "prodha.db"))
+        let (marks, database) = (MarkerFiles(directory: folder.path), folder.appending(path: "prodha.db"))
         let group = try #require(GroupID(bytes: Array(1...16)))
         try Data([1]).write(to: database)
         try marks.markSuperseded(by: group)

@@ -198,7 +198,7 @@ import Testing
         #expect(
             view.concerns == [
                 "a planned switch from east to west by alice@ops-1 at \(alice.at) (disk swap) has not ended: prodha "
-                    + "failover --resume goes on, --rollback undoes it"
+                    + "failover --resume continues, --rollback undoes it"
             ])
         #expect(view.regions.allSatisfy { $0.verdict == .degraded })
         #expect(view.regions[1].readiness?.isReady == false)

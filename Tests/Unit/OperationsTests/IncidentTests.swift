@@ -81,13 +81,13 @@ import Testing
         ]
         let gaps = [
             gap(9, index: 3, base: 92, "older than the log"), gap(3, index: 14, base: 102, "lost"),
-            gap(2, index: 14, base: 102, "slow"), gap(4, index: 16, base: nil, "it goes on"),
+            gap(2, index: 14, base: 102, "slow"), gap(4, index: 16, base: nil, "it continues"),
         ]
         let items = Incident(region: nil, events: [], log: log, gaps: gaps).items.filter { $0.kind == "gap" }
         let place = "without a block, between block 101 and block 102"
         #expect(
             items.map(\.text) == [
-                "3 time slots \(place): lost; 2 time slots \(place): slow", "4 time slots without a block: it goes on",
+                "3 time slots \(place): lost; 2 time slots \(place): slow", "4 time slots without a block: it continues",
             ])
     }
 

@@ -205,7 +205,7 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
         let text = Report<RegionLoss>(format: .table, width: 100).text(found)
         #expect(
             text.hasPrefix(
-                "east: west went on from block 1030, epoch 1000000; 2 blocks with 2 transactions exist only here\n"
+                "east: west continued from block 1030, epoch 1000000; 2 blocks with 2 transactions exist only here\n"
                     + "- This region learned of the switch at 2026-09-21T14:13:20.000Z.\n! This list is from an older"),
             "\(text)")
         #expect(text.contains("1031  00000400  t1 t2") && text.contains("1032  00000401  none"), "\(text)")
@@ -298,7 +298,7 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
         #expect(
             text(loss)
                 == "east: it has not answered; when it was given up at 2026-09-21T14:12:20.000Z its last known block was "
-                + "123 (0000007bab12cd34), reported by its peer 2; the region was heard last 1.2 s before; west went on from block 120: at least 3 "
+                + "123 (0000007bab12cd34), reported by its peer 2; the region was heard last 1.2 s before; west continued from block 120: at least 3 "
                 + "blocks are lost if it does not return\n")
         #expect(text(find([entry("east", known, base: 122)])).contains("at least 1 block is lost"))
         #expect(text(find([entry("east", known, base: 123)])).contains("no block that was known is lost"))

@@ -52,18 +52,18 @@ import Vocabulary
         blocks.follow(
             RegionChange(
                 expects: 1, epoch: 8, activity: .standby, isPaused: false, superseder: report(fork: nil), lostFrom: 21
-            ).turn)
-        blocks.follow(RegionChange(expects: 8, epoch: 9, activity: .standby, isPaused: true).turn)
+            ).branchChange)
+        blocks.follow(RegionChange(expects: 8, epoch: 9, activity: .standby, isPaused: true).branchChange)
         #expect(blocks.index(ofHeight: 22) == 22, "a lost block can still be looked up")
         let base = try Chain.block(on: nil, slot: 1)
         let number = try Chain.ref(base).number
-        blocks.follow(RegionChange(expects: 9, epoch: 10, activity: activity, isPaused: false, base: base).turn)
+        blocks.follow(RegionChange(expects: 9, epoch: 10, activity: activity, isPaused: false, base: base).branchChange)
         // They are dropped at once, so later blocks belong to the chain.
         blocks.append(number: number, index: LogIndex(number))
         for height in UInt32(21)..<number { #expect(blocks.index(ofHeight: height) == nil, "height \(height)") }
         #expect(blocks.index(ofHeight: number) == LogIndex(number) && blocks.index(ofHeight: 20) == 20)
         // Nothing is lost when it is activated the next time.
-        blocks.follow(RegionChange(expects: 10, epoch: 11, activity: .active, isPaused: false, renews: true).turn)
+        blocks.follow(RegionChange(expects: 10, epoch: 11, activity: .active, isPaused: false, renews: true).branchChange)
         #expect(blocks.index(ofHeight: number) == LogIndex(number))
     }
 
@@ -80,8 +80,8 @@ import Vocabulary
         throws
     {
         func follow(_ change: RegionChange) {
-            guard let own else { return blocks.follow(change.turn) }
-            blocks.follow(change.turn) { index in
+            guard let own else { return blocks.follow(change.branchChange) }
+            blocks.follow(change.branchChange) { index in
                 Entry(index: index, term: 1, kind: .block, payload: own[Int(index) - 1])
             }
         }
@@ -102,10 +102,10 @@ import Vocabulary
         var blocks = BlockIndex()
         blocks.append(number: own.number, index: 1)
         blocks.remember(own.id)
-        blocks.follow(ChainTurn(discardsOrphans: false, base: chain[place].bytes))
+        blocks.follow(BranchChange(discardsOrphans: false, base: chain[place].bytes))
         blocks.append(number: given.number, index: 10_000)
         if wasBuiltOn { blocks.append(number: given.number + 1, index: 10_001) }
-        blocks.follow(ChainTurn(discardsOrphans: false, base: chain[7].bytes))
+        blocks.follow(BranchChange(discardsOrphans: false, base: chain[7].bytes))
         #expect(blocks.index(ofHeight: own.number) == 1)
         #expect((blocks.index(ofHeight: given.number) != nil) == wasBuiltOn)
     }

@@ -144,7 +144,7 @@ private struct CutOffLeader {
         #expect(
             state.apply(Entry(index: state.index + 1, term: state.term, kind: .region, payload: change.encoded()))
                 == .accepted)
-        #expect(change.turn.isBlind && state.region.confirmedAt == group.state.region.confirmedAt)
+        #expect(change.branchChange.isBlind && state.region.confirmedAt == group.state.region.confirmedAt)
     }
 
     @Test func aSecondSurvivalKeepsTheProvisionalBlock() throws {
@@ -413,7 +413,7 @@ private struct CutOffLeader {
         let base = try Chain.block(on: Chain.ref(Chain.block(on: nil, slot: 1)), slot: 2)
         let change = RegionChange(
             expects: 2, epoch: epoch, activity: .active, isPaused: false, base: base, switchID: "s")
-        let forgottenFrom = branch.follow(change.turn) { _ in nil }
+        let forgottenFrom = branch.follow(change.branchChange) { _ in nil }
         #expect(forgottenFrom == (epoch == 9 ? nil : 0))
     }
 
@@ -422,11 +422,11 @@ private struct CutOffLeader {
     @Test func aLossTakesTheBlockOfARebaseWithIt() throws {
         var branch = Branch()
         let first = try Chain.block(on: nil, slot: 1)
-        _ = branch.follow(ChainTurn(discardsOrphans: true, base: first, isBlind: true)) { _ in nil }
+        _ = branch.follow(BranchChange(discardsOrphans: true, base: first, isBlind: true)) { _ in nil }
         branch.applied(105)
-        _ = branch.follow(ChainTurn(lostFrom: 101, discardsOrphans: false)) { _ in nil }
+        _ = branch.follow(BranchChange(lostFrom: 101, discardsOrphans: false)) { _ in nil }
         let other = try Chain.block(on: Chain.ref(Chain.block(on: nil, slot: 7)), slot: 8)
-        let forgottenFrom = branch.follow(ChainTurn(discardsOrphans: true, base: other, isBlind: true)) { _ in nil }
+        let forgottenFrom = branch.follow(BranchChange(discardsOrphans: true, base: other, isBlind: true)) { _ in nil }
         #expect(forgottenFrom == 100)
     }
 

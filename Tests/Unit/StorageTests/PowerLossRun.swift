@@ -163,7 +163,7 @@ struct PowerLossRun {
             #expect(throws: StoreError.self) { try store.write([.flag(FlagRecord(lastRead: true))]) }
             #expect(throws: StoreError.self) { try store.database.checkpoint() }
         }
-        guard disk.counters == before else { throw Loss(description: "it went on writing after an error") }
+        guard disk.counters == before else { throw Loss(description: "it continued writing after an error") }
     }
 
     private mutating func chance(_ oneIn: Int) -> Bool { Int.random(in: 0..<oneIn, using: &random) == 0 }

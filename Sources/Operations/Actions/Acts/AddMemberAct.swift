@@ -144,7 +144,7 @@ extension ActRunner {
         guard added.hasVote else {
             added.kind = .failed
             added.reason = "no_vote_yet"
-            added.message += ". Peer \(printable(old)) stays until then: give the same command again to go on"
+            added.message += ". Peer \(printable(old)) stays until then: give the same command again to continue"
             return added
         }
         let (view, region) = (inspector.clusterView(), added.region ?? region)

@@ -10,7 +10,7 @@ extension ActQuestion {
         return ActQuestion(
             text: """
                 The peers that do not answer must be off, and not only cut off: if they still produce, the chain forks. Type \
-                the name of the region (\(region)) to go on without them:\u{20}
+                the name of the region (\(region)) to continue without them:\u{20}
                 """, expected: region)
     }
 }
@@ -27,7 +27,7 @@ extension RegionView {
         if !obsoletePeers.isEmpty, !isForced {
             return refuse(
                 CanProduceReason.groupSuperseded.rawValue,
-                "another peer has gone on alone already: run prodha rejoin. Only if that one is lost, too, give --force"
+                "another peer has continued alone already: run prodha rejoin. Only if that one is lost, too, give --force"
             )
         }
         if !peersOfOtherGroups.isEmpty, !isForced {

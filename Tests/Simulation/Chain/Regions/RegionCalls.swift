@@ -7,7 +7,7 @@ import Raft
 import RegionRules
 import Simulation
 
-// Stands in for `RegionAPI`, `RegionService` and `GroupBootstrap`: carries out what the product's `RegionRules` decide.
+// Stands in for `RegionAPI`, `RegionService` and `ActivationWaiters`: carries out what the product's `RegionRules` decide.
 
 extension Region {
     /// Gives the call to the leader.

@@ -113,7 +113,7 @@ class Trial:
         act()
         # A planned act ends between two turns, and shows its cost in the next one.
         end = time.time() + (7 if self.has_rival and time.time() > begin + 1 else 2)
-        until(f'blocks go on after this: {what}', lambda: len(self.observer.since(end)) > 2)
+        until(f'blocks continue after this: {what}', lambda: len(self.observer.since(end)) > 2)
         undo()
         pairs = list(itertools.pairwise(self.observer.since(begin - 1)))
         silence, resumed = max((b.time - a.time, b.time) for a, b in pairs)

@@ -34,7 +34,7 @@ class Tally:
         print(f'ok   {what}', flush=True)
 
     def fail(self, what: str) -> None:
-        """The test goes on."""
+        """The test continues."""
         self.failed += 1
         print(f'FAIL {what}', flush=True)
 

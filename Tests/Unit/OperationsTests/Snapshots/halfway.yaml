@@ -3,7 +3,7 @@ verdict: degraded
 headline: "east has stopped, so that another region can start; west is standby; a switch has not ended; no region is active, so nothing produces"
 alarms: []
 concerns:
-  - "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended: prodha failover --resume goes on, --rollback undoes it"
+  - "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended: prodha failover --resume continues, --rollback undoes it"
   - "no region is active, so nothing produces"
 regions:
   - name: east
@@ -454,7 +454,7 @@ regions:
         severity: fault
         peer: null
         text: "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended"
-        remedy: "prodha failover --resume goes on with an open switch, and --rollback undoes it"
+        remedy: "prodha failover --resume continues with an open switch, and --rollback undoes it"
         cause: null
         expected: false
   - name: west
@@ -905,6 +905,6 @@ regions:
         severity: fault
         peer: null
         text: "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended"
-        remedy: "prodha failover --resume goes on with an open switch, and --rollback undoes it"
+        remedy: "prodha failover --resume continues with an open switch, and --rollback undoes it"
         cause: null
         expected: false

@@ -5,7 +5,7 @@ import Raft
 
 /// Notices a nodeos that stalls, whether it produces or not. The peers tell each other, because such a nodeos seems healthy
 /// until a call has timed out, and between two stalls.
-struct Stalls: Sendable {
+struct StallDetector: Sendable {
     private struct Episodes {
         /// The longest time between two episodes that belong together.
         let memory: Duration
@@ -26,7 +26,7 @@ struct Stalls: Sendable {
     private static let catchingUp = Duration.seconds(1)
 
     private var own = Episodes(memory: .seconds(10))
-    /// Stalls of all nodeos at once.
+    /// StallDetector of all nodeos at once.
     private var common = Episodes(memory: .seconds(600))
 
     /// nodeos is in a stall, is catching up after one, or keeps having them.

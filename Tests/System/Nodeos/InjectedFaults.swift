@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 /// A fault or harmless change that is applied to a group without notice.
-struct Spoil: Sendable {
+struct InjectedFault: Sendable {
     /// The scope of a fault. Two faults that each remove a vote or stop the group would hide each other.
     enum Reach { case machine, vote, group }
 
@@ -33,34 +33,34 @@ struct Spoil: Sendable {
 
     static let harmful = processes + links + keys + files + operations
 
-    private static let processes: [Spoil] = [
-        Spoil("prodha is stopped", ["peers_answer", "local_peer"], .vote, remedy: [.start]) { _, machine in
+    private static let processes: [InjectedFault] = [
+        InjectedFault("prodha is stopped", ["peers_answer", "local_peer"], .vote, remedy: [.start]) { _, machine in
             _ = try await machine.peer.terminate()
         },
-        Spoil("prodha is killed", ["peers_answer", "local_peer"], .vote, remedy: [.start]) { _, machine in
+        InjectedFault("prodha is killed", ["peers_answer", "local_peer"], .vote, remedy: [.start]) { _, machine in
             try await machine.kill(.prodha)
         },
-        Spoil("prodha is frozen", ["peers_answer"], .vote, remedy: [.restart]) { scene, machine in
+        InjectedFault("prodha is frozen", ["peers_answer"], .vote, remedy: [.restart]) { scene, machine in
             machine.send(SIGSTOP, to: .prodha)
             scene.later { machine.send(SIGCONT, to: .prodha) }
         },
-        Spoil("nodeos is stopped", ["nodeos_answers"], remedy: [.restartNodeos("start nodeos")]) { _, machine in
+        InjectedFault("nodeos is stopped", ["nodeos_answers"], remedy: [.restartNodeos("start nodeos")]) { _, machine in
             try await machine.nodeos.terminate()
         },
-        Spoil(
+        InjectedFault(
             "nodeos is frozen", ["nodeos_answers", "nodeos_obeys"], needsFollower: true,
             remedy: [.restartNodeos("if it hangs, restart nodeos")]
         ) { scene, machine in
             machine.send(SIGSTOP, to: .nodeos)
             scene.later { machine.send(SIGCONT, to: .nodeos) }
         },
-        Spoil(
+        InjectedFault(
             "nodeos.http is a closed port", ["nodeos_answers"], needsFollower: true,
             remedy: [.edit("correct nodeos.http in FILE"), .restart]
         ) { scene, machine in
             try await scene.restart(machine) { $0["nodeos.http"] = .string("http://127.0.0.1:\(scene.closedPort)") }
         },
-        Spoil(
+        InjectedFault(
             "nodeos.http is a node of another chain", ["nodeos_fits"], needsFollower: true,
             remedy: [.edit("correct nodeos.http in FILE"), .restart]
         ) { scene, machine in
@@ -69,7 +69,7 @@ struct Spoil: Sendable {
             scene.later { try await other.kill() }
             try await scene.restart(machine) { $0["nodeos.http"] = .string("http://127.0.0.1:\(other.http)") }
         },
-        Spoil(
+        InjectedFault(
             "the clock is two seconds ahead", ["clock"], needsFollower: true,
             remedy: [.repair("timedatectl set-ntp true")]
         ) { scene, machine in
@@ -80,46 +80,46 @@ struct Spoil: Sendable {
         },
     ]
 
-    private static let links: [Spoil] = [
-        Spoil(
+    private static let links: [InjectedFault] = [
+        InjectedFault(
             "the followers' link is refused", ["peer_links"], .vote, needsFollower: true,
             remedy: [.repair("let the machines reach each other")]
         ) { scene, machine in
             scene.network.cut(machine.peer.id, try await scene.otherFollower(machine).peer.id, by: .drop)
         },
-        Spoil(
+        InjectedFault(
             "the followers' link is silent", ["peer_links"], .vote, needsFollower: true,
             remedy: [.repair("let the machines reach each other")]
         ) { scene, machine in
             scene.network.cut(machine.peer.id, try await scene.otherFollower(machine).peer.id, by: .hold)
         },
-        Spoil(
+        InjectedFault(
             "the link to the leader is refused", ["peer_links"], .vote, needsFollower: true,
             remedy: [.repair("let the machines reach each other")]
         ) { scene, machine in
             scene.network.cut(machine.peer.id, try await scene.chain.producer().peer.id, by: .drop)
         },
-        Spoil(
+        InjectedFault(
             "the other certificates are no longer allowed", ["peer_links"], .vote, needsFollower: true,
             remedy: [.edit("allowed_ssl_subject_names in FILE"), .reload]
         ) {
             scene, machine in
             try await scene.reload(machine) { $0["allowed_ssl_subject_names"] = [.string("bp\(machine.peer.id)")] }
         },
-        Spoil(
+        InjectedFault(
             "nodeos gets no blocks", ["p2p_node"], needsFollower: true,
             remedy: [.edit("into nodeos.p2p.node in FILE"), .restart]
         ) { scene, machine in
             try await scene.restart(machine) { $0["nodeos.p2p.node"] = .string("127.0.0.1:\(scene.closedPort)") }
         },
-        Spoil("a p2p peer is down", ["p2p_peers"], remedy: [.edit("take it out of nodeos.p2p.peers in FILE"), .reload])
+        InjectedFault("a p2p peer is down", ["p2p_peers"], remedy: [.edit("take it out of nodeos.p2p.peers in FILE"), .reload])
         { scene, machine in
             try await scene.restart(machine) { document in
                 let peers = document["nodeos.p2p.peers"]?.array ?? []
                 document["nodeos.p2p.peers"] = .array(peers + [.string("127.0.0.1:\(scene.closedPort)")])
             }
         },
-        Spoil(
+        InjectedFault(
             "a p2p peer is of another chain", ["p2p_peers"], remedy: [.edit("list only nodes of this chain"), .reload]
         ) { scene, machine in
             let other = try Nodeos(.nobody, genesisTime: "2024-05-05T00:00:00.000")
@@ -130,11 +130,11 @@ struct Spoil: Sendable {
                 document["nodeos.p2p.peers"] = .array(peers + [.string("127.0.0.1:\(other.p2p)")])
             }
         },
-        Spoil("the link to the outside is lost", ["p2p_links"], remedy: [.repair("repair the network to them")]) {
+        InjectedFault("the link to the outside is lost", ["p2p_links"], remedy: [.repair("repair the network to them")]) {
             scene, machine in
             scene.relay.drop(Relay.Way(from: machine.peer.id, to: 0))
         },
-        Spoil(
+        InjectedFault(
             "only the group's gates are listed", ["p2p_links"],
             remedy: [.edit("list nodes outside the group in nodeos.p2p.peers in FILE"), .reload]
         ) { scene, machine in
@@ -143,7 +143,7 @@ struct Spoil: Sendable {
                 document["nodeos.p2p.peers"] = .array(peers.dropLast())
             }
         },
-        Spoil(
+        InjectedFault(
             "nodeos is told to dial a node itself", ["p2p_gate"], needsFollower: true,
             remedy: [.restartNodeos("restart nodeos")]
         ) { scene, machine in
@@ -151,7 +151,7 @@ struct Spoil: Sendable {
             try await machine.nodeos.ask("/v1/net/connect", address)
             scene.later { _ = try? await machine.nodeos.post("/v1/net/disconnect", address) }
         },
-        Spoil(
+        InjectedFault(
             "a node dials nodeos itself", ["p2p_gate"], needsFollower: true,
             remedy: [.repair("stop a node that dials it")]
         ) { scene, machine in
@@ -161,20 +161,20 @@ struct Spoil: Sendable {
         },
     ]
 
-    private static let keys: [Spoil] = [
-        Spoil(
+    private static let keys: [InjectedFault] = [
+        InjectedFault(
             "keosd is locked", ["signer"], needsFollower: true,
             remedy: [.edit("correct nodeos.signer in FILE"), .reload]
         ) { scene, machine in
             let answer = "HTTP/1.1 500 Locked\r\nconnection: close\r\ncontent-length: 0\r\n\r\n"
             try await scene.sign(machine, with: LoopbackServer(answering: Array(answer.utf8)))
         },
-        Spoil(
+        InjectedFault(
             "keosd hangs", ["signer"], needsFollower: true, remedy: [.edit("correct nodeos.signer in FILE"), .reload]
         ) { scene, machine in
             try await scene.sign(machine, with: .silent())
         },
-        Spoil(
+        InjectedFault(
             "the signer has a key that the chain does not know", ["producer_key"], needsFollower: true,
             remedy: [.edit("add that key to nodeos.signer.keys in FILE"), .reload, .restartNodeos("restart nodeos")]
         ) {
@@ -182,24 +182,24 @@ struct Spoil: Sendable {
             try machine.write(key: RivalChain.privateKey)
             try await scene.restart(machine) { $0["nodeos.signer.public_key"] = .string(RivalChain.key) }
         },
-        Spoil(
+        InjectedFault(
             "the key file is gone", ["files"],
             remedy: [.edit("correct that, and check it: prodha validate FILE"), .reload]
         ) { _, machine in try FileManager.default.removeItem(at: machine.keyFile)
         },
-        Spoil(
+        InjectedFault(
             "the key file has another key", ["files"],
             remedy: [.edit("correct that, and check it: prodha validate FILE"), .reload]
         ) { _, machine in try machine.write(key: RivalChain.privateKey)
         },
-        Spoil(
+        InjectedFault(
             "the certificate expires in three days", ["certificates"],
             remedy: [.edit("make new ones with prodha certificate"), .reload]
         ) { scene, machine in
             try await scene.renewCertificate(machine, days: 3)
             try await scene.reload(machine) { _ in }
         },
-        Spoil(
+        InjectedFault(
             "the authority expires in three days", ["certificates"],
             remedy: [.edit("make new ones with prodha certificate"), .reload]
         ) { scene, machine in
@@ -217,28 +217,28 @@ struct Spoil: Sendable {
         },
     ]
 
-    private static let files: [Spoil] = [
-        Spoil("a new certificate is not loaded", ["files"], remedy: [.reload]) { scene, machine in
+    private static let files: [InjectedFault] = [
+        InjectedFault("a new certificate is not loaded", ["files"], remedy: [.reload]) { scene, machine in
             try await scene.renewCertificate(machine, days: 500)
         },
-        Spoil("the file is edited and not reloaded", ["files"], remedy: [.reload]) { _, machine in
+        InjectedFault("the file is edited and not reloaded", ["files"], remedy: [.reload]) { _, machine in
             try machine.peer.edit { $0["external_producer_control"] = .bool(true) }
         },
-        Spoil("a timing is reloaded, which needs a restart", ["files"], remedy: [.restart]) { scene, machine in
+        InjectedFault("a timing is reloaded, which needs a restart", ["files"], remedy: [.restart]) { scene, machine in
             try await scene.reload(machine) { $0["snapshot_distance"] = 9000 }
         },
-        Spoil(
+        InjectedFault(
             "the file has an error", ["files"],
             remedy: [.edit("correct that, and check it: prodha validate FILE"), .reload]
         ) { _, machine in
             try "{\"peers\": [".write(to: machine.peer.configurationFile, atomically: true, encoding: .utf8)
         },
-        Spoil(
+        InjectedFault(
             "the file is gone", ["files"], remedy: [.edit("correct that, and check it: prodha validate FILE"), .reload]
         ) { _, machine in
             try FileManager.default.removeItem(at: machine.peer.configurationFile)
         },
-        Spoil(
+        InjectedFault(
             "the file says false", ["file_allows"], .vote,
             remedy: [.edit("write is_active_raft_cluster: true into FILE"), .reload]
         ) { scene, machine in
@@ -246,47 +246,47 @@ struct Spoil: Sendable {
         },
     ]
 
-    private static let operations: [Spoil] = [
-        Spoil(
+    private static let operations: [InjectedFault] = [
+        InjectedFault(
             "maintenance is forgotten", ["maintenance"], .vote, needsFollower: true,
             remedy: [.prodha("maintenance off ID")]
         ) { scene, machine in
             try await scene.act("maintenance", "on", "\(machine.peer.id)")
             scene.later { try await scene.act("maintenance", "off", "\(machine.peer.id)") }
         },
-        Spoil("a pause is forgotten", ["production"], .group, remedy: [.prodha("resume")]) { scene, _ in
+        InjectedFault("a pause is forgotten", ["production"], .group, remedy: [.prodha("resume")]) { scene, _ in
             try await scene.act("pause")
             scene.later { try await scene.act("resume") }
         },
     ]
 
     /// These changes look like faults, but must leave the group ready.
-    static let harmless: [Spoil] = [
-        Spoil("prodha is restarted") { scene, machine in try await scene.restart(machine, again: false) { _ in } },
-        Spoil("a follower's disk is replaced", needsFollower: true) { _, machine in
+    static let harmless: [InjectedFault] = [
+        InjectedFault("prodha is restarted") { scene, machine in try await scene.restart(machine, again: false) { _ in } },
+        InjectedFault("a follower's disk is replaced", needsFollower: true) { _, machine in
             _ = try await machine.peer.terminate()
             try machine.peer.wipe()
             try await machine.peer.startAndServe()
         },
-        Spoil("nodeos is restarted") { _, machine in
+        InjectedFault("nodeos is restarted") { _, machine in
             try await machine.nodeos.terminate()
             try await machine.nodeos.startAndServe()
         },
-        Spoil("a follower's nodeos is resumed by hand", needsFollower: true) { _, machine in
+        InjectedFault("a follower's nodeos is resumed by hand", needsFollower: true) { _, machine in
             try await machine.nodeos.resume()
         },
-        Spoil("leadership is transferred", needsFollower: true) { scene, machine in
+        InjectedFault("leadership is transferred", needsFollower: true) { scene, machine in
             try await scene.act("transfer", "--to", "\(machine.peer.id)")
         },
-        Spoil("the file is written again") { _, machine in try machine.peer.edit { _ in } },
-        Spoil("the certificate is renewed and reloaded") { scene, machine in
+        InjectedFault("the file is written again") { _, machine in try machine.peer.edit { _ in } },
+        InjectedFault("the certificate is renewed and reloaded") { scene, machine in
             try await scene.renewCertificate(machine, days: 500)
             try await scene.reload(machine) { _ in }
         },
-        Spoil("the peers' links take 10 ms") { scene, machine in
+        InjectedFault("the peers' links take 10 ms") { scene, machine in
             scene.network.delay(.milliseconds(10), around: machine.peer)
         },
-        Spoil("one nodeos has a blacklist") { scene, machine in
+        InjectedFault("one nodeos has a blacklist") { scene, machine in
             let call = "/v1/producer/set_whitelist_blacklist"
             try await machine.nodeos.ask(call, ["actor_blacklist": ["nobody"]])
             scene.later { _ = try? await machine.nodeos.post(call, ["actor_blacklist": []]) }

@@ -5,7 +5,7 @@ import Raft
 import Vocabulary
 
 /// Small files beside the database that a peer leaves for its next start.
-struct DataMarks {
+struct MarkerFiles {
     /// Has the id of the group as which a survivor continues this one.
     private static let superseded = "superseded"
     /// The next start moves the database to `formerFolder`, and renames this file to `joins`.

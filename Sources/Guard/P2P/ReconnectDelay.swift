@@ -4,7 +4,7 @@ import Raft
 
 /// Decides when the p2p gate links nodeos again: once it takes blocks from outside, or has accepted connections for a limited
 /// time. A value without clock or I/O.
-package struct LinkWait {
+package struct ReconnectDelay {
     private enum Phase: Equatable {
         case over
         case awaitsPort

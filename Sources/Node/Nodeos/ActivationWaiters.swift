@@ -6,7 +6,7 @@ import ProducerHA
 import Raft
 
 /// Activates a region beside nodeos: waits while the guard searches for the base, and then proposes the change.
-final class GroupBootstrap {
+final class ActivationWaiters {
     private let attachment: NodeosAttachment
     private let regions: RegionService
     private var waiting: [Activation.ID: EventLoopPromise<ChangeAnswer>] = [:]

@@ -10,11 +10,11 @@ import struct Lab.HostCallContract
 
 // Mistakes that leave a nodeos answering and at the head, and show only when it is to produce.
 
-extension Spoil {
+extension InjectedFault {
     static let hidden = failingTheTest + clocks + unforeseen
 
     /// No check reads these settings, so only an attempt to produce finds them.
-    static let failingTheTest: [Spoil] = [
+    static let failingTheTest: [InjectedFault] = [
         failing("producer-name is missing", "producer-name") { _, _ in nil },
         failing("producer-name is misspelt", "producer-name") { _, _ in "eosi" },
         failing("signature-provider is missing", "signature-provider") { _, machine in
@@ -29,7 +29,7 @@ extension Spoil {
         },
         failing("max-irreversible-block-age is 0", "max-irreversible-block-age") { _, _ in "0" },
         failing("keosd-provider-timeout is 0", "keosd-provider-timeout") { _, _ in "0" },
-        Spoil("a key is added without a restart", ofProducing, .group, remedy: [.restartNodeos("restart nodeos")]) {
+        InjectedFault("a key is added without a restart", ofProducing, .group, remedy: [.restartNodeos("restart nodeos")]) {
             scene, victim in
             for machine in scene.chain.machines {
                 let file = try machine.writePrivateFile("new-key", RivalChain.privateKey)
@@ -53,15 +53,15 @@ extension Spoil {
 
     private static func failing(
         _ name: String, _ option: String, value: @escaping @Sendable (Scene, Machine) -> String?
-    ) -> Spoil {
-        Spoil(name, ofProducing, remedy: [.edit(option), .restartNodeos("restart nodeos")]) { scene, machine in
+    ) -> InjectedFault {
+        InjectedFault(name, ofProducing, remedy: [.edit(option), .restartNodeos("restart nodeos")]) { scene, machine in
             try machine.nodeos.set(option, to: value(scene, machine))
             try await scene.restartNodeos(machine)
         }
     }
 
-    private static let clocks: [Spoil] = [-3, 3].map { (seconds: Int) in
-        Spoil("the clock becomes 3 s \(seconds < 0 ? "slow" : "fast") while it leads", ["clock"], .group) {
+    private static let clocks: [InjectedFault] = [-3, 3].map { (seconds: Int) in
+        InjectedFault("the clock becomes 3 s \(seconds < 0 ? "slow" : "fast") while it leads", ["clock"], .group) {
             scene, machine in
             let clock = try FakeClock(machine.peer.directory.appending(path: "clock"))
             try await scene.restartNodeos(machine, environment: clock.environment)
@@ -89,19 +89,19 @@ extension Spoil {
     }
 
     /// Chosen without regard to the checks. No finding is demanded, but the chain must go on.
-    private static let unforeseen: [Spoil] = [
+    private static let unforeseen: [InjectedFault] = [
         setting("p2p-accept-transactions", "false"),
         setting("max-block-cpu-usage-threshold-us", "400000"),
         calling("an account is whitelisted by mistake", "set_whitelist_blacklist", ["actor_whitelist": ["spammer"]]),
         calling("transactions get no time", "update_runtime_options", ["max_transaction_time": 0]),
-        Spoil("nodeos has no file descriptor left") { scene, machine in
+        InjectedFault("nodeos has no file descriptor left") { scene, machine in
             let pid = try #require(machine.nodeos.pid)
 
             scene.restartNodeosLater(machine)
             scene.later { if machine.nodeos.pid == pid { try await limitFiles(of: pid, to: 1024) } }
             try await limitFiles(of: pid, to: 3)
         },
-        Spoil("enable-stale-production is off, and nodeos restarts during a pause") { scene, machine in
+        InjectedFault("enable-stale-production is off, and nodeos restarts during a pause") { scene, machine in
             try await scene.act("pause")
             try machine.nodeos.set("enable-stale-production", to: "false")
             try await scene.restartNodeos(machine)
@@ -117,15 +117,15 @@ extension Spoil {
         try #require(set.ending == .exit(0), "\(set)")
     }
 
-    private static func setting(_ option: String, _ value: String) -> Spoil {
-        Spoil("\(option) is \(value)") { scene, machine in
+    private static func setting(_ option: String, _ value: String) -> InjectedFault {
+        InjectedFault("\(option) is \(value)") { scene, machine in
             try machine.nodeos.set(option, to: value)
             try await scene.restartNodeos(machine)
         }
     }
 
-    private static func calling(_ name: String, _ call: String, _ body: JSON) -> Spoil {
-        Spoil(name) { scene, machine in
+    private static func calling(_ name: String, _ call: String, _ body: JSON) -> InjectedFault {
+        InjectedFault(name) { scene, machine in
             scene.restartNodeosLater(machine)
             try await machine.nodeos.ask("/v1/producer/\(call)", body)
         }

@@ -3,7 +3,7 @@
 import NIOCore
 
 /// Starts and stops a server that runs on another event loop than its owner. See `RemoteHandler`.
-public struct RemoteServer: Sendable {
+public struct ServerHandle: Sendable {
     private let server: EventLoopFuture<NIOLoopBound<HTTPServer>>
     private let ownerLoop: any EventLoop
 

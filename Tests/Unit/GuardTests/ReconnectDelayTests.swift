@@ -4,9 +4,9 @@ import Guard
 import Raft
 import Testing
 
-@Suite struct LinkWaitTests {
+@Suite struct ReconnectDelayTests {
     @Test func aNodeosThatDiesWhileItStartsGetsTheWholeWaitAgain() {
-        var wait = LinkWait()
+        var wait = ReconnectDelay()
         func isOver(at seconds: Int) -> Bool {
             wait.portIsOpen(isNodeosReady: false, limit: .seconds(5), at: Instant(nanoseconds: 0) + .seconds(seconds))
             return wait.isOver
