@@ -45,7 +45,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }}: no peer of region {{ $labels.region }} may produce"
-          action: "prodha status says why; see Documentation/incidents.md"
+          action: "prodha status says why; see Documentation/guides/incidents.md"
       # A target that does not answer has no series at all, so what was known last is asked.
       - alert: ProdhaActiveRegionSilent
         expr: max by (job, region) (prodha:last_region_active) == 1
@@ -55,7 +55,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }}: no peer of region {{ $labels.region }}, which was active, answers, and no other region is active"
-          action: "prodha status from a machine of another region; if the region is lost, see 'The active region is lost' in Documentation/regions.md"
+          action: "prodha status from a machine of another region; if the region is lost, see 'The active region is lost' in Documentation/guides/disaster-recovery.md"
       - alert: ProdhaQuorumLost
         expr: count by (job, region) (prodha:region_active) <= (max by (job, region) (prodha:links_configured) + 1) / 2
               and on (job, region) max by (job, region) (prodha:region_active) == 1
@@ -141,7 +141,7 @@ groups:
           summary: "{{ $labels.job }}: region {{ $labels.region }} changes its leader again and again"
           action: "slow disks, slow links or a starved machine: prodha history, prodha_store_write_seconds_max"
 
-  # One rule for each check that the peers make; see Documentation/checks.md. They are generated from the table of checks.
+  # One rule for each check that the peers make; see Documentation/reference/checks.md. They are generated from the table of checks.
   - name: prodha-checks
     rules:
 # begin of the checks

@@ -1,6 +1,6 @@
 # Beside nodeos: prodha signs for it and stands between it and the network. This is the file of peer 1; nodeos.p2p.peers
 # is another on each peer, the rest is the same.
-# Edit: region, addresses, public_key, nodeos.p2p.peers. Documentation/nodeos.md has nodeos's own configuration, and in
+# Edit: region, addresses, public_key, nodeos.p2p.peers. Documentation/reference/nodeos.md has nodeos's own configuration, and in
 # which order to change a chain that runs.
 region: east
 self: 1

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 /// Every request that a peer serves. The operators' changes are in `OperatorCalls.swift`, beside their bodies. The table
-/// in Documentation/reference.md is generated from `all`.
+/// in Documentation/reference/api.md is generated from `all`.
 public enum Endpoints {
     /// Limit for a packed block.
     public static let maxBlockBytes = 8 << 20

@@ -13,7 +13,7 @@ public struct NodeosVersion: Hashable, Comparable, Sendable {
         case development, release
     }
 
-    /// The newest version of each major number that prodha was run with, as in the table of Documentation/nodeos.md.
+    /// The newest version of each major number that prodha was run with, as in the table of Documentation/reference/nodeos.md.
     /// Forks continue an old number, so a later major version says nothing about them.
     private static let tried = [
         NodeosVersion(family: .leap, major: 4, minor: 1, patch: 0, stage: .release),

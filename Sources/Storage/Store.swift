@@ -34,7 +34,7 @@ public struct EntryOutline: Sendable {
 /// The durable data of one peer. Used from one thread at a time.
 public final class Store {
     /// The sizes of the write-ahead log, in pages, at which a checkpoint is made: when idle, and at the latest before a
-    /// write. These checkpoints take about 5 and 25 ms (Documentation/architecture.md).
+    /// write. These checkpoints take about 5 and 25 ms (Documentation/internals/architecture.md).
     private static let idleCheckpoint = 250
     private static let urgentCheckpoint = 1_000
     /// Each write deletes at most this many more entries and bytes than it adds, so that compaction is incremental.

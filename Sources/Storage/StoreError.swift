@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 // What a peer keeps on disk: one SQLite database with the log, the hard state and the last snapshot. One thread owns
-// it, and each batch of writes takes one sync. Documentation/architecture.md shows why it is SQLite, and
-// Documentation/design-lease.md has the rules for syncs.
+// it, and each batch of writes takes one sync. Documentation/internals/architecture.md shows why it is SQLite, and
+// Documentation/internals/lease.md has the rules for syncs.
 
 import POSIX
 

@@ -15,7 +15,7 @@ struct Scrape {
 }
 
 extension Scrape {
-    /// Every metric that a peer serves. The list in Documentation/reference.md is generated from it. As is usual for
+    /// Every metric that a peer serves. The list in Documentation/reference/api.md is generated from it. As is usual for
     /// Prometheus, a name that ends with `_total` makes a counter.
     static var metrics: [Metric<Scrape>] {
         let role: [Metric<PeerSnapshot>] = [

@@ -3,7 +3,7 @@
 import API
 import Checks
 
-/// Names the situations in which the guarantees of Documentation/concepts.md do not hold.
+/// Names the situations in which the guarantees of Documentation/reference/concepts.md do not hold.
 extension RegionView {
     /// Emptied peers that are a quorum of such a file begin a second group.
     var outdatedFileNotices: [String] {

@@ -6,7 +6,7 @@ import Foundation
 package enum Repository {
     package static let root = URL(filePath: #filePath).appending(path: "../../../..").standardized
 
-    /// - Parameter path: from the root, such as `Documentation/reference.md`.
+    /// - Parameter path: from the root, such as `Documentation/reference/api.md`.
     package static func file(_ path: String) -> URL { root.appending(path: path) }
 
     /// Blocks and transactions that were recorded from a real nodeos.

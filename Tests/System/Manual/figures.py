@@ -10,7 +10,7 @@ TABLE = re.compile(r'(?:^\|.*\n)+', re.M)
 def cell(row, column):
     """The one cell of performance.md with these titles."""
     found = []
-    for table in TABLE.findall((PROJECT / 'Documentation/performance.md').read_text()):
+    for table in TABLE.findall((PROJECT / 'Documentation/reference/performance.md').read_text()):
         titles, _, *rows = ([text.strip(' *`') for text in line.split('|')[1:-1]] for line in table.splitlines())
         found += [cells[titles.index(column)] for cells in rows if cells[0] == row and column in titles]
     if len(found) != 1:

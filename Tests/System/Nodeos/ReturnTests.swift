@@ -135,7 +135,7 @@ extension Guarded {
                     try await always("it gets no lost block") { try await client.id(at: base + 1) != lost[base + 1] }
                 }
 
-                // Rebuild the nodes one after another, as Documentation/regions.md describes.
+                // Rebuild the nodes one after another, as Documentation/reference/regions.md describes.
                 let new = try await chain.machines(of: "west")[0].nodeos.snapshot()
                 var first = base
                 for (machine, start) in zip(east, [Nodeos.Start.usual, .from(snapshot: new), .from(snapshot: old)]) {

@@ -6,9 +6,9 @@ import Repository
 import Testing
 import Vocabulary
 
-/// Tables of Documentation/reference.md that list what the code declares. `PRODHA_UPDATE_SNAPSHOTS=1` writes them anew.
+/// Tables of Documentation/reference/api.md that list what the code declares. `PRODHA_UPDATE_SNAPSHOTS=1` writes them anew.
 @Suite(.serialized) struct ReferenceTests {
-    private static let page = Repository.file("Documentation/reference.md")
+    private static let page = Repository.file("Documentation/reference/api.md")
 
     private static let tables: [(name: String, head: String, rows: [[String]])] = [
         (

@@ -52,6 +52,6 @@ import Testing
         }
         try expect(
             "| check | severity | passes if | remedy | alert |\n|---|---|---|---|---|\n" + rows.joined(),
-            in: "Documentation/checks.md", after: "<!-- \(scope) checks -->\n", before: "<!-- end -->")
+            in: "Documentation/reference/checks.md", after: "<!-- \(scope) checks -->\n", before: "<!-- end -->")
     }
 }

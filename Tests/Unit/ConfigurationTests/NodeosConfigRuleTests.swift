@@ -17,7 +17,7 @@ import Vocabulary
 
     @Test func theExampleOfTheDocumentationIsGood() throws {
         let root = Repository.root
-        let page = try String(contentsOf: root.appending(path: "Documentation/nodeos.md"), encoding: .utf8)
+        let page = try String(contentsOf: root.appending(path: "Documentation/reference/nodeos.md"), encoding: .utf8)
         let start = try #require(page.range(of: "```ini\n"))
         let end = try #require(page[start.upperBound...].range(of: "```"))
         let example = page[start.upperBound..<end.lowerBound].replacing("EOS6MRy...", with: Samples.publicKey)

@@ -14,7 +14,7 @@ import Testing
     }
 
     @Test func theReferenceListsExactlyTheDeclaredEndpoints() throws {
-        let page = Repository.file("Documentation/reference.md")
+        let page = Repository.file("Documentation/reference/api.md")
         let text = try String(contentsOf: page, encoding: .utf8)
         let documented = try #require(text.firstMatch(of: /(?s)<!-- endpoints -->\n(.*?)<!-- end -->/)).1
         let rows = Endpoints.all.map { endpoint in

@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct MetricTests {
     @Test func theReferenceListsExactlyTheMetricsOfTheTable() throws {
-        let page = Repository.file("Documentation/reference.md")
+        let page = Repository.file("Documentation/reference/api.md")
         let text = try String(contentsOf: page, encoding: .utf8)
         let documented = try #require(text.firstMatch(of: /(?s)<!-- metrics -->\n(.*?)<!-- end -->/)).1
         let subjects = ["region", "raft", "store", "http", "nodeos", "p2p", "transaction", "queue"]

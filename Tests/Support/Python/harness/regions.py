@@ -280,6 +280,6 @@ class Regions:
             (status := lost.status()).get('active') is False and status['up'] == len(lost.peers), status), PATIENCE, every=1)
 
     def restore(self, peer: Peer, snapshot: Path) -> None:
-        """As "Restore by hand" in Documentation/restore.md says."""
+        """As "Restore by hand" in Documentation/guides/restore.md says."""
         peer.nodeos.restart_from(snapshot)
         self.wait_for_nodeos()
