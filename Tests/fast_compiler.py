@@ -31,7 +31,7 @@ def whole_modules(swift: str) -> dict[str, str]:
     """For the first debug build. One process compiles a whole module, so that its imports and declarations are read only once.
     Later builds go file by file, and so compile a module once more at its first change."""
     is_first = not (ROOT / ".build/debug/Modules").exists()
-    if os.environ.get("PRODHA_PLAIN_BUILDS") == "1" or not is_first or (os.cpu_count() or 1) > FEW_CORES:
+    if os.environ.get("PRODHA_FAST_BUILDS") != "1" or not is_first or (os.cpu_count() or 1) > FEW_CORES:
         return {}
     # With -num-threads each file still gets its own object, as SwiftPM expects.
     flags = "-whole-module-optimization -disable-batch-mode -num-threads 1 -no-emit-module-separately-wmo"
@@ -43,9 +43,9 @@ def precompiled_headers(swift: str) -> dict[str, str]:
     """For a debug build. Two packages contain BoringSSL, and each of their 500 C++ files would parse the standard library again.
     C and C++ also get neither an index nor debug information, which take another seventh of their time.
 
-    Empty with PRODHA_PLAIN_BUILDS=1, with another C compiler than Swift's, and in a folder whose name would need quotes."""
+    Empty without PRODHA_FAST_BUILDS=1, with another C compiler than Swift's, and in a folder whose name would need quotes."""
     has_other_compiler = "CC" in os.environ or "CXX" in os.environ
-    if os.environ.get("PRODHA_PLAIN_BUILDS") == "1" or has_other_compiler or not re.fullmatch(r"[\w./-]+", str(ROOT)):
+    if os.environ.get("PRODHA_FAST_BUILDS") != "1" or has_other_compiler or not re.fullmatch(r"[\w./-]+", str(ROOT)):
         return {}
     target, clang = target_info(swift), tool(swift, "clang")
     compiled, options = ROOT / ".build/standard_library.pch", ROOT / ".build/standard_library.cfg"

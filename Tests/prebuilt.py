@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """Runs a build that takes the packages ours depends on as the build of the tests has left them, and compiles our own layers alone:
-the simulator, the planted bugs, the fuzz targets. Package.swift and Fuzz/Package.swift read PRODHA_PREBUILT.
+the simulator, the mutation tests, the fuzz targets. Package.swift and Fuzz/Package.swift read PRODHA_PREBUILT.
 
-This only saves time, and relies on where SwiftPM keeps its object files. With PRODHA_PLAIN_BUILDS=1, or if those files are not
+This only saves time, and relies on where SwiftPM keeps its object files. Without PRODHA_FAST_BUILDS=1, or if those files are not
 found, the build is an ordinary one.
 
 usage: prebuilt.py SWIFT build ARGUMENT...
@@ -23,7 +23,7 @@ BUILD = ROOT / ".build"
 
 def environment(swift):
     """The environment of such a build. Where the tests have never been built, that is done first."""
-    if os.environ.get("PRODHA_PLAIN_BUILDS") == "1":
+    if os.environ.get("PRODHA_FAST_BUILDS") != "1":
         return os.environ
     debug = BUILD / "debug"
     if not (debug / "soak").exists():

@@ -28,7 +28,7 @@ ROOT = os.path.abspath(os.path.join(__file__, "../../../.."))
 sys.path.insert(0, os.path.join(ROOT, "Tests"))
 from outcomes import Outcome  # noqa: E402
 
-PLACE = os.path.join(ROOT, ".build-planted")
+PLACE = os.path.join(ROOT, ".build-mutated")
 PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
 # Tests that take longer run only if the quick ones do not find a bug, one at a time and the slowest last.
 QUICK_SECONDS = 0.2
@@ -53,8 +53,8 @@ STARTED = re.compile(r"Test (?!case |run )(.+) started[.]$", re.M)
 MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
 SWITCH = """import Glibc
 
-/// The number of the planted bug that is on.
-let plantedBug = getenv("PRODHA_BUG").flatMap { Int(String(cString: $0)) } ?? 0
+/// The number of the mutation that is on.
+let activeMutation = getenv("PRODHA_BUG").flatMap { Int(String(cString: $0)) } ?? 0
 """
 
 
@@ -78,15 +78,15 @@ class Bug:
 
     def value(self):
         """Both ways, as a value."""
-        return f"(plantedBug == {self.number} ? ({self.wrong}) : ({self.right}))"
+        return f"(activeMutation == {self.number} ? ({self.wrong}) : ({self.right}))"
 
-    def planted(self):
+    def mutated(self):
         """The line with both ways in it."""
         before, after = self.line.split("<<<", 1)[0], self.line.rsplit(">>>", 1)[1]
         is_statement = (before.strip() == "" or before.rstrip().endswith("{")) and after.strip() in ("", "}")
         looks_like_value = re.search(r" == | != | >= | < |^leaseLength", self.right)
         if is_statement and not looks_like_value:
-            return f"{before}if plantedBug == {self.number} {{ {self.wrong} }} else {{ {self.right} }}{after}"
+            return f"{before}if activeMutation == {self.number} {{ {self.wrong} }} else {{ {self.right} }}{after}"
         return f"{before}{self.value()}{after}"
 
 
@@ -107,7 +107,7 @@ def read_bugs(*names):
     return bugs
 
 
-def planted_files(bugs):
+def mutated_files(bugs):
     """The changed files, by path, and for each bug whose line is not there what is wrong."""
     texts, places, stale = {}, {}, {}
     for bug in bugs:
@@ -130,19 +130,19 @@ def planted_files(bugs):
             stale[bug.name] = f"{bug.file} has its line {lines.count(bug.original)} times, not once:\n{bug.original}"
         else:
             at = places[bug.file, bug.original] = lines.index(bug.original)
-            lines[at] = bug.planted()
+            lines[at] = bug.mutated()
     return {name: "\n".join(lines) for name, lines in texts.items()}, stale
 
 
 def plant(bugs, tree):
     """Makes the copy: the layers that change, and links to the others. What is there and right stays untouched, so that it
     need not be compiled again."""
-    changed, stale = planted_files(bugs)
+    changed, stale = mutated_files(bugs)
     if stale:
         sys.exit("\n".join(f"{name}: {what}" for name, what in stale.items()))
     layers = {name.split("/")[1] for name in changed}
     for layer in layers:
-        changed[f"Sources/{layer}/PlantedBug.swift"] = SWITCH
+        changed[f"Sources/{layer}/ActiveMutation.swift"] = SWITCH
     with open(os.path.join(ROOT, "Package.swift")) as file:
         wanted = {"Tests": None, "Fuzz": None, "Documentation": None, "Man": None, "Config": None,
                   "Package.swift": file.read()}
@@ -186,7 +186,7 @@ def build(swift, tree, arguments, environment={}):
                           env=dict(os.environ, **environment))
     if done.returncode != 0:
         errors = [line for line in done.stdout.split("\n") if "error: " in line]
-        sys.exit("\n".join((errors or [done.stdout]) + ["the planted copy does not build"]))
+        sys.exit("\n".join((errors or [done.stdout]) + ["the mutated copy does not build"]))
 
 
 def run(program, number, arguments, until=None, **more):
@@ -263,7 +263,7 @@ def simulate(bugs, tree, options):
     for arguments in seeds, *(seeds + kind for kind in KINDS.values()), ["moments"]:
         code, output = run(soak, 0, arguments)
         if code != 0:
-            sys.exit(f"{output}\nthe planted copy fails with no bug switched on, with {ending(code)}")
+            sys.exit(f"{output}\nthe mutated copy fails with no bug switched on, with {ending(code)}")
     missed = []
     for bug, scenarios, seed, broken in each(bugs, lambda bug: hunt(soak, bug, options.seeds)):
         by_seed = f"seed {seed}: {broken}" if seed else "no seed"
@@ -287,7 +287,7 @@ def test(bugs, tree, options):
     report = pathlib.Path(PLACE, "without-bugs.xml")
     code, output = tests(0, "^(" + "|".join(targets) + ")[.]", more=["--xunit-output", str(report)])
     if code != 0:
-        sys.exit(f"{output}\nthe planted copy fails with no bug switched on, with {ending(code)}")
+        sys.exit(f"{output}\nthe mutated copy fails with no bug switched on, with {ending(code)}")
     seconds = Outcome.read(report, output).seconds
 
     @functools.cache
@@ -341,7 +341,7 @@ def run_beside_nodeos(bugs, tree, options):
     for name in sorted({bug.test for bug in bugs}):
         code, output = test_with(0, name)
         if code != 0 or not re.search(r"Test \w+\(\) passed", output):
-            sys.exit(output + "\nthe planted copy does not pass with no bug switched on")
+            sys.exit(output + "\nthe mutated copy does not pass with no bug switched on")
     missed = []
     for bug in bugs:
         issues = re.findall(r"recorded an issue at \S+ (.*)", test_with(bug.number, bug.test)[1])
@@ -364,7 +364,7 @@ def main():
     parser.add_argument("names", nargs="*", help="only these")
     options = parser.parse_args()
     if options.check:
-        stale = {name: what for file in LISTS for name, what in planted_files(read_bugs(file))[1].items()}
+        stale = {name: what for file in LISTS for name, what in mutated_files(read_bugs(file))[1].items()}
         for name, what in stale.items():
             print(f"Tests/Simulation/Bugs: {name}: {what}")
         sys.exit(1 if stale else 0)
