@@ -108,7 +108,9 @@ public struct GroupState: Hashable, Sendable {
     }
 
     /// The block stays provisional until an entry says what has become of it.
-    private mutating func change(by entry: Entry, decoded block: BlockRef?, beside origin: ProvisionalBlock.Origin) -> Applied {
+    private mutating func change(by entry: Entry, decoded block: BlockRef?, beside origin: ProvisionalBlock.Origin)
+        -> Applied
+    {
         let proved = head
         settle()
         let applied = change(by: entry, decoded: block)

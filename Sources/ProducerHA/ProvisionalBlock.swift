@@ -61,7 +61,9 @@ extension GroupState {
 
     /// Makes `proved` the head again, and the last block provisional if it is another one.
     mutating func unsettle(to proved: Head?, as origin: ProvisionalBlock.Origin) {
-        if let last = lastBlock, last != proved { (head, doubt) = (proved, ProvisionalBlock(block: last, origin: origin)) }
+        if let last = lastBlock, last != proved {
+            (head, doubt) = (proved, ProvisionalBlock(block: last, origin: origin))
+        }
     }
 }
 

@@ -101,7 +101,8 @@ package struct AppliedBlocks {
             return isLost ? [breakOff(.forget)] : []
         }
         if awaitsFinality {
-            let isKept = !change.isBlind || facts.keepsFinalBlocksAtBase(facts.lastKnown?.blockNumber ?? .max, header.id)
+            let isKept =
+                !change.isBlind || facts.keepsFinalBlocksAtBase(facts.lastKnown?.blockNumber ?? .max, header.id)
             return isKept && !isLost ? [] : [breakOff(.forget)]
         }
         let last = isLost ? nil : lastUnparsed ?? facts.lastKnown

@@ -49,7 +49,8 @@ struct FileKey<Object: FileObject>: Sendable {
         let demand = required != nil ? "required" : requiredWith.map { "required with \($0)" }
         let summary = demand ?? defaultText.map { "default: \($0)" } ?? "default \(initial)"
         known = KnownKey(
-            name: name, isTaurus: traits.contains(.taurus), summary: "\(kind.name), \(summary)", help: help,
+            name: name, isTaurus: traits.contains(.taurus),
+            summary: "\(kind.name), \(summary)\(traits.contains(.reloaded) ? ", reloaded" : "")", help: help,
             isList: kind.isList, members: kind.members)
         read = { given, object, value in
             if let from { value[keyPath: path] = from(value) }

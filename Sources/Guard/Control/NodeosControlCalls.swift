@@ -36,7 +36,9 @@ extension NodeosControl {
             confirmCall = (call(.info), question, now)
         }
         if infoCall == nil, isDue(infoDue, now) { infoCall = (call(.info), now) }
-        if let infoCall, now < infoCall.sentAt + StallDetector.shortest { wake(at: infoCall.sentAt + StallDetector.shortest) }
+        if let infoCall, now < infoCall.sentAt + StallDetector.shortest {
+            wake(at: infoCall.sentAt + StallDetector.shortest)
+        }
     }
 
     // MARK: - Ordered calls

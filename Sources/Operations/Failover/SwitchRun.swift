@@ -256,7 +256,8 @@ final class SwitchRun {
     private func denied(_ why: String) -> FailoverOutcome {
         var outcome = FailoverOutcome.tokenRefused(why)
         if job.isSeen {
-            outcome.message += "; the switch is open as before: continue with it, or undo it, with a token that they take"
+            outcome.message +=
+                "; the switch is open as before: continue with it, or undo it, with a token that they take"
         }
         return outcome
     }

@@ -96,7 +96,7 @@ public struct GroupFile {
         text.takeSharedKeys(from: archived)
         let old = try load(data)
         func hosts(_ file: Configuration) -> Set<String> {
-            Set(file.peers.map(\.address.host) + file.otherRegions.flatMap(\.peers).map(\.api.host))
+            Set(file.peers.map(\.address.host) + file.regions.flatMap(\.peers).map(\.api.host))
         }
         let (hostsBefore, hostsAfter) = (hosts(old), hosts(try load(Array(text.text.utf8))))
         text.takeGates(

@@ -108,7 +108,8 @@ public struct MachineKeys {
         func refusal(_ error: CommandError) -> CommandError {
             if [OutcomeKind.denied, .unreachable].map(\.exitCode).contains(error.exitCode) { return error }
             return .refused(
-                "nodeos must restart, and blocks or votes could be lost: \(error). To continue all the same, give --force")
+                "nodeos must restart, and blocks or votes could be lost: \(error). To continue all the same, give --force"
+            )
         }
         if !options.isForced {
             // The machine before this one is tested in a later turn, which can be minutes away.

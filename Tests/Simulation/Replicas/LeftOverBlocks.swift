@@ -107,7 +107,7 @@ extension Entry {
     /// A confirmation, an activation or a rebase.
     fileprivate var isOperatorsChoice: Bool {
         switch kind {
-        case .region: turn?.discardsOrphans == true
+        case .region: branchChange?.discardsOrphans == true
         case .operation: if case .confirm = Record(encoded: payload) { true } else { false }
         default: false
         }

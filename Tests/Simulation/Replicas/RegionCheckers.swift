@@ -138,7 +138,8 @@ final class RegionCheckers {
         isOvertaken[region] = true
         let (name, model) = (RegionsPlan.names[region], worlds[region].checkers.region)
         check(
-            !isPlanned, "nothing is lost", "\(name) says that \(report) continued without it, and nobody forced anything")
+            !isPlanned, "nothing is lost",
+            "\(name) says that \(report) continued without it, and nobody forced anything")
         check(
             report.name == RegionsPlan.names[1 - region] && report.activatedEpoch > model.activatedEpoch
                 && activatedAt[1 - region].contains(report.activatedEpoch) && activity[region] != .active,
@@ -149,7 +150,8 @@ final class RegionCheckers {
         else { return }
         check(
             !isBelow(own, other), "nothing is lost",
-            "\(name) says that \(report) continued without its block \(own), and the other one's head \(other) is on it")
+            "\(name) says that \(report) continued without its block \(own), and the other one's head \(other) is on it"
+        )
     }
 
     /// A confirmation applies only to the epoch that its operator saw.

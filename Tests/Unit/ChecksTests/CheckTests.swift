@@ -96,7 +96,9 @@ import Testing
         ),
         (
             "p2p_fork", "api:9876 are on different forks",
-            Group { ($0.peers[0].nodeos!.p2p!.peers, $0.chain.forkedNodes) = ([.init(address: "api:9876")], ["api:9876"]) }
+            Group {
+                ($0.peers[0].nodeos!.p2p!.peers, $0.chain.forkedNodes) = ([.init(address: "api:9876")], ["api:9876"])
+            }
         ),
         ("p2p_gate", "seed:9876", Group { $0.chain.linksPastGate = ["seed:9876"] }),
         ("signer", "locked", Group { $0.chain.signerTest = .init(problem: "locked") }),
@@ -227,7 +229,8 @@ import Testing
         // These need a file or two regions, and have tests of their own.
         #expect(
             Set(Check.all.map(\.name)).subtracting(Self.faulty.map(\.check)) == [
-                "local_peer", "regions_answer", "region_switch", "timings", "abandoned_block", "region_loss", "replication_lag",
+                "local_peer", "regions_answer", "region_switch", "timings", "abandoned_block", "region_loss",
+                "replication_lag",
             ])
     }
 

@@ -70,7 +70,9 @@ private struct TwoRegions {
         (
             "finality stops",
             TwoRegions {
-                $0.west.everywhere { $0.evidence?.chain?.finalizerPolicy = TwoRegions.policy(threshold: 4, thirdPlace: 0) }
+                $0.west.everywhere {
+                    $0.evidence?.chain?.finalizerPolicy = TwoRegions.policy(threshold: 4, thirdPlace: 0)
+                }
             }
         ),
         ("peer 3 of west would not", TwoRegions { $0.west.peers[2].transactions = nil }),

@@ -36,7 +36,9 @@ import Testing
         }
         #expect(outcomes(.init(.keosd, at: "10.0.0.3:8900")) == ["survives", "survives", "stops"])
         #expect(
-            outcomes(.init(.broker, at: "10.0.0.1:5672")) == ["blocks continue, the queue stops", "survives", "survives"])
+            outcomes(.init(.broker, at: "10.0.0.1:5672")) == [
+                "blocks continue, the queue stops", "survives", "survives",
+            ])
         #expect(outcomes(.init(.keosd, at: "10.0.0.9:8900")) == ["survives", "survives", "survives"])
         #expect(outcomes(.init(.keosd, at: "wallet.example:8900")) == ["unknown", "unknown", "unknown"])
         let cluster: [StatusDocument.Service] = [1, 2].map { .init(.broker, at: "10.0.0.\($0):5672") }
@@ -82,7 +84,8 @@ import Testing
             ])
     }
 
-    @Test(arguments: [(2, "survives"), (3, "blocks continue, finality stops"), (nil, "unknown")] as [(UInt64?, String)])
+    @Test(
+        arguments: [(2, "survives"), (3, "blocks continue, finality stops"), (nil, "unknown")] as [(UInt64?, String)])
     func aSoleProducersOtherKeysMustReachTheThreshold(_ threshold: UInt64?, _ outcome: String) {
         #expect(losses(soleProducer(threshold: threshold)) == [outcome, outcome, outcome])
     }

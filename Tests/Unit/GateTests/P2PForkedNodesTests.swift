@@ -10,7 +10,8 @@ import Testing
         var (nodes, start) = (P2PForkedNodes(), Instant(nanoseconds: 0))
         for host in 0..<1000 { nodes.insert("10.0.\(host)", isListed: false, at: start) }
         nodes.insert("api:9876", isListed: true, at: start)
-        #expect(nodes.names(at: start, besides: []).count == 9 && nodes.names(at: start, besides: []).last == "api:9876")
+        #expect(
+            nodes.names(at: start, besides: []).count == 9 && nodes.names(at: start, besides: []).last == "api:9876")
         #expect(!nodes.names(at: start, besides: ["api:9876"]).contains("api:9876"))
         start = start + P2PForkedNodes.memory
         #expect(nodes.names(at: start, besides: []).isEmpty)

@@ -36,7 +36,9 @@ import Testing
         #expect(
             SigningWait.usualLimit < SigningWait.usualCommitLimit
                 && SigningWait.usualCommitLimit < NodeosRequest.usualTimeout)
-        #expect(StallDetector.shortest < NodeosRequest.usualTimeout && NodeosRequest.usualTimeout < NodeosTiming.unhealthyTime)
+        #expect(
+            StallDetector.shortest < NodeosRequest.usualTimeout
+                && NodeosRequest.usualTimeout < NodeosTiming.unhealthyTime)
         #expect(NodeosTiming.stuckTime < NodeosTiming.unhealthyTime)
     }
 

@@ -87,7 +87,8 @@ import Testing
         let place = "without a block, between block 101 and block 102"
         #expect(
             items.map(\.text) == [
-                "3 time slots \(place): lost; 2 time slots \(place): slow", "4 time slots without a block: it continues",
+                "3 time slots \(place): lost; 2 time slots \(place): slow",
+                "4 time slots without a block: it continues",
             ])
     }
 

@@ -63,7 +63,8 @@ import Vocabulary
         for height in UInt32(21)..<number { #expect(blocks.index(ofHeight: height) == nil, "height \(height)") }
         #expect(blocks.index(ofHeight: number) == LogIndex(number) && blocks.index(ofHeight: 20) == 20)
         // Nothing is lost when it is activated the next time.
-        blocks.follow(RegionChange(expects: 10, epoch: 11, activity: .active, isPaused: false, renews: true).branchChange)
+        blocks.follow(
+            RegionChange(expects: 10, epoch: 11, activity: .active, isPaused: false, renews: true).branchChange)
         #expect(blocks.index(ofHeight: number) == LogIndex(number))
     }
 

@@ -12,7 +12,7 @@ import Testing
     /// Counts every value that can be reached, so a list that is added later is covered too.
     private func footprint(_ value: Any) -> Int {
         if let bytes = value as? [UInt8] { return 1 + bytes.count / 8 }
-        // A Deque's own mirror is not linked into the build with planted bugs, and its raw storage cannot be reflected.
+        // A Deque's own mirror is not linked into the build with mutations, and its raw storage cannot be reflected.
         if let items = value as? any Sequence { return footprint(ofElements: items) }
         return Mirror(reflecting: value).children.reduce(1) { $0 + footprint($1.value) }
     }

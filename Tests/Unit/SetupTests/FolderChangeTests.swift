@@ -117,7 +117,8 @@ import Testing
     }
 
     private func queue(_ brokers: String...) throws -> QueuePlan {
-        try QueuePlan(brokers: brokers, name: "trx", password: InputFile(name: "password", text: "s3cret\r\n"), authority: nil)
+        try QueuePlan(
+            brokers: brokers, name: "trx", password: InputFile(name: "password", text: "s3cret\r\n"), authority: nil)
     }
 
     @Test func aNewRegionGetsTheQueueAndTheOutsideNodesAndBothRegionsDialEachOther() throws {
@@ -138,7 +139,8 @@ import Testing
             #expect(try archive(folder, "west-3").text(of: "broker.password") == nil)
 
             _ = try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch)
-            let east = ConfigurationLoader.load(file: "\(scratch)/group.yaml", environment: [:], purpose: .tool).configuration
+            let east = ConfigurationLoader.load(file: "\(scratch)/group.yaml", environment: [:], purpose: .tool)
+                .configuration
             #expect(east?.nodeos.p2p?.peers.contains { $0.address.host == "10.1.0.1" } == true && east?.amqp != nil)
             #expect(FileManager.default.fileExists(atPath: "\(scratch)/broker.password"))
         }

@@ -5,10 +5,14 @@ import Testing
 import Transactions
 
 @Suite struct TransactionRouteTests {
-    private static let (before, arrival, after) = (Instant(nanoseconds: 1), Instant(nanoseconds: 2), Instant(nanoseconds: 3))
+    private static let (before, arrival, after) = (
+        Instant(nanoseconds: 1), Instant(nanoseconds: 2), Instant(nanoseconds: 3)
+    )
 
     /// In a standby that was last activated at epoch 5.
-    private func route(_ neighbours: TransactionRoute.Neighbour..., isSwitching: Bool = false, hops: Int = 0) -> TransactionRoute {
+    private func route(_ neighbours: TransactionRoute.Neighbour..., isSwitching: Bool = false, hops: Int = 0)
+        -> TransactionRoute
+    {
         var facts = TransactionRoute.Facts()
         (facts.isServing, facts.activation, facts.isSwitching, facts.neighbours) = (false, 5, isSwitching, neighbours)
         return TransactionRoute(facts, arrival: Self.arrival, hops: hops)
@@ -17,7 +21,10 @@ import Transactions
     private func isRefused(_ route: TransactionRoute) -> Bool { if case .nowhere = route { true } else { false } }
 
     @Test func aStandbyPassesATransactionToTheRegionThatWasActivatedLast() {
-        let (west, north) = (TransactionRoute.Neighbour("west", activation: 7, at: Self.before), TransactionRoute.Neighbour("north", activation: 9, at: Self.before))
+        let (west, north) = (
+            TransactionRoute.Neighbour("west", activation: 7, at: Self.before),
+            TransactionRoute.Neighbour("north", activation: 9, at: Self.before)
+        )
         #expect(route(west, north) == .region("north"))
         #expect(isRefused(route(west, hops: TransactionRoute.mostHops)))
     }
