@@ -83,7 +83,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }}: region {{ $labels.region }} is active, and another one is too"
-          action: "it gives way by itself if the other became active later; else neither produces: prodha failover --region NAME --accept-loss says which one continues"
+          action: "it becomes standby by itself if the other became active later; else neither produces: prodha failover --region NAME --accept-loss says which one continues"
       - alert: ProdhaSwitchOpen
         expr: max by (job, region) (prodha_region_switch_open) == 1
         for: 5m

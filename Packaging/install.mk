@@ -19,9 +19,13 @@ UNITS := $(wildcard Config/*.service Config/*.timer)
 WEBHOOK := Packaging/notify-webhook
 SYSTEM := $(UNITS) Config/prodha.sysusers Config/prodha.tmpfiles
 
-PAGES := README.md $(wildcard Documentation/*.md)
+# The pages directly in Documentation only lead from former paths to these.
+PAGES := README.md $(wildcard Documentation/*/*.md)
+INDEX := index.md
 # The pages are installed side by side, with Config as examples. A link to anything else in the sources becomes plain text.
-RELINK := -e 's,\]\((Documentation/|\.\./(README\.md)),](\2,g' -e 's,\]\((\.\./)?Config/,](examples/,g' \
+RELINK := -e 's,\]\(Documentation/README\.md,]($(INDEX),g' -e 's,\]\((\.\./\.\./)?Config/,](examples/,g' \
+    -e 's,\]\((Documentation/|\.\./)?(guides|reference|internals)/,](,g' \
+    -e 's,\]\((Documentation/|\.\./)([a-z]*\.svg),](\2,g' -e 's,\]\(\.\./\.\./README\.md,](README.md,g' \
     -e 's,\[([^]]*)\]\((\.\./[^)]*|LICENSE|examples/prodha[@.][^)]*)\),\1,g'
 
 # Pairs of a file and its place.
@@ -32,6 +36,7 @@ INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha $(WEBHOOK):$(PREFIX)/share/prodha/$(
     $(foreach file,$(wildcard Completions/*.fish),$(file):$(FISHDIR)/$(notdir $(file))) \
     $(foreach file,$(filter-out $(SYSTEM),$(wildcard Config/*)),$(file):$(DOCDIR)/examples/$(notdir $(file))) \
     $(foreach file,$(PAGES) $(wildcard Documentation/*.svg),$(file):$(DOCDIR)/$(notdir $(file))) \
+    Documentation/README.md:$(DOCDIR)/$(INDEX) \
     $(if $(LICENSEDIR),LICENSE:$(LICENSEDIR)/LICENSE) \
     $(foreach file,$(wildcard $(dir $(PROGRAM))third-party-notices),$(file):$(DOCDIR)/third-party-notices) \
     $(foreach file,$(UNITS),$(file):$(UNITDIR)/$(notdir $(file))) \
@@ -47,7 +52,7 @@ install: $(PROGRAM)
 	    install -D -m $$mode "$${pair%%:*}" "$(DESTDIR)$${pair##*:}"; \
 	done
 	@sed -i 's|^\(Exec[A-Z][a-z]*\)=/usr/bin/|\1=$(PREFIX)/bin/|' $(foreach file,$(UNITS),"$(DESTDIR)$(UNITDIR)/$(notdir $(file))")
-	@cd "$(DESTDIR)$(DOCDIR)" && sed -i -E $(RELINK) $(notdir $(PAGES))
+	@cd "$(DESTDIR)$(DOCDIR)" && sed -i -E $(RELINK) $(notdir $(PAGES)) $(INDEX)
 
 uninstall:
 	rm -f $(foreach pair,$(INSTALLED),"$(DESTDIR)$(lastword $(subst :, ,$(pair)))")

@@ -20,7 +20,7 @@ def cell(row, column):
 
 def table():
     def failure(kind):
-        return 'all, until a backup takes over', cell(kind, 'Spring with Savanna') + ' trials'
+        return 'all, until a backup takes over', cell(kind, 'Spring with Savanna')
 
     def both(row):
         return cell(row, 'plain nodeos'), cell(row, 'with prodha')
@@ -28,6 +28,8 @@ def table():
         ("slots missed when the producing machine's processes are killed", *failure('both are killed')),
         ('slots missed when that machine is cut off', *failure('the machine is cut off')),
         ('slots missed when its nodeos hangs', *failure('nodeos hangs')),
+        ("slots missed in a sole producer's planned switch between regions", 'no such command', cell('sole', 'result')),
+        ('time from a forced switch to the first block', 'no such command', cell('forced', 'result')),
         ("blocks kept as one of 21 producers, while the group's machines fail and restart", *both('soak')),
         ('time to commit a block of 256 KB to the group', 'none', cell('prodha', 'median')),
         ('transactions accepted, of 500 offered a second', *both('500 a second'))]

@@ -8,7 +8,8 @@ import pathlib
 import re
 
 PROJECT = pathlib.Path(__file__).resolve().parents[3]
-PAGES = [PROJECT / 'README.md', *sorted(PROJECT.glob('Documentation/*.md'))]
+INDEX = PROJECT / 'Documentation/README.md'
+PAGES = [PROJECT / 'README.md', *sorted(PROJECT.glob('Documentation/*/*.md'))]
 BLOCK = re.compile(r'^<!-- output: ([\w-]+) -->\n```\w+\n(.*?)^```$', re.M | re.S)
 # The pages leave it out, because the commit of a recording need not stay in the history.
 COMMIT = r'((?<=\d\+)|(?<=\(commit ))([0-9a-f]{7}\b|unknown|\.\.\.)'

@@ -29,7 +29,9 @@ extension InjectedFault {
         },
         failing("max-irreversible-block-age is 0", "max-irreversible-block-age") { _, _ in "0" },
         failing("keosd-provider-timeout is 0", "keosd-provider-timeout") { _, _ in "0" },
-        InjectedFault("a key is added without a restart", ofProducing, .group, remedy: [.restartNodeos("restart nodeos")]) {
+        InjectedFault(
+            "a key is added without a restart", ofProducing, .group, remedy: [.restartNodeos("restart nodeos")]
+        ) {
             scene, victim in
             for machine in scene.chain.machines {
                 let file = try machine.writePrivateFile("new-key", RivalChain.privateKey)

@@ -112,8 +112,9 @@ struct InjectedFault: Sendable {
         ) { scene, machine in
             try await scene.restart(machine) { $0["nodeos.p2p.node"] = .string("127.0.0.1:\(scene.closedPort)") }
         },
-        InjectedFault("a p2p peer is down", ["p2p_peers"], remedy: [.edit("take it out of nodeos.p2p.peers in FILE"), .reload])
-        { scene, machine in
+        InjectedFault(
+            "a p2p peer is down", ["p2p_peers"], remedy: [.edit("take it out of nodeos.p2p.peers in FILE"), .reload]
+        ) { scene, machine in
             try await scene.restart(machine) { document in
                 let peers = document["nodeos.p2p.peers"]?.array ?? []
                 document["nodeos.p2p.peers"] = .array(peers + [.string("127.0.0.1:\(scene.closedPort)")])
@@ -130,7 +131,8 @@ struct InjectedFault: Sendable {
                 document["nodeos.p2p.peers"] = .array(peers + [.string("127.0.0.1:\(other.p2p)")])
             }
         },
-        InjectedFault("the link to the outside is lost", ["p2p_links"], remedy: [.repair("repair the network to them")]) {
+        InjectedFault("the link to the outside is lost", ["p2p_links"], remedy: [.repair("repair the network to them")])
+        {
             scene, machine in
             scene.relay.drop(Relay.Way(from: machine.peer.id, to: 0))
         },
@@ -262,7 +264,8 @@ struct InjectedFault: Sendable {
 
     /// These changes look like faults, but must leave the group ready.
     static let harmless: [InjectedFault] = [
-        InjectedFault("prodha is restarted") { scene, machine in try await scene.restart(machine, again: false) { _ in } },
+        InjectedFault("prodha is restarted") { scene, machine in try await scene.restart(machine, again: false) { _ in }
+        },
         InjectedFault("a follower's disk is replaced", needsFollower: true) { _, machine in
             _ = try await machine.peer.terminate()
             try machine.peer.wipe()

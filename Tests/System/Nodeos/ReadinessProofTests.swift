@@ -14,7 +14,7 @@ private enum Proof {
     /// The limits of ten seconds and one slot hold on a machine with a free core. Without this they are only printed.
     static let isTimed = environment["PRODHA_PROOF_TIMED"] == "1"
     /// A pattern for the names of the spoils whose remedies are tried, and of the hidden ones; by default all.
-    static let spoils = environment["PRODHA_PROOF_SPOILS"] ?? "."
+    static let spoils = environment["PRODHA_PROOF_FAULTS"] ?? "."
     static let healthyMinutes = environment["PRODHA_HEALTHY_MINUTES"].flatMap(Int.init)
 }
 
@@ -139,7 +139,8 @@ struct ReadinessProofTests {
         return "\(named); " + (try await killMachine(at: places[2], in: scene, mustSurvive: false))
     }
 
-    private func play(hidden spoil: InjectedFault, _ exposure: Exposure, follower: Int, in scene: Scene) async throws -> String
+    private func play(hidden spoil: InjectedFault, _ exposure: Exposure, follower: Int, in scene: Scene) async throws
+        -> String
     {
         let followers = scene.chain.others(than: try await scene.chain.producer())
         let victims = exposure == .onBothSpares ? followers : [followers[follower]]

@@ -36,6 +36,7 @@ struct InstallTests {
         case "Config/prodha.sysusers": return "usr/lib/sysusers.d/prodha.conf"
         case "Config/prodha.tmpfiles": return "usr/lib/tmpfiles.d/prodha.conf"
         case "LICENSE", "README.md": return "usr/share/doc/prodha/\(name)"
+        case "Documentation/README.md": return "usr/share/doc/prodha/index.md"
         case "Completions/_prodha": return "usr/share/zsh/site-functions/_prodha"
         case "Completions/prodha.bash": return "usr/share/bash-completion/completions/prodha"
         case "Completions/prodha.fish": return "usr/share/fish/vendor_completions.d/prodha.fish"
@@ -57,7 +58,8 @@ struct InstallTests {
                 #expect(!names.isEmpty, "is \(folder) read?")
                 // The sources of the manual pages are not installed.
                 let made = folder == "Man" ? names.filter { !$0.contains("/") && $0 != "generate" } : names
-                sources += made.map { "\(folder)/\($0)" }
+                // Nor are the pages that only lead from a former path to the present one.
+                sources += made.filter { $0.contains("/") || !$0.hasSuffix(".md") || $0 == "README.md" }.map { "\(folder)/\($0)" }
             }
             for source in sources {
                 let target = try place(of: source)

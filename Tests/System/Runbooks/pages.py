@@ -9,7 +9,7 @@ import dataclasses
 import re
 from pathlib import Path
 
-DOCUMENTATION = Path(__file__).resolve().parents[3] / 'Documentation'
+DOCUMENTATION = Path(__file__).resolve().parents[3] / 'Documentation/guides'
 MARK = '<!-- runbook output -->\n'
 # What differs from run to run. How many peers are up does not.
 MASKS = [
