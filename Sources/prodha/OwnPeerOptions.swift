@@ -26,7 +26,7 @@ struct OwnPeerOptions: ParsableArguments {
         let target = try targetOfGroup()
         let source = try target.source()
         guard let file = source.file else {
-            throw ValidationError("this changes the files of this machine, so give --config")
+            throw ValidationError("this changes the files of this machine, so run it as root there, or give --config")
         }
         return (file, instance.flatMap { Int($0) }, try target.inspector(for: source))
     }

@@ -31,7 +31,7 @@ struct SurvivorAPI: APISection {
         {
             throw memberRefused(
                 "the nodeos of peer \(group.id) must run and have block \(head.number) first. If it stays on another block of "
-                    + "that height, start it from a snapshot")
+                    + "that height, run on that machine: prodha reinit")
         }
         // The request may have come over one of the links that end now, so the answer goes first.
         group.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(100)) {

@@ -75,8 +75,8 @@ extension NodeosAttachment {
         if isOrphaned, let superseder = group.replica.state.region.superseded?.by {
             document.condition = .diverged
             document.problem =
-                "\(superseder.name) continued without what is irreversible here, and nodeos never undoes that: stop it, remove "
-                + "its data, and start it from a snapshot of the chain or from the genesis"
+                "\(superseder.name) continued without what is irreversible here, and nodeos never undoes that. To restore it, "
+                + "run on that machine: prodha reinit"
         }
         if nodeosGuard.isHeadStampedAhead(facts) {
             document.problem =

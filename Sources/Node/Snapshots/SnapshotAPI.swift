@@ -76,7 +76,10 @@ struct SnapshotAPI: APISection {
     }
 
     private func create(_ body: SnapshotRequest, _ act: OperatorAct) throws -> Answer<SnapshotsDocument> {
-        guard let attachment, attachment.status.condition == .well, let chain = attachment.status.chainID else {
+        // After each commit, a follower's nodeos is one block behind for a moment.
+        guard let attachment, [.well, .behind(by: 1)].contains(attachment.status.condition),
+            let chain = attachment.status.chainID
+        else {
             throw Rejection(.snapshotRefused, "this peer has no healthy nodeos; nothing was done")
         }
         // The caller has chosen a follower, but leadership may have moved since.

@@ -80,6 +80,13 @@ struct GroupSight {
             }?.name
     }
 
+    /// Why no other nodeos than the leader's could make a snapshot, although one answers.
+    var faultOfSpares: String? {
+        let spares = members.filter { $0.peer.distance > 0 && $0.head != nil && $0.maker?.isProducer != true }
+        guard spares.allSatisfy({ $0.maker == nil }) else { return nil }
+        return spares.lazy.compactMap { spare in spare.nodeosFault.map { "\(spare.peer.name): \($0)" } }.first
+    }
+
     func isAuthority(_ member: Member) -> Bool { member.region.name == authority }
 
     /// The highest block of the continued chain that a peer or another nodeos has.

@@ -114,9 +114,11 @@ public struct Reinit {
             var facts = facts(sight, data, newestFormat: newestFormat)
             facts.offers = stock.offers.filter { !failed.contains(.existing($0)) }
             facts.makers = stock.makers.filter { !failed.contains(.new($0)) }
+            facts.isSourceNamed = options.from != nil
             let decided: RestorePlan?
             do { decided = try RestorePlan.decide(facts, consent) } catch {
-                failure?.description += "; without that source, \(error)"
+                failure?.description +=
+                    "; without that source, \(error.description.trimmingPrefix(CommandError.unchanged))"
                 throw failure ?? error
             }
             guard let plan = decided else {
@@ -126,7 +128,11 @@ public struct Reinit {
             }
             try requireRoom(for: plan.source, sight, launch)
             progress("")
-            let lines = plan.lines(facts, dataFolder: launch.dataFolder, stop: stop, start: start)
+            var lines = plan.lines(facts, dataFolder: launch.dataFolder, stop: stop, start: start)
+            // A nodeos that fails to load a snapshot leaves a database that is marked as clean.
+            if pending != nil, facts.nodeos == .ended(.clean) {
+                lines[0] = "An earlier run has not loaded its snapshot."
+            }
             guard let confirm else { return ReinitReport(outcome: .wouldBegin, plan: plan, lines: lines) }
             try confirm(lines)
             if options.restart == nil { try MachineShell.run(files.service?.precondition ?? []) }
@@ -154,12 +160,13 @@ public struct Reinit {
 
     private var isAmongOthers: Bool { files.configuration.nodeos.producers != .all }
 
-    /// A busy nodeos falls behind for a moment, which is no reason to restore it.
+    /// A busy nodeos falls behind for a moment, which is no reason to restore it, nor to do without it as a source.
     private func settledSight() throws(CommandError) -> GroupSight {
         let deadline = ContinuousClock.now + Self.settleTime
         while true {
             let sight = try sight()
-            guard let fault = sight.own.nodeosFault, answers, ContinuousClock.now < deadline else { return sight }
+            let fault = (answers ? sight.own.nodeosFault : nil) ?? sight.faultOfSpares
+            guard let fault, ContinuousClock.now < deadline else { return sight }
             progress("watching whether this lasts: \(fault)")
             Pause.until(.now + Self.interval)
         }

@@ -38,7 +38,7 @@ extension RestorePlan {
             switch source {
             case .existing(let offer):
                 "Copy \(offer.text), \(sizeText(offer.bytes)) and "
-                    + "\(span(Double(facts.now.unixMilliseconds - offer.time.unixMilliseconds))) old, and verify it."
+                    + "\(span(Double(facts.now.unixMilliseconds - offer.time.unixMilliseconds))) old, and verify it\(offer.sha256 == nil ? " without a checksum" : "")."
             case .new(let maker): "Have the nodeos of \(maker.peer.name) make a snapshot, copy it, and verify it."
             }
         let steps = [

@@ -87,6 +87,8 @@ struct RestoreFacts {
     var history: [Log] = []
     var offers: [Offer] = []
     var makers: [Maker] = []
+    /// The operator has limited the offers and makers to one file or peer.
+    var isSourceNamed = false
     var now: UTCInstant
     /// This machine's nodeos is never asked.
     var testimonies: (UInt32) -> [Testimony]

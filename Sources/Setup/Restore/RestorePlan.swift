@@ -98,6 +98,8 @@ struct RestorePlan: Equatable {
         }
         if let leader, let cost = cost(of: leader) {
             objections.append("only the leader could make one: \(cost). To accept that, give --allow-leader")
+        } else if facts.isSourceNamed {
+            objections.append("--from allows no other source. Leave it out to use any peer")
         } else {
             objections.append("no healthy nodeos answers that could make one. Give --from a snapshot file")
         }
@@ -223,7 +225,8 @@ enum RestoreRoom {
             guard total <= usable else {
                 throw .refused(
                     "the snapshot and the new state need about \(sizeText(total)) on the disk of \(need.folder), and only "
-                        + "\(sizeText(usable)) can be used; free some space, for example by deleting a dirty shared_memory.bin"
+                        + "\(sizeText(usable)) of the \(sizeText(need.disk.freeBytes)) that are free can be used, because nodeos stops when the disk is "
+                        + "\(threshold) % full; free some space, for example by deleting a dirty shared_memory.bin"
                 )
             }
         }

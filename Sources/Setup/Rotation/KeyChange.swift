@@ -110,8 +110,10 @@ extension [PublicKey] {
 }
 
 extension CommandError {
+    static let unchanged = "nothing was changed: "
+
     static func refused(_ reason: String) -> Self {
-        Self("nothing was changed: \(reason)", name: "refused", exitCode: OutcomeKind.refused.exitCode)
+        Self(unchanged + reason, name: "refused", exitCode: OutcomeKind.refused.exitCode)
     }
 
     static func halfway(_ text: String) -> Self {
