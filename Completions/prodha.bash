@@ -187,8 +187,8 @@ _prodha() {
 _prodha_status() {
     repeating_flags=()
     non_repeating_flags=(--no-color --watch -w --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --wait)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --wait)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -229,8 +229,8 @@ _prodha_status() {
 _prodha_doctor() {
     repeating_flags=()
     non_repeating_flags=(--no-color --all -a --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -268,8 +268,8 @@ _prodha_doctor() {
 _prodha_history() {
     repeating_flags=()
     non_repeating_flags=(--no-color --loss --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -311,8 +311,8 @@ _prodha_history() {
 _prodha_log() {
     repeating_flags=()
     non_repeating_flags=(--follow -f --incident --no-color --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--from --to -n --limit --region --of --data-dir --since --config --peer --cacert --cert --key --timeout --output -o)
+    repeating_options=(--peer)
+    non_repeating_options=(--from --to -n --limit --region --of --data-dir --since --config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -374,8 +374,8 @@ _prodha_log() {
 _prodha_find() {
     repeating_flags=()
     non_repeating_flags=(--no-color --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 1
 
     # Offer option value completions
@@ -413,8 +413,8 @@ _prodha_find() {
 _prodha_bundle() {
     repeating_flags=()
     non_repeating_flags=(--no-color --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--file --log-entries --config --peer --cacert --cert --key --timeout --output -o)
+    repeating_options=(--peer)
+    non_repeating_options=(--file --log-entries --config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -458,8 +458,8 @@ _prodha_bundle() {
 _prodha_console() {
     repeating_flags=()
     non_repeating_flags=(--keep-going --no-color --version -h --help)
-    repeating_options=(-c --command)
-    non_repeating_options=(--transcript --config --peer --cacert --cert --key --timeout --output -o)
+    repeating_options=(-c --command --peer)
+    non_repeating_options=(--transcript --config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 1
 
     # Offer option value completions
@@ -511,9 +511,9 @@ _prodha_console() {
 
 _prodha_setup() {
     repeating_flags=()
-    non_repeating_flags=(--sole-producer --start --remote-prometheus --dry-run --yes -y --version -h --help)
-    repeating_options=(--nodeos-config --nodeos-script --nodeos-arguments --accept --witness --keep-key)
-    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --update --install --restart --new-key --directory --output -o)
+    non_repeating_flags=(--sole-producer --start --remote-clients --remote-prometheus --dry-run --yes -y --version -h --help)
+    repeating_options=(--nodeos-config --nodeos-script --nodeos-arguments --accept --witness --p2p-peer --queue --keep-key)
+    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --remove-region --queue-name --queue-password --queue-ca --update --install --restart --new-key --directory --output -o)
     __prodha_offer_flags_options -1
 
     # Offer option value completions
@@ -555,6 +555,26 @@ _prodha_setup() {
         return
         ;;
     '--remove-peer')
+        return
+        ;;
+    '--remove-region')
+        return
+        ;;
+    '--p2p-peer')
+        return
+        ;;
+    '--queue')
+        return
+        ;;
+    '--queue-name')
+        return
+        ;;
+    '--queue-password')
+        __prodha_add_completions -f
+        return
+        ;;
+    '--queue-ca')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
         return
         ;;
     '--update')
@@ -639,8 +659,8 @@ _prodha_validate() {
 _prodha_activate() {
     repeating_flags=()
     non_repeating_flags=(--force --no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--take-over --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--take-over --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -688,8 +708,8 @@ _prodha_activate() {
 _prodha_deactivate() {
     repeating_flags=()
     non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -757,8 +777,8 @@ _prodha_member() {
 _prodha_member_list() {
     repeating_flags=()
     non_repeating_flags=(--no-color --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -800,8 +820,8 @@ _prodha_member_list() {
 _prodha_member_add() {
     repeating_flags=()
     non_repeating_flags=(--witness --force --no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--api --site --wait --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--api --site --wait --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 2
 
     # Offer option value completions
@@ -856,8 +876,8 @@ _prodha_member_add() {
 _prodha_member_remove() {
     repeating_flags=()
     non_repeating_flags=(--force --now --no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 1
 
     # Offer option value completions
@@ -910,8 +930,8 @@ _prodha_member_remove() {
 _prodha_member_replace() {
     repeating_flags=()
     non_repeating_flags=(--witness --force --now --no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--api --site --wait --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--api --site --wait --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 3
 
     # Offer option value completions
@@ -974,8 +994,8 @@ _prodha_member_replace() {
 _prodha_member_set() {
     repeating_flags=()
     non_repeating_flags=(--witness --no-witness --force --now --no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--site --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--site --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 1
 
     # Offer option value completions
@@ -1055,8 +1075,8 @@ _prodha_key() {
 _prodha_key_add() {
     repeating_flags=()
     non_repeating_flags=(--force --no-color --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--restart --nodeos-config --reload --self --wait --config --peer --cacert --cert --key --timeout --output -o)
+    repeating_options=(--peer)
+    non_repeating_options=(--restart --nodeos-config --reload --self --wait --config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 1
 
     # Offer option value completions
@@ -1118,8 +1138,8 @@ _prodha_key_add() {
 _prodha_key_prune() {
     repeating_flags=()
     non_repeating_flags=(--no-color --version -h --help)
-    repeating_options=(--keep)
-    non_repeating_options=(--nodeos-config --reload --self --wait --config --peer --cacert --cert --key --timeout --output -o)
+    repeating_options=(--keep --peer)
+    non_repeating_options=(--nodeos-config --reload --self --wait --config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -1192,8 +1212,8 @@ _prodha_certificate() {
 _prodha_transfer() {
     repeating_flags=()
     non_repeating_flags=(--now --no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--to --site --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--to --site --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 1
 
     # Offer option value completions
@@ -1254,8 +1274,8 @@ _prodha_transfer() {
 _prodha_maintenance() {
     repeating_flags=()
     non_repeating_flags=(--now --no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 2
 
     # Offer option value completions
@@ -1312,8 +1332,8 @@ _prodha_maintenance() {
 _prodha_pause() {
     repeating_flags=()
     non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -1358,8 +1378,8 @@ _prodha_pause() {
 _prodha_resume() {
     repeating_flags=()
     non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -1404,8 +1424,8 @@ _prodha_resume() {
 _prodha_snapshot() {
     repeating_flags=()
     non_repeating_flags=(--list --force --no-color --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--keep --self --config --peer --cacert --cert --key --timeout --output -o)
+    repeating_options=(--peer)
+    non_repeating_options=(--keep --self --config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -1473,8 +1493,8 @@ _prodha_stop-nodeos() {
 _prodha_reinit() {
     repeating_flags=()
     non_repeating_flags=(--dry-run --yes -y --allow-leader --replace-block-log --force --if-dirty --no-color --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--from --nodeos-url --nodeos-config --nodeos-command --stop --restart --wait --self --config --peer --cacert --cert --key --timeout --output -o)
+    repeating_options=(--peer)
+    non_repeating_options=(--from --nodeos-url --nodeos-config --nodeos-command --stop --restart --wait --self --config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -1538,8 +1558,8 @@ _prodha_reinit() {
 _prodha_failover() {
     repeating_flags=()
     non_repeating_flags=(--dry-run --force --accept-loss --accept-faults --drill --resume --rollback --now --verbose -v --no-color --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--region --confirm --reason --config --peer --cacert --cert --key --timeout --output -o)
+    repeating_options=(--peer)
+    non_repeating_options=(--region --confirm --reason --config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -1588,8 +1608,8 @@ _prodha_failover() {
 _prodha_confirm() {
     repeating_flags=()
     non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -1634,8 +1654,8 @@ _prodha_confirm() {
 _prodha_discard-loss() {
     repeating_flags=()
     non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 1
 
     # Offer option value completions
@@ -1680,8 +1700,8 @@ _prodha_discard-loss() {
 _prodha_survive() {
     repeating_flags=()
     non_repeating_flags=(--force --no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--confirm --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--confirm --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -1730,8 +1750,8 @@ _prodha_survive() {
 _prodha_rejoin() {
     repeating_flags=()
     non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=()
-    non_repeating_options=(--wait --config --peer --cacert --cert --key --timeout --output -o --region --reason)
+    repeating_options=(--peer)
+    non_repeating_options=(--wait --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 1
 
     # Offer option value completions

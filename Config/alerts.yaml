@@ -224,7 +224,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: region {{ $labels.region }}: no successor"
           description: "prodha doctor has the finding. Expected: a peer besides the leader is ready to take over."
-          action: "mend the findings of the followers: prodha doctor"
+          action: "correct the findings of the followers: prodha doctor"
       - alert: ProdhaSinglePointOfFailure
         expr: max by (job, region) (prodha_check_failed{check="independent"} and on (job, region, peer) prodha_is_leader == 1) == 1
         for: 10m
@@ -249,6 +249,14 @@ groups:
           summary: "{{ $labels.job }}: region {{ $labels.region }}: lists differ"
           description: "prodha doctor has the finding. Expected: all nodeos have the same whitelists and blacklists."
           action: "compare what each nodeos answers at /v1/producer/get_whitelist_blacklist"
+      - alert: ProdhaReplicationLag
+        expr: max by (job, region) (prodha_check_failed{check="replication_lag"} and on (job, region, peer) prodha_is_leader == 1) == 1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: region {{ $labels.region }}: replication lag"
+          description: "prodha doctor has the finding. Expected: a standby's nodeos has all but the last 20 blocks of the active region."
+          action: "a forced switch would lose these blocks; check the p2p links between the regions, and the load of the nodeos"
       - alert: ProdhaPeerStopping
         expr: prodha_check_failed{check="running"} == 1
         for: 1m
@@ -360,7 +368,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos behind"
           description: "prodha doctor has the finding. Expected: nodeos is at the chain's head."
-          action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if its head stands still (pause_at_block has that effect, and is not supported: use prodha pause), on its machine restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory), and if that does not help: prodha reinit"
+          action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if it has reached a pause_at_block, which is not supported (use prodha pause), call its /v1/producer/resume; if its head stands still for another reason, on its machine restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory), and if that does not help: prodha reinit"
       - alert: ProdhaP2PNodeUnreached
         expr: prodha_check_failed{check="p2p_node"} == 1
         for: 1m
@@ -385,6 +393,14 @@ groups:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: p2p peer down"
           description: "prodha doctor has the finding. Expected: all of nodeos.p2p.peers are linked."
           action: "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: on its machine, take it out of nodeos.p2p.peers in its file, then: systemctl reload prodha@{{ $labels.peer }}. If the local nodeos closes the link, give it max-clients = 0"
+      - alert: ProdhaNodeForked
+        expr: prodha_check_failed{check="p2p_fork"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: forked node"
+          description: "prodha doctor has the finding. Expected: no node has other irreversible blocks than nodeos."
+          action: "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. If it is behind prodha, on its machine: prodha reinit; otherwise start it from a snapshot of this chain"
       - alert: ProdhaLinkPastGate
         expr: prodha_check_failed{check="p2p_gate"} == 1
         for: 1m

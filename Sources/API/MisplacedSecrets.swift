@@ -15,9 +15,10 @@ extension Scrubber {
     public static func withoutKeys(_ message: String) -> String {
         if message.utf8.firstRange(of: "PRIVATE KEY-----".utf8) != nil { return Scrubber().scrubbed(message) }
         return replacingWords(in: message, madeOf: isVisible) { word in
-            let hasPassword = word.utf8.contains(UInt8(ascii: "@")) && !word.contains(exampleCredentials)
             let mayHoldKey = word.utf8.count >= shortestWIF || word.utf8.firstRange(of: "PVT_".utf8) != nil
-            return hasPassword || mayHoldKey ? Scrubber().scrubbed(word) : word
+            guard mayHoldKey || word.utf8.contains(UInt8(ascii: "@")) else { return word }
+            let bare = word.replacing(exampleCredentials, with: "://")
+            return Scrubber().scrubbed(bare) == bare ? word : Scrubber().scrubbed(word)
         }
     }
 

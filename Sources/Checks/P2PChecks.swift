@@ -112,7 +112,7 @@ extension Check {
         "p2p_fork", .warning, label: "forked node", promise: "no node has other irreversible blocks than nodeos",
         remedy:
             "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. "
-            + "If it is behind prodha, on its machine: prodha reinit; otherwise start it from a snapshot of this chain",
+            + "If prodha guards it, run there: prodha reinit; otherwise start it from a snapshot of this chain",
         alert: Alert("ProdhaNodeForked"),
         explainedBy: [.own("nodeos_branch"), .eachInvolved("nodeos_branch")]
     ) { facts in

@@ -117,7 +117,8 @@ private struct TwoRegions {
         let regions = TwoRegions { regions in
             regions.east.everywhere { $0.production.head?.blockNum = TwoRegions.head }
             regions.west.everywhere { status in
-                status.nodeos?.head?.blockNum = TwoRegions.head - lag - UInt32(status.peer.id - 1)
+                let height = TwoRegions.head - lag - UInt32(status.peer.id - 1)
+                status.nodeos?.head?.blockNum = height
                 status.evidence?.chain?.headAgeMS = 10_700
             }
         }
@@ -128,8 +129,12 @@ private struct TwoRegions {
     }
 
     @Test func theLostRegionIsTheFirstFindingOfTheStandby() {
-        let finding = TwoRegions { $0.east.silent = [1, 2, 3] }.view.regions[1].findings.first
-        #expect(finding?.remedy.hasSuffix("prodha failover --region west --force --accept-loss") == true)
+        let regions = TwoRegions { regions in
+            regions.east.silent = [1, 2, 3]
+            regions.west.everywhere { $0.regions?[0].ageMS = 60_000 }
+        }
+        let remedy = regions.view.regions[1].findings.first?.remedy ?? ""
+        #expect(remedy.hasSuffix("prodha failover --region west --force --accept-loss"), "\(regions.status)")
     }
 
     @Test func aStalledFinalityComesFirstWithTheTimeLeft() {

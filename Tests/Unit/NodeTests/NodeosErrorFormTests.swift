@@ -14,7 +14,8 @@ import Testing
         return try #require(JSONSerialization.jsonObject(with: Data(bytes.readableBytesView)) as? NSDictionary)
     }
 
-    @Test(arguments: ErrorKind.catalogue, ["/v1/chain/send_transaction", "/v1/prodha/peer/2/v1/chain/get_info", nil])
+    @Test(
+        arguments: ErrorKind.catalogue, ["/v1/chain/send_transaction", "/v1/prodha/peer/east/2/v1/chain/get_info", nil])
     func everyErrorGetsAListOfDetailsAndKeepsItsFacts(_ kind: ErrorKind, path: String?) throws {
         let message = #"a ","name":"trap"#
         let details: [String: JSONValue] = ["id": .string("ab"), "name": .string(message)]

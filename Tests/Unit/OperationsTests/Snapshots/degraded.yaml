@@ -440,3 +440,5 @@ regions:
           check: peers_answer
           peer: 1
         expected: false
+    region_losses: []
+    replication_lag: null

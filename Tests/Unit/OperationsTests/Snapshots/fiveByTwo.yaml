@@ -622,6 +622,16 @@ regions:
     sites: []
     chain: null
     findings: []
+    region_losses:
+      - peers: []
+        site: null
+        survives: true
+        obstacle: null
+        stops: []
+        certain: true
+        region: west
+        all_reads: true
+    replication_lag: null
   - name: west
     verdict: well
     headline: "west is standby, peer 2 leads, 5 of 5 up"
@@ -1239,3 +1249,13 @@ regions:
     sites: []
     chain: null
     findings: []
+    region_losses:
+      - peers: []
+        site: null
+        survives: true
+        obstacle: null
+        stops: []
+        certain: true
+        region: east
+        all_reads: true
+    replication_lag: null

@@ -457,6 +457,8 @@ regions:
         remedy: "prodha failover --resume continues with an open switch, and --rollback undoes it"
         cause: null
         expected: false
+    region_losses: []
+    replication_lag: null
   - name: west
     verdict: degraded
     headline: "west is standby, peer 1 leads, 3 of 3 up"
@@ -908,3 +910,5 @@ regions:
         remedy: "prodha failover --resume continues with an open switch, and --rollback undoes it"
         cause: null
         expected: false
+    region_losses: []
+    replication_lag: null

@@ -451,6 +451,8 @@ regions:
         remedy: "other regions heard it within seconds, so look again; if it stays, check this machine's way to it"
         cause: null
         expected: false
+    region_losses: []
+    replication_lag: null
   - name: west
     verdict: unreachable
     headline: "west is unreachable, so whether it produces is unknown, peers 1 and 2 unreachable (no answer within 2000 ms), peer 3 unreachable (connection refused)"
@@ -532,3 +534,5 @@ regions:
     sites: []
     chain: null
     findings: []
+    region_losses: []
+    replication_lag: null

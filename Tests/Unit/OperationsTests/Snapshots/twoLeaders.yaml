@@ -428,3 +428,5 @@ regions:
           check: peer_links
           peer: 1
         expected: false
+    region_losses: []
+    replication_lag: null

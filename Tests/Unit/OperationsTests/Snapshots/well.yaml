@@ -318,6 +318,16 @@ regions:
     sites: []
     chain: null
     findings: []
+    region_losses:
+      - peers: []
+        site: null
+        survives: true
+        obstacle: null
+        stops: []
+        certain: true
+        region: west
+        all_reads: true
+    replication_lag: null
   - name: west
     verdict: well
     headline: "west is standby, peer 1 leads, 3 of 3 up"
@@ -631,3 +641,13 @@ regions:
     sites: []
     chain: null
     findings: []
+    region_losses:
+      - peers: []
+        site: null
+        survives: true
+        obstacle: null
+        stops: []
+        certain: true
+        region: east
+        all_reads: true
+    replication_lag: null
