@@ -246,7 +246,7 @@ public struct FolderChange {
 
     private func finalizerStep(for archive: MachineArchive) -> SetupStep {
         guard let own = archive.finalizer else {
-            return SetupStep(["With Savanna, give it a finalizer key of its own."])
+            return SetupStep(["With Savanna, give each new nodeos a finalizer key of its own."])
         }
         let key = try? springUtil.key(for: own.data)
         if let key, case .only(let names) = archive.configuration.nodeos.producers, names.count == 1,

@@ -38,16 +38,13 @@ public struct GroupFile {
         set { self[key] = [self[key]?.first ?? "\(key):"] + newValue.lines.map { "  \($0)" } }
     }
 
-    /// Takes the members, the regions and the queue from `new`. With a first other region or a first token for readers, the API
+    /// Takes the members, the regions and a first queue from `new`. With a first other region or a first token for readers, the API
     /// must also be open to them.
     mutating func takeSharedKeys(from new: GroupFile) {
         let gainsRegions = self["regions"] == nil && new["regions"] != nil
         for key in Self.sharedKeys { if let section = new[key] { self[key] = section } }
-        if new["amqp"] != nil {
-            var queue = self[inside: "amqp"]
-            for key in ["address", "queue", "password_file", "root_cert_file"] { queue[key] = new[inside: "amqp"][key] }
-            self[inside: "amqp"] = queue
-        }
+        // The operator may have moved the broker or changed its password since the archive was made.
+        if self["amqp"] == nil, let queue = new["amqp"] { self["amqp"] = queue }
         let given = new[inside: "api"]
         var own = self[inside: "api"]
         guard gainsRegions || own["read_token_file"] == nil && given["read_token_file"] != nil else { return }
@@ -105,12 +102,23 @@ public struct GroupFile {
         guard old.regionName == archive.machine.region, old.selfID == archive.machine.id else {
             throw .usage("\(path) is for \(archive.machine.name), and this machine is \(old.regionName)-\(old.selfID)")
         }
-        let files = sharedFiles(of: archive, in: file.parentFolder, for: new)
+        let shared = sharedFiles(of: archive, in: file.parentFolder, for: new)
+        let files = shared.filter { access($0.name, F_OK) != 0 }
+        let isQueueKept = archive.configuration.amqp.map {
+            $0.addresses != new.amqp?.addresses || $0.queue != new.amqp?.queue
+        }
+        let differing = shared.filter {
+            !files.map(\.name).contains($0.name) && $0.name.lastPathPart != PrometheusFiles.peersToken
+                && !NewFile.holds($0.name, $0.bytes)
+        }
+        let kept = ((isQueueKept == true ? ["the section amqp"] : []) + differing.map(\.name)).map {
+            "kept \($0), although the archive has another; to take that, remove it here and repeat this"
+        }
         guard old != new || !files.isEmpty else {
-            return SetupReport(isChanged: false, directory: file.parentFolder, summary: ["\(file) is up to date"])
+            return SetupReport(
+                isChanged: false, directory: file.parentFolder, summary: ["\(file) is up to date"] + kept)
         }
         for entry in files {
-            try NewFile.replace(entry.name, entry.bytes)
             try ArchiveInstallation.put(entry)
         }
         try NewFile.edit([InputFile(name: file, text: text.text)])
@@ -119,23 +127,20 @@ public struct GroupFile {
         let verb = isReloaded ? "reload" : "restart"
         let instance = archive.groupName ?? String(new.selfID)
         return SetupReport(
-            isChanged: true, directory: file.parentFolder, summary: ["updated \(file)"],
+            isChanged: true, directory: file.parentFolder,
+            summary: ["updated \(file)"] + files.map { "wrote \($0.name)" } + kept,
             steps: [SetupStep(["Now run:"], on: archive.machine, ["systemctl \(verb) prodha@\(instance)"])])
     }
 
-    /// The archive's files for readers and for the broker that the machine needs and lacks. It keeps its own readers' tokens.
+    /// The archive's files for readers and for the broker that this file names, with their paths on the machine.
     private static func sharedFiles(of archive: MachineArchive, in folder: String, for file: Configuration) -> [Tar
         .Entry]
     {
         let used = [file.readTokenFile, file.amqp?.passwordFile, file.amqp?.tls?.rootFile].compactMap {
             $0?.lastPathPart
         }
-        return archive.entries.compactMap { entry in
-            let path = "\(folder)/\(entry.name)"
-            let isDue =
-                entry.name == PrometheusFiles.peersToken ? access(path, F_OK) != 0 : !NewFile.holds(path, entry.bytes)
-            return used.contains(entry.name) && isDue
-                ? Tar.Entry(name: path, bytes: entry.bytes, access: entry.access) : nil
+        return archive.entries.filter { used.contains($0.name) }.map {
+            Tar.Entry(name: "\(folder)/\($0.name)", bytes: $0.bytes, access: $0.access)
         }
     }
 }

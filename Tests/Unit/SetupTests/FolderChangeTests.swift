@@ -142,7 +142,12 @@ import Testing
             let east = ConfigurationLoader.load(file: "\(scratch)/group.yaml", environment: [:], purpose: .tool)
                 .configuration
             #expect(east?.nodeos.p2p?.peers.contains { $0.address.host == "10.1.0.1" } == true && east?.amqp != nil)
-            #expect(FileManager.default.fileExists(atPath: "\(scratch)/broker.password"))
+            let password = "\(scratch)/broker.password"
+            #expect(try String(contentsOfFile: password, encoding: .utf8).hasPrefix("s3cret"))
+            try "rotated".write(toFile: password, atomically: true, encoding: .utf8)
+            #expect(
+                try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch).text.contains("kept \(password)"))
+            #expect(try String(contentsOfFile: password, encoding: .utf8) == "rotated")
         }
     }
 
