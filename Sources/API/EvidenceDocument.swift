@@ -118,9 +118,13 @@ extension StatusDocument {
             /// The start of the key, which keeps the status small.
             public var keyStart: String
             public var weight: UInt64
+            /// By how many blocks the last vote of this key that the chain has recorded is older than the newest of any key.
+            /// The largest number if it has none; absent if nodeos knows no votes, and up to version 0.3.0.
+            public var voteLagBlocks: UInt32?
 
-            public init(publicKey: String, weight: UInt64) {
+            public init(publicKey: String, weight: UInt64, voteLagBlocks: UInt32? = nil) {
                 keyStart = String(publicKey.prefix(24))
+                self.voteLagBlocks = voteLagBlocks
                 self.weight = weight
             }
         }

@@ -161,13 +161,22 @@ extension Facts {
         let left = finalizerKeys(of: Set(members).subtracting(outage.peers))
         guard !gone.isEmpty else { return nil }
         if !isAmongOthers, let policy = finalizerPolicy {
-            // A key that is not seen here votes elsewhere, unless it may be that of a nodeos that is down.
-            let isReached = policy.isReached { start in
-                let isEntry = { (key: String) in key.starts(with: start) }
-                return left.contains(where: isEntry)
-                    || !gone.contains(where: isEntry) && (isComplete || outage.region != nil)
+            // A key that is not seen here votes elsewhere, unless it is silent, or may be that of a nodeos that is down.
+            func isReached(without silent: [String]) -> Bool {
+                policy.isReached { start in
+                    let isEntry = { (key: String) in key.starts(with: start) }
+                    return left.contains(where: isEntry)
+                        || !(gone + silent).contains(where: isEntry) && (isComplete || outage.region != nil)
+                }
             }
-            guard !isReached else { return nil }
+            let silent = policy.finalizers.filter { $0.voteLagBlocks ?? 0 > Margin.votes }.map(\.keyStart)
+            guard !isReached(without: silent) else { return nil }
+            guard !isReached(without: []) else {
+                let names = listing(silent.map { printable($0) + "..." })
+                return Dependency(
+                    duty: .finality, text: "the threshold then needs \(names), of which the chain has no recent vote",
+                    remedy: "start the nodeos that has such a finalizer key, and link it to each region")
+            }
             let ofMachine =
                 "give each nodeos a finalizer key of its own, and set a policy whose threshold the others reach without any one"
             let ofRegion =

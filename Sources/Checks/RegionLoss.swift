@@ -6,7 +6,7 @@ import API
 // still runs. `Survival.swift` gives the verdict.
 
 extension Check {
-    static let finalityRunbook = "see \"Finality is lost\" in runbooks.md"
+    static let finalityRunbook = "see \"Finality is lost\" in disaster-recovery.md"
 
     public static let regionLoss = Check(
         "region_loss", .warning, label: "needs other region", promise: "the region could serve without any other one",

@@ -45,9 +45,12 @@ extension FinalizerInfo {
 
     /// Nil without Savanna.
     var policy: StatusDocument.FinalizerPolicy? {
-        let entries = active.map {
+        let newest = lastVotes.values.max()
+        let entries = active.map { finalizer in
             StatusDocument.FinalizerPolicy.Entry(
-                publicKey: FinalizerKey(text: $0.publicKey)?.description ?? printable($0.publicKey), weight: $0.weight)
+                publicKey: FinalizerKey(text: finalizer.publicKey)?.description ?? printable(finalizer.publicKey),
+                weight: finalizer.weight,
+                voteLagBlocks: newest.map { newest in lastVotes[finalizer.publicKey].map { newest - $0 } ?? .max })
         }
         return entries.isEmpty ? nil : .init(threshold: threshold, finalizers: entries)
     }

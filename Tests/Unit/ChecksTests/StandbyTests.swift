@@ -75,6 +75,10 @@ private struct TwoRegions {
                 }
             }
         ),
+        (
+            "needs THIRD..., of which the chain has no recent vote",
+            TwoRegions { $0.west.everywhere { $0.evidence?.chain?.finalizerPolicy?.finalizers[6].voteLagBlocks = 13 } }
+        ),
         ("peer 3 of west would not", TwoRegions { $0.west.peers[2].transactions = nil }),
         (
             "the broker, 10.0.0.1:5672, runs there",
