@@ -76,6 +76,12 @@ final class Findings {
         self.file = file
     }
 
+    /// Forgets what was found in a section that turns out to be ignored.
+    func discard(section: String) {
+        diagnostics.removeAll { $0.key?.split(separator: ".").first == section[...] }
+        hasErrors = leftOut > 0 && hasErrors || diagnostics.contains { $0.severity == .error }
+    }
+
     func error(_ position: Position, _ key: String?, _ message: String, _ suggestion: String? = nil) {
         report(.error, position, key, message, suggestion)
     }

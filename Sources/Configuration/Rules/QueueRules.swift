@@ -8,7 +8,7 @@ extension ConfigurationRules {
         // All peers may share the section, although a witness never consumes the queue.
         guard selfPeer?.isWitness != true else {
             configuration.amqp = nil
-            return
+            return findings.discard(section: "amqp")
         }
         if !findings.has("nodeos.http") {
             findings.error(

@@ -195,7 +195,7 @@ extension RegionBeacon {
         }.assumeIsolated().flatMapError { [self] error -> EventLoopFuture<Response> in
             guard (error as? HTTPClientError)?.conclusion == .nothingWasSent else {
                 return group.eventLoop.makeSucceededFuture(
-                    .error(.peerSilent, message: "\(url.place): \(error); whether it did anything is unknown"))
+                    .error(.peerSilent, message: "\(url.place): \(error)"))
             }
             return forward(
                 request, over: routes.dropFirst(), timeout: timeout, repetition: repetition,

@@ -50,7 +50,14 @@ struct TransactionAPI: APISection {
             transactions.handIn(call, body, from: request.origin, wait: wait, by: deadline, over: request.over)
                 .map { Response($0) }
         }
-        return (relay?.submit(request, timeout: .milliseconds(timeout), handIn: handIn) ?? handIn()).map { .other($0) }
+        guard let relay else { return handIn().map { .other($0) } }
+        // The region that has taken over does not know the blocks before the switch.
+        let isKnownHere =
+            group.replica.state.region.activity == .active
+            ? group.eventLoop.makeSucceededFuture(false) : transactions.isCommitted(call, body, from: request.origin)
+        return isKnownHere.assumeIsolated().flatMap {
+            $0 ? handIn() : relay.submit(request, timeout: .milliseconds(timeout), handIn: handIn)
+        }.nonisolated().map { .other($0) }
     }
 
     private func transaction(_ request: Request) throws -> Answer<TransactionDocument> {

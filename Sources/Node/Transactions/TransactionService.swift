@@ -113,6 +113,14 @@ final class TransactionService {
         }.nonisolated()
     }
 
+    /// Whether this peer knows a committed block with that transaction.
+    func isCommitted(_ call: TransactionCall, _ body: [UInt8], from origin: ClientOrigin) -> EventLoopFuture<Bool> {
+        group.workers.parser.transaction(in: body, of: call, from: origin).assumeIsolated().map { [self] result in
+            guard case .success(let transaction?) = result else { return false }
+            return tracker.lookUp(transaction.id).state == .committed
+        }.nonisolated()
+    }
+
     private func track(
         _ handIn: TransactionTracker.HandIn, from origin: ClientOrigin, over: EventLoopFuture<Void>?
     ) -> EventLoopFuture<Answer> {

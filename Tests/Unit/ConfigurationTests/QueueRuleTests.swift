@@ -73,6 +73,17 @@ import Vocabulary
         #expect(load(#""address": []"#).has(.error, "amqp.address", "1 to 8"))
     }
 
+    @Test func aWitnessIgnoresTheSectionAndItsFiles() {
+        let file = """
+            {"self": 3, "is_active_raft_cluster": false, "leader_election_quorum_size": 2,
+             "peers": [{"id": 1, "address": "127.0.0.1:8981"}, {"id": 2, "address": "127.0.0.1:8982"},
+                       {"id": 3, "address": "127.0.0.1:8983", "witness": true}],
+             "amqp": {"address": "amqp://bp@10.0.0.9", "password_file": "/nonexistent", "queue_size": 0}}
+            """
+        let result = ConfigurationTests.load(file)
+        #expect(result.configuration != nil && result.configuration?.amqp == nil, "\(result.diagnostics)")
+    }
+
     @Test func aPasswordInTheClearIsWarnedOf() {
         #expect(load(#""address": "amqp://a:b@10.0.0.9""#).has(.warning, "amqp.address", "plaintext"))
         #expect(load(#""address": "amqp://a:b@[::1]", "key_file": "/k""#).has(.warning, "amqp.key_file", "not used"))

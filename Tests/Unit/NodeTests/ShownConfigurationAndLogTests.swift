@@ -117,6 +117,7 @@ import Testing
         let shown = try load(Self.file).shown
         let signer = try load(
             Self.file.replacing("\"keosd_url\": \"http://127.0.0.1:9900/v1\"", with: "\"key_file\": \"%/key\"")
+                .replacing("\"queue\": \"q\"", with: "\"queue\": \"q\", \"password_file\": \"%/token\"")
         ).shown
         func keys(_ value: JSONValue, _ path: String) -> Set<String> {
             switch value {

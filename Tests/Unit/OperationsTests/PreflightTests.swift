@@ -318,7 +318,9 @@ let flaws: [Flaw] = [
             let view = regions.view
             let west = try #require(view.regions.last)
             guard let readiness = west.readiness, readiness.kind == .planned else { continue }
-            #expect(readiness.isReady == Preflight(view.regions, to: "west", kind: .planned).passes, "\(flaw)")
+            // A switch only warns of a region that could not serve alone.
+            let passes = Preflight(view.regions, to: "west", kind: .planned).passes
+            #expect(readiness.isReady == (passes && !west.regionLosses.contains(where: \.isHarmful)), "\(flaw)")
             #expect(readiness.isReady || west.verdict == .degraded, "\(flaw): a region that is not ready is degraded")
             #expect(readiness.isReady || !west.findings.complaints.isEmpty, "\(flaw)")
             compared += 1
