@@ -11,16 +11,17 @@ public enum TransactionRoute: Hashable, Sendable {
     /// Nothing is sent, for this reason.
     case nowhere(String)
 
-    /// The last report of another region that answers this peer.
+    /// The last report of another region that answers this peer, or did within `patience`.
     public struct Neighbour: Sendable {
         let name: String
         /// Grows with each activation; nil unless the region is active.
         let activation: UInt64?
         /// When the report was asked for.
         let at: Instant
+        let isAnswering: Bool
 
-        public init(_ name: String, activation: UInt64?, at: Instant) {
-            (self.name, self.activation, self.at) = (name, activation, at)
+        public init(_ name: String, activation: UInt64?, at: Instant, isAnswering: Bool = true) {
+            (self.name, self.activation, self.at, self.isAnswering) = (name, activation, at, isAnswering)
         }
     }
 
@@ -30,11 +31,15 @@ public enum TransactionRoute: Hashable, Sendable {
         /// The activation with which this region last was active.
         public var activation: UInt64 = 0
         public var isSwitching = false
+        /// No earlier than the end of the last switch. A report from before it may still call the new region standby.
+        public var switchEndedAt: Instant?
         public var neighbours: [Neighbour] = []
 
         public init() {}
     }
 
+    /// For so long after a region's last report, its silence may be a late poll, and fails no client.
+    public static let patience = Duration.seconds(5)
     /// Two switches in a row, as in a drill, can pass a transaction on twice. Further hops would be a loop.
     public static let mostHops = 3
 
@@ -47,9 +52,13 @@ public enum TransactionRoute: Hashable, Sendable {
         if facts.isServing {
             self = .here
         } else if let newest = active.max(by: { $0.activation ?? 0 < $1.activation ?? 0 }) {
-            self =
-                hops < Self.mostHops ? .region(newest.name) : .nowhere("the regions disagree about which one is active")
-        } else if facts.isSwitching || facts.neighbours.contains(where: { $0.at < arrival }) {
+            let route: Self = newest.isAnswering ? .region(newest.name) : .wait
+            self = hops < Self.mostHops ? route : .nowhere("the regions disagree about which one is active")
+        } else if facts.isSwitching
+            || facts.neighbours.contains(where: {
+                $0.at < max(arrival, facts.switchEndedAt ?? arrival) || !$0.isAnswering
+            })
+        {
             self = .wait
         } else {
             self = .nowhere("this region is standby, and no active one answers")

@@ -38,20 +38,26 @@ final class RegionRelay {
     private var clients: [UInt64: Client] = [:]
     private var lastTicket: UInt64 = 0
     private var openCalls = 0
+    /// When the facts were last read.
+    private var wasSwitching = false
+    private var switchEndedAt: Instant?
     private lazy var timer = WakeTimer(on: group.eventLoop) { [weak self] in self?.advanceAll() }
 
     init(_ group: any Group, beacon: RegionBeacon) { (self.group, self.beacon) = (group, beacon) }
 
-    private var facts: TransactionRoute.Facts {
+    private func readFacts() -> TransactionRoute.Facts {
         let region = group.replica.state.region
         var facts = TransactionRoute.Facts()
+        if wasSwitching { switchEndedAt = Clock.now() }
+        wasSwitching = region.openSwitch != nil
         guard region.activity != .active else { return facts }
         (facts.isServing, facts.activation) = (false, region.activatedEpoch.number)
-        facts.isSwitching = region.openSwitch != nil
-        facts.neighbours = beacon.watch.heard.filter { !beacon.answeringAPIs(of: $0.key).isEmpty }.map { name, heard in
-            .init(
-                name, activation: heard.report.activity == .active ? heard.report.activatedEpoch.number : nil,
-                at: heard.at)
+        (facts.isSwitching, facts.switchEndedAt) = (wasSwitching, switchEndedAt)
+        facts.neighbours = beacon.watch.heard.compactMap { name, heard in
+            let isAnswering = !beacon.answeringAPIs(of: name).isEmpty
+            guard isAnswering || Clock.now() - heard.at < TransactionRoute.patience else { return nil }
+            let activation = heard.report.activity == .active ? heard.report.activatedEpoch.number : nil
+            return .init(name, activation: activation, at: heard.at, isAnswering: isAnswering)
         }
         return facts
     }
@@ -74,7 +80,7 @@ final class RegionRelay {
         clients[ticket] = Client(
             request: request, arrival: now, deadline: now + timeout, handIn: handIn, promise: promise)
         request.over?.assumeIsolated().whenComplete { [weak self] _ in self?.answer(ticket, .error(.overloaded)) }
-        advance(ticket, facts, at: now)
+        advance(ticket, readFacts(), at: now)
         timer.wake(by: now + Self.interval)
         return promise.futureResult
     }
@@ -84,7 +90,7 @@ final class RegionRelay {
     }
 
     private func advanceAll() {
-        let (facts, now) = (facts, Clock.now())
+        let (facts, now) = (readFacts(), Clock.now())
         let due = clients.filter { !facts.isServing || !$0.value.isHandedInHere }
         for ticket in due.keys.sorted() { advance(ticket, facts, at: now) }
         if !clients.isEmpty { timer.wake(by: now + Self.interval) }
@@ -101,7 +107,7 @@ final class RegionRelay {
             clients[ticket]?.isHandedInHere = true
             client.handIn().assumeIsolated().whenSuccess { self.answer(ticket, $0) }
         case .wait where hasTime, .region where hasTime: break
-        case .wait: answer(ticket, Self.notSent("the switch between regions has not ended"))
+        case .wait: answer(ticket, Self.notSent("a switch has not ended, or the active region is late to answer"))
         case .region(let name):
             answer(ticket, Self.notSent("\(Self.most) transactions wait for region \(name) already"))
         case .nowhere(let why): answer(ticket, Self.notSent(why))
@@ -136,7 +142,8 @@ final class RegionRelay {
 
     /// Asks the active region, if that is another one. Nil if it gives no answer that is of use.
     func lookUp(_ request: Request) -> EventLoopFuture<Response?> {
-        guard case .region(let name) = route(of: request, arrival: Clock.now(), facts), openCalls < Self.most else {
+        guard case .region(let name) = route(of: request, arrival: Clock.now(), readFacts()), openCalls < Self.most
+        else {
             return group.eventLoop.makeSucceededFuture(nil)
         }
         openCalls += 1

@@ -35,7 +35,16 @@ import Transactions
 
     @Test func aTransactionWaitsOnlyForASwitchOrForANewerReport() {
         #expect(route(.init("west", activation: nil, at: Self.before)) == .wait)
+        #expect(route(.init("west", activation: 7, at: Self.after, isAnswering: false)) == .wait)
         #expect(route(.init("west", activation: nil, at: Self.after), isSwitching: true) == .wait)
         #expect(isRefused(route(.init("west", activation: nil, at: Self.after))) && isRefused(route()))
+    }
+
+    /// The transaction arrives during a switch, the next poll still finds west standby, and then the switch ends.
+    @Test func aReportFromBeforeTheEndOfASwitchRefusesNoTransaction() {
+        var facts = TransactionRoute.Facts()
+        (facts.isServing, facts.switchEndedAt) = (false, Self.after)
+        facts.neighbours = [.init("west", activation: nil, at: Self.arrival)]
+        #expect(TransactionRoute(facts, arrival: Self.before, hops: 0) == .wait)
     }
 }

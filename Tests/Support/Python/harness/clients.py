@@ -65,7 +65,7 @@ class Clients:
         if 'block_id' in answer:
             self.confirmations.append(Confirmation(transaction, answer['block_id'], sent))
         else:
-            self.failures.append((sent, f'{answer.get("code", "")} {answer.get("error", {}).get("name", "")}'))
+            self.failures.append((sent, f'{answer.get("code", "")} {answer.get("error", {}).get("name", "")} {answer.get("message", "")[:60]}'))
         del self.waiting[transaction]
 
     @property
