@@ -400,7 +400,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: forked node"
           description: "prodha doctor has the finding. Expected: no node has other irreversible blocks than nodeos."
-          action: "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. If it is behind prodha, on its machine: prodha reinit; otherwise start it from a snapshot of this chain"
+          action: "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. If prodha guards it, run there: prodha reinit; otherwise start it from a snapshot of this chain"
       - alert: ProdhaLinkPastGate
         expr: prodha_check_failed{check="p2p_gate"} == 1
         for: 1m

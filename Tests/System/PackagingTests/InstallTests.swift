@@ -59,7 +59,9 @@ struct InstallTests {
                 // The sources of the manual pages are not installed.
                 let made = folder == "Man" ? names.filter { !$0.contains("/") && $0 != "generate" } : names
                 // Nor are the pages that only lead from a former path to the present one.
-                sources += made.filter { $0.contains("/") || !$0.hasSuffix(".md") || $0 == "README.md" }.map { "\(folder)/\($0)" }
+                sources += made.filter { $0.contains("/") || !$0.hasSuffix(".md") || $0 == "README.md" }.map {
+                    "\(folder)/\($0)"
+                }
             }
             for source in sources {
                 let target = try place(of: source)
