@@ -71,7 +71,7 @@ test-runbooks: test-packages
 # Disaster recovery between two regions in all deployments, as root. Two need Spring: make test-rehearsal SPRING=/usr/bin/nodeos
 test-rehearsal: test-packages
 	$(SWIFT) build --product prodha
-	Tests/System/Hosts/rehearsal $(if $(SPRING),--nodeos "$(SPRING)")
+	Tests/System/Hosts/rehearsal --strict $(if $(SPRING),--nodeos "$(SPRING)")
 	$(if $(SPRING),PRODHA_NODEOS="$(SPRING)" Tests/System/Hosts/finality)
 
 # The test targets under a sanitizer, in a folder of its own; those beside three real nodeos would take hours. A crash

@@ -40,6 +40,8 @@ class Clients:
         self.waiting: dict[str, float] = {}
         # When each transaction that was not confirmed was sent, and the error.
         self.failures: list[tuple[float, str]] = []
+        # The transactions that were answered as unknown, by when they were sent.
+        self.unknown: dict[float, str] = {}
 
     def submit(self, transaction: str, body: bytes) -> None:
         raise NotImplementedError
@@ -66,6 +68,8 @@ class Clients:
             self.confirmations.append(Confirmation(transaction, answer['block_id'], sent))
         else:
             self.failures.append((sent, f'{answer.get("code", "")} {answer.get("error", {}).get("name", "")} {answer.get("message", "")[:60]}'))
+            if answer.get('error', {}).get('name') == 'transaction_unknown':
+                self.unknown[sent] = transaction
         del self.waiting[transaction]
 
     @property
@@ -76,11 +80,12 @@ class Clients:
         eventually(f'a new transaction of {self.title} is confirmed', lambda: (
             any(confirmation.sent > sent_after for confirmation in self.confirmations), self.errors), within)
 
-    def require_all_confirmed(self, start: float, end: float, within: float) -> None:
-        """Of the transactions that were sent in that time."""
+    def require_all_confirmed(self, start: float, end: float, within: float, is_found: Callable[[str], bool] = lambda _: False) -> None:
+        """Of the transactions that were sent in that time. `is_found` looks one up that was answered as unknown."""
         eventually(f'{self.title} have all their answers', lambda: (
             not any(start < sent < end for sent in list(self.waiting.values())), len(self.waiting)), within)
-        failed = [(round(sent - start, 1), error) for sent, error in self.failures if start < sent < end and BUSY_MACHINE not in error]
+        failed = [(round(sent - start, 1), error) for sent, error in self.failures
+                  if start < sent < end and BUSY_MACHINE not in error and not (sent in self.unknown and is_found(self.unknown[sent]))]
         require(f'no transaction of {self.title} has failed', not failed, failed)
 
 
