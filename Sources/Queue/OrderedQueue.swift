@@ -16,7 +16,7 @@ import Vocabulary
 /// - nodeos executes transactions one after the other, into the current block. So messages are given to it one at a
 ///   time, in the queue's order, and blocks contain them in that order. `OvertakingWatch` covers discarded blocks.
 /// - nodeos refuses duplicates. A message that is delivered again after its transaction was committed is recognized by
-///   its id.
+///   its id. If its block is older than those that this peer knows, as after a switch of regions, it is searched for.
 /// - Between its turns nodeos undoes what it executes. So among other producers, messages are given to it only within
 ///   the group's turn: see `ProducerSchedule.isOpenToQueue`.
 ///
@@ -64,6 +64,8 @@ public struct OrderedQueue: Sendable {
         case committed(CommittedBlock)
         /// Blocks before the next one may be missing.
         case gap
+        /// The `search` for this transaction has ended. `Facts.known` has its result.
+        case searched(TransactionID)
         /// The facts may have changed.
         case tick
     }
@@ -87,6 +89,8 @@ public struct OrderedQueue: Sendable {
     public enum Action: Hashable, Sendable {
         /// Give the transaction to this peer's nodeos with `send_transaction`.
         case execute(body: [UInt8], id: TransactionID)
+        /// Read the blocks before the known ones, back to the transaction's block or its reference block.
+        case search(UnpackedTransaction)
         case publish(QueueReply)
         /// Publish the reply only when the broker has received this message's acknowledgement.
         case publishAfterAcknowledgement(QueueReply, tag: UInt64)
@@ -113,6 +117,8 @@ public struct OrderedQueue: Sendable {
         case executed(NodeosReply?, blocks: Int)
         /// nodeos reports a duplicate.
         case duplicate(blocks: Int)
+        /// nodeos has reported a duplicate again, and earlier blocks are being read.
+        case sought(NodeosReply)
         /// nodeos refused it. That counts only if the earlier messages stay where nodeos executed them.
         case refused(NodeosReply)
         /// nodeos refused it or, with nil, no longer gets it. Another attempt may bring it into a block until it expires.
@@ -191,6 +197,7 @@ public struct OrderedQueue: Sendable {
         case .delivered(let delivery): accept(delivery, now)
         case .outcome(let outcome): executionEnded(outcome, now, facts)
         case .committed(let block): committed(block, now, facts)
+        case .searched(let id): searchEnded(for: id, now, facts)
         case .gap: end(why: "blocks are missing here")
         case .tick: break
         }
@@ -298,7 +305,7 @@ public struct OrderedQueue: Sendable {
         case .duplicate:
             if let place = items[index].place ?? facts.known(items[index].id) { return commit(index, place, now) }
             // It is in a block that this peer does not know, or nodeos has another idea of what a duplicate is.
-            if items[index].wasDuplicate { return giveUp(index, reply, now) }
+            if items[index].wasDuplicate { return search(index, reply) }
             if mode == .executed { items[index].mayAcknowledge = true }
             items[index].phase = .duplicate(blocks: 0)
             items[index].slot = latestSlot
@@ -307,6 +314,19 @@ public struct OrderedQueue: Sendable {
             if let place = items[index].place { return commit(index, place, now) }
             if verdict == .inconclusive { inconclusive(index, reply) } else { refused(index, reply, now) }
         case .unclear: end(why: "nodeos's answer does not show whether it has the transaction: HTTP \(reply.status)")
+        }
+    }
+
+    private mutating func search(_ index: Int, _ duplicate: NodeosReply) {
+        items[index].phase = .sought(duplicate)
+        actions.append(.search(items[index].transaction))
+    }
+
+    private mutating func searchEnded(for id: TransactionID, _ now: Instant, _ facts: Facts) {
+        for index in items.indices where items[index].transaction.id == id {
+            guard case .sought(let duplicate) = items[index].phase else { continue }
+            if let place = facts.known(items[index].id) { return commit(index, place, now) }
+            return giveUp(index, duplicate, now)
         }
     }
 
@@ -357,7 +377,7 @@ public struct OrderedQueue: Sendable {
         case .doubtful(let refusal): endDoubt(index, refusal, at: block, now, facts)
         case .queued where !facts.mayExecute && block.isAfter(items[index].transaction.expiration):
             expire(index, because: "before this producer's turn", now, facts)
-        case .queued, .sending, .executed, .duplicate, .refused: break
+        case .queued, .sending, .executed, .duplicate, .sought, .refused: break
         }
     }
 

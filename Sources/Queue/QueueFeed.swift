@@ -47,7 +47,7 @@ package struct QueueFeed {
             case .done(let id, let ending, _):
                 costly.forget(id)
                 if ending != .committed { overtaking.finished(id) }
-            case .publish, .publishAfterAcknowledgement, .acknowledge, .reject, .end: break
+            case .search, .publish, .publishAfterAcknowledgement, .acknowledge, .reject, .end: break
             }
         }
         return actions

@@ -70,6 +70,11 @@ extension TransactionTracker {
         source != .ownBlocks && index.reachesBack(to: transaction.referenceBlock) && index[transaction.id] == nil
     }
 
+    /// The next block to `load` in a search for the transaction. Nil if the index has it, or no earlier block can.
+    public func blockToSearch(for transaction: UnpackedTransaction) -> BlockID? {
+        source == .ownBlocks || index[transaction.id] != nil || isInNoBlock(transaction) ? nil : index.beforeFirst
+    }
+
     private mutating func expire(_ key: Key, _ transaction: UnpackedTransaction, at now: Instant) {
         guard let entry = entries[key] else { return }
         guard entry.isInNoBlock, let first = index.first, let last = index.last else {

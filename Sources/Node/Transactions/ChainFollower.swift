@@ -2,9 +2,7 @@
 
 import Antelope
 import Gate
-import HTTP
 import NIOCore
-import NodeosAPI
 import Pacing
 import Raft
 import Transactions
@@ -16,7 +14,7 @@ final class ChainFollower {
     private typealias Reader = ChainReader<SignedBlockView>
 
     private unowned let attachment: NodeosAttachment
-    private let client: NodeosClient
+    private let blocks: BlockFetcher
     private let take: (IrreversibleBlocks.Step) -> Void
     private let parser: Parser
     /// Lets the loop read its sockets between two blocks.
@@ -26,9 +24,9 @@ final class ChainFollower {
     private var isStopped = false
     private var warnings = OnceAMinute()
 
-    init(_ attachment: NodeosAttachment, http: HTTPClient, take: @escaping (IrreversibleBlocks.Step) -> Void) {
+    init(_ attachment: NodeosAttachment, blocks: BlockFetcher, take: @escaping (IrreversibleBlocks.Step) -> Void) {
         self.attachment = attachment
-        client = attachment.client.api.using(http)
+        self.blocks = blocks
         self.take = take
         parser = attachment.group.workers.parser
         pauses = attachment.group.workers.queue.lane(Lane.Limits())
@@ -67,28 +65,9 @@ final class ChainFollower {
         case .check(let offered, let id):
             parser.inOrder { CommittedBlock(copy: offered.packed, of: id) }
                 .assumeIsolated().whenSuccess { [weak self] in self?.handle(.checked(id, $0)) }
-        case .fetch(let id): fetch(id)
+        case .fetch(let id):
+            blocks.fetch(id).assumeIsolated().whenSuccess { [weak self] in self?.handle(.fetched(id, $0)) }
         case .cannotRead(let id, let why): report(why, about: id)
-        }
-    }
-
-    private func fetch(_ id: BlockID) {
-        let call = NodeosCall.rawBlock(id).within(TimeAmount(Reader.fetchTimeout)).ifBlockIsKnown
-        let reading = client.response(to: call).hop(to: attachment.group.eventLoop).flatMap { [parser] response in
-            parser.inOrder { Self.read(response) }
-        }.recover { error in
-            if case NodeosFailure.garbage(let why) = error { .unavailable(why) } else { .later }
-        }
-        reading.assumeIsolated().whenSuccess { [weak self] in self?.handle(.fetched(id, $0)) }
-    }
-
-    private static func read(_ response: NodeosResponse<FeedBlock?>) -> BlockReading {
-        guard !response.isBusy else { return .later }
-        do {
-            guard let packed = try response.answer() else { return .unavailable("nodeos does not have it") }
-            return CommittedBlock(packed: packed.bytes).map(BlockReading.block) ?? .unavailable("it is malformed")
-        } catch {
-            return response.isSuccess ? .unavailable("\(error)") : .failed("\(error)")
         }
     }
 

@@ -268,6 +268,11 @@ final class QueueService {
                 guard self?.session?.consumer === session.consumer else { return }
                 self?.handle(.outcome(outcome))
             }
+        case .search(let transaction):
+            transactions.search(for: transaction) { [weak self] in
+                guard self?.session?.consumer === session.consumer else { return }
+                self?.handle(.searched(transaction.id))
+            }
         case .publish(let reply): publish(reply, session)
         case .publishAfterAcknowledgement(let reply, let tag): publish(reply, session, afterAcknowledgementOf: tag)
         case .notExecuted: break

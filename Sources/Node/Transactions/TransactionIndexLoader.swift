@@ -1,14 +1,42 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Antelope
 import NIOCore
 import ProducerHA
 import Raft
 import Storage
 import Transactions
 
-/// Fills the index of committed transactions from the log when the peer starts.
+/// Extends the index of committed transactions into the past: from the log when the peer starts, and from nodeos on demand.
 extension TransactionService {
+    // MARK: - From nodeos
+
+    /// Reads earlier blocks until the index decides about the transaction, is full, or nodeos cannot supply the next one.
+    /// Their ids prove that they are on the chain. nodeos is asked for one block at a time.
+    func search(for transaction: UnpackedTransaction, done: @escaping () -> Void) {
+        searches.append((transaction, done))
+        guard searches.count == 1 else { return }
+        group.eventLoop.assumeIsolated().execute { self.continueSearch() }
+    }
+
+    private func continueSearch() {
+        guard !isStopped, let search = searches.first else { return }
+        guard let id = tracker.blockToSearch(for: search.transaction), let blocks else { return endSearch() }
+        blocks.fetch(id).assumeIsolated().whenSuccess { [self] reading in
+            guard case .block(let block) = reading, block.reference.id == id, prepend(block) else { return endSearch() }
+            continueSearch()
+        }
+    }
+
+    private func endSearch() {
+        let search = searches.removeFirst()
+        if !searches.isEmpty { group.eventLoop.assumeIsolated().execute { self.continueSearch() } }
+        search.done()
+    }
+
+    // MARK: - From the log
+
     /// Reads the transactions of the log's blocks, from the head down, until the index is full.
     func loadIndex() {
         let (state, gaps, loop) = (group.replica.state, gapCount, group.eventLoop)

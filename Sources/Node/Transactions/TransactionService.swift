@@ -52,6 +52,10 @@ final class TransactionService {
     private let commitWaiters = Waiters<Bool>()
     /// Only on a chain with several producers, and with a nodeos.
     private var follower: ChainFollower?
+    /// Nil without a nodeos.
+    private(set) lazy var blocks = attachment.map { BlockFetcher($0, http: http) }
+    /// The first one is under way. The queue's size bounds them.
+    var searches: [(transaction: UnpackedTransaction, done: () -> Void)] = []
 
     init(_ group: any Group, attachment: NodeosAttachment?, queue settings: QueueSettings?) {
         self.group = group
@@ -64,10 +68,10 @@ final class TransactionService {
     }
 
     func start() {
-        if let attachment, group.replica.options.producers != .sole {
+        if let attachment, let blocks, group.replica.options.producers != .sole {
             tracker = TransactionTracker(source: .irreversibleBlocks)
             applied = AppliedBlocks(awaitsFinality: true)
-            follower = ChainFollower(attachment, http: http) { [weak self] in self?.take($0) }
+            follower = ChainFollower(attachment, blocks: blocks) { [weak self] in self?.take($0) }
         } else {
             tracker = TransactionTracker(source: group.replica.hasOtherProducers ? .ownBlocks : .wholeLog)
             isLoading = true
@@ -204,7 +208,7 @@ final class TransactionService {
         queue?.follow()
     }
 
-    /// Adds a block from the log that is older than all known ones. Returns false if there is no room for it.
+    /// Adds a block that is older than all known ones. Returns false if there is no room for it.
     func prepend(_ block: CommittedBlock) -> Bool {
         guard let first = tracker.index.first, block.reference.number < first.number else { return true }
         return tracker.load(block)

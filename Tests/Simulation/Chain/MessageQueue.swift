@@ -95,6 +95,8 @@ extension Peer {
                 broker.messages.removeAll { $0.transaction.number == tag }
                 broker.delivered -= 1
                 fetchMessages()
+            case .search(let transaction):
+                after(0) { if $0.consumer?.session == session { $0.feedQueue(.searched(transaction.id)) } }
             case .end: endSession()
             case .publish, .publishAfterAcknowledgement, .notExecuted, .setAside, .done: break
             }

@@ -152,9 +152,25 @@ import Vocabulary
         #expect(stage.executed == [samples[0].body, samples[1].body, samples[0].body])
         #expect(stage.acknowledged == [2] && stage.ended == nil)
         stage.step(.outcome(Sample.duplicate))
+        #expect(stage.acknowledged == [2] && stage.sought == [samples[0].id])
+        stage.step(.searched(samples[0].id))
         #expect(stage.acknowledged == [2, 1] && stage.replies[0].text.contains("3040008"))
         #expect(stage.replies[0].text.contains(#""name":"transaction_unknown""#))
         #expect(stage.queue.counters.failed == 1)
+    }
+
+    /// The old region committed it in block 5, and stopped before it had acknowledged it.
+    @Test func aDuplicateInABlockBeforeASwitchIsConfirmed() throws {
+        let stage = Stage()
+        stage.deliver(1, samples[0], replyTo: "r", redelivered: true)
+        stage.step(.outcome(Sample.duplicate))
+        for number in 10..<14 { stage.step(.committed(try block(UInt32(number)))) }
+        stage.step(.outcome(Sample.duplicate))
+        for number in 14..<20 { stage.step(.committed(try block(UInt32(number)))) }
+        #expect(stage.replies.isEmpty && stage.sought == [samples[0].id])
+        stage.known[samples[0].id] = .init(block: try reference(5), receipt: receipt(samples[0]))
+        stage.step(.searched(samples[0].id))
+        #expect(stage.acknowledged == [1] && stage.replies.map { $0.text.contains(#""block_num":5"#) } == [true])
     }
 
     @Test func twoMessagesWithOneTransactionAreBothDoneByOneBlock() throws {

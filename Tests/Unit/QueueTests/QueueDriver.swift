@@ -77,6 +77,7 @@ final class Stage {
     private(set) var queue: OrderedQueue
     /// Given to nodeos, in order.
     private(set) var executed: [[UInt8]] = []
+    private(set) var sought: [TransactionID] = []
     private(set) var acknowledged: [UInt64] = []
     private(set) var rejected: [UInt64] = []
     private(set) var replies: [QueueReply] = []
@@ -110,6 +111,7 @@ final class Stage {
                 order.append("ack \(tag)")
             case .reject(let tag, _): rejected.append(tag)
             case .end(let why): ended = why
+            case .search(let transaction): sought.append(transaction.id)
             case .done, .notExecuted, .setAside: break
             }
         }

@@ -214,6 +214,7 @@ private final class ReturningConsumers {
             case .acknowledge(let tag): acknowledgements.append((tag, nil))
             case .publishAfterAcknowledgement(let reply, let tag): acknowledgements.append((tag, reply))
             case .publish(let reply): note(reply)
+            case .search(let transaction): handle(.searched(transaction.id))
             case .reject, .end, .done, .notExecuted, .setAside: break
             }
         }

@@ -81,6 +81,20 @@ import Testing
         #expect(loaded == [false, true, true])
     }
 
+    @Test(arguments: [(997, [999, 998, 997]), (0, [999, 998, 997, 996])] as [(UInt32, [UInt32])])
+    func aSearchEndsAtTheTransactionOrItsReferenceBlock(place: UInt32, expected: [UInt32]) {
+        let stage = stage(.wholeLog)
+        let sought = trx(1, expires: stage.time(1020), after: stage.reference(995).id)
+        var read: [UInt32] = []
+        while read.count < 10, let number = stage.tracker.blockToSearch(for: sought)?.blockNumber {
+            read.append(number)
+            let (own, previous) = (stage.reference(number), stage.reference(number - 1).id)
+            _ = stage.tracker.load(
+                .init(reference: own, previous: previous, receipts: number == place ? [receipt(1)] : []))
+        }
+        #expect(read == expected)
+    }
+
     @Test func aTransactionInABlockThatIsLoadedLaterIsCommitted() {
         let stage = stage(.wholeLog)
         let reference = stage.reference(998).id

@@ -31,7 +31,7 @@ class Confirmation:
 
 
 class Clients:
-    """Each transaction is sent once. It has `size` bytes of data, and its reference block is from `api_node`."""
+    """Unless it is given, each transaction is sent once. It has `size` bytes of data, and its reference block is from `api_node`."""
 
     def __init__(self, title: str, api_node: Nodeos, size: int) -> None:
         self.title, self.api_node, self.size = title, api_node, size
@@ -40,8 +40,6 @@ class Clients:
         self.waiting: dict[str, float] = {}
         # When each transaction that was not confirmed was sent, and the error.
         self.failures: list[tuple[float, str]] = []
-        # The transactions that were answered as unknown, by when they were sent.
-        self.unknown: dict[float, str] = {}
 
     def submit(self, transaction: str, body: bytes) -> None:
         raise NotImplementedError
@@ -50,11 +48,11 @@ class Clients:
         # No client waits for another one. A thread ends with its answer, its peer or its time-out.
         self.api_node.machine.workspace.repeat(lambda: threading.Thread(target=self.send, daemon=True).start(), every)
 
-    def send(self) -> None:
+    def send(self, given: tuple[str, bytes] | None = None) -> None:
         transaction = ''
         try:
             # The account accepts an action that it does not know.
-            transaction, body = self.api_node.transaction(('fill', os.urandom(self.size)))
+            transaction, body = given or self.api_node.transaction(('fill', os.urandom(self.size)))
             self.waiting[transaction] = time.time()
             self.submit(transaction, body)
         except NO_ANSWER as error:
@@ -68,8 +66,6 @@ class Clients:
             self.confirmations.append(Confirmation(transaction, answer['block_id'], sent))
         else:
             self.failures.append((sent, f'{answer.get("code", "")} {answer.get("error", {}).get("name", "")} {answer.get("message", "")[:60]}'))
-            if answer.get('error', {}).get('name') == 'transaction_unknown':
-                self.unknown[sent] = transaction
         del self.waiting[transaction]
 
     @property
@@ -80,12 +76,11 @@ class Clients:
         eventually(f'a new transaction of {self.title} is confirmed', lambda: (
             any(confirmation.sent > sent_after for confirmation in self.confirmations), self.errors), within)
 
-    def require_all_confirmed(self, start: float, end: float, within: float, is_found: Callable[[str], bool] = lambda _: False) -> None:
-        """Of the transactions that were sent in that time. `is_found` looks one up that was answered as unknown."""
+    def require_all_confirmed(self, start: float, end: float, within: float) -> None:
+        """Of the transactions that were sent in that time."""
         eventually(f'{self.title} have all their answers', lambda: (
             not any(start < sent < end for sent in list(self.waiting.values())), len(self.waiting)), within)
-        failed = [(round(sent - start, 1), error) for sent, error in self.failures
-                  if start < sent < end and BUSY_MACHINE not in error and not (sent in self.unknown and is_found(self.unknown[sent]))]
+        failed = [(round(sent - start, 1), error) for sent, error in self.failures if start < sent < end and BUSY_MACHINE not in error]
         require(f'no transaction of {self.title} has failed', not failed, failed)
 
 
