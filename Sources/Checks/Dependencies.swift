@@ -52,6 +52,9 @@ extension Facts {
                 }
             }
             if let need = needForBlocks(of: status, in: outage) { return need.text }
+            if isAmongOthers, status.liveChain?.linkedAddresses?.isEmpty == true {
+                return "peer \(status.peer.id) has no p2p link now"
+            }
             return services.first { $0.kind != .broker && isPlaceUnknown($0.address) }.map {
                 "the \($0.kind.rawValue) at \($0.address) may run there"
             }
@@ -129,8 +132,11 @@ extension Facts {
         if policy.isReached(by: seen) { return nil }
         let unseen = members.filter { !inView.contains($0) }
         guard unseen.isEmpty else { return "finality may need votes that are not seen, from \(peerNames(unseen))" }
-        guard let region = outage.region, !region.isComplete else { return nil }
-        return "finality may need votes that are not seen, from \(region.name)"
+        if let region = outage.region, !region.isComplete {
+            return "finality may need votes that are not seen, from \(region.name)"
+        }
+        guard policy.finalizers.contains(where: { $0.voteLagBlocks == nil }) else { return nil }
+        return "finality needs finalizers elsewhere, and no peer reports whether they vote"
     }
 
     /// For a forced switch, when nobody can say which keys the lost region has.

@@ -19,7 +19,8 @@ private struct TwoRegions {
         let keys = ["east", "west"].flatMap { region in (1...3).map { "KEY-\(region)-\($0)" } }
         return .init(
             threshold: threshold,
-            finalizers: keys.map { .init(publicKey: $0, weight: 1) } + [.init(publicKey: "THIRD", weight: thirdPlace)])
+            finalizers: keys.map { .init(publicKey: $0, weight: 1, voteLagBlocks: 0) }
+                + [.init(publicKey: "THIRD", weight: thirdPlace, voteLagBlocks: 0)])
     }
 
     private static func region(_ name: String, net: Int, hearing other: String) -> Group {
@@ -104,6 +105,24 @@ private struct TwoRegions {
         let regions = TwoRegions()
         #expect(regions.view.exitCode == 0 && regions.view.regions[1].readiness?.isReady == true, "\(regions.status)")
         #expect(regions.doctor.contains("west, loss of region east: survives"), "\(regions.doctor)")
+    }
+
+    @Test func aThirdPlaceWhoseVotesAreNotReportedProvesNothing() {
+        let regions = TwoRegions {
+            $0.west.everywhere { $0.evidence?.chain?.finalizerPolicy?.finalizers[6].voteLagBlocks = nil }
+        }
+        #expect(regions.doctor.contains("no peer reports whether they vote"), "\(regions.doctor)")
+        #expect(!regions.doctor.contains("west, loss of region east: survives"))
+    }
+
+    @Test func aStandbyWithoutLinksIsNotSaidToReachOtherProducers() {
+        let regions = TwoRegions {
+            $0.west.everywhere { status in
+                status.evidence?.chain?.amongOthers = true
+                status.evidence?.chain?.linkedAddresses = []
+            }
+        }
+        #expect(!regions.doctor.contains("west, loss of region east: survives"), "\(regions.doctor)")
     }
 
     @Test(arguments: dependencies.indices) func statusDoctorAndThePlanNameWhatOnlyTheActiveRegionHas(_ index: Int) {

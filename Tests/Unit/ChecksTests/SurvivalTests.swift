@@ -126,7 +126,9 @@ import Testing
             status.nodeos?.finalizers = [vote]
             status.evidence?.chain?.amongOthers = false
             status.evidence?.chain?.finalizerPolicy = threshold.map {
-                .init(threshold: $0, finalizers: (1...3).map { .init(publicKey: "KEY\($0)", weight: 1) })
+                .init(
+                    threshold: $0, finalizers: (1...3).map { .init(publicKey: "KEY\($0)", weight: 1, voteLagBlocks: 0) }
+                )
             }
         }
         return group
