@@ -140,6 +140,11 @@ extension Check {
         explainedBy: [Cause(scope: .oneInvolved, checks: nil)]
     ) { $0.withSurvey(\.regions) }
 
+    /// The remedy while no region has been active, so that a plain nodeos may still produce.
+    public static func firstActivation(_ command: String) -> String {
+        "\(command), if no other nodeos produces with the key; to take over from one, give its p2p address: \(command) --take-over HOST:PORT"
+    }
+
     public static let regionActive = Check(
         "region_active", .critical, label: "nothing produces", promise: "a region is active",
         remedy: "when no other nodeos produces with the key: prodha activate{region}",
@@ -155,18 +160,17 @@ extension Check {
                 return .failed("prodha has made the region standby, so nothing produces: \(reason)")
             }
             if facts.survey?.hasOtherRegions == true { return .skipped("other regions were asked") }
+            let start = facts.isNew ? firstActivation("prodha activate") : nil
             if others.isEmpty {
-                let start =
-                    "prodha activate, if no other nodeos produces with the key; to take over from one, give its p2p address: prodha activate --take-over HOST:PORT"
                 return .failed(
                     Symptom(
-                        "the only region is standby, so nothing produces", remedy: facts.isNew ? start : nil,
+                        "the only region is standby, so nothing produces", remedy: start,
                         isExpected: facts.isNew))
             }
             return others.allSatisfy {
                 $0.report?.state == .standby && $0.ageMS.map { $0 <= Margin.regionReport } == true
             }
-                ? .failed("no region is active, so nothing produces") : .passed
+                ? .failed(Symptom("no region is active, so nothing produces", remedy: start)) : .passed
         }
     }
 

@@ -40,6 +40,10 @@ extension FailoverPlan {
         if kind == .forced {
             if record.from.isEmpty { record.from = "the old region" }
             describeForced(record, new, lastKnown: preflight.givenUp?.known)
+            if preflight.from?.isActive != false {
+                loss +=
+                    ". Unreachable is not stopped: \(record.from) may be producing now, until it hears of the switch"
+            }
             let peers = preflight.from.map { Self.tried($0, regions) } ?? []
             tried = peers.map { $0.contact + $0.cause }
             contacts = peers.map(\.contact)
@@ -116,7 +120,6 @@ extension FailoverPlan {
         loss =
             "every block that \(old) has committed and \(to) does not have; "
             + [last, lacking, announced].compactMap { $0 }.joined(separator: ", and ")
-            + ". Unreachable is not stopped: \(old) may be producing now, until it hears of the switch"
     }
 
     /// The highest block from which the region can continue, and where that block is stored.

@@ -133,7 +133,8 @@ public struct Preflight: Sendable {
             } else {
                 add(
                     .noneActive, nil, "no region is active, so there is none to take over from",
-                    shell("prodha failover --region \(target) --accept-loss")
+                    ClusterView.firstActivation(of: target, among: others + [new])
+                        ?? shell("prodha failover --region \(target) --accept-loss")
                         + " starts it from the last block that is known")
             }
             return nil
@@ -172,6 +173,11 @@ public struct Preflight: Sendable {
                 "use a planned switch, which loses nothing: \(shell("prodha failover --region \(target)")); where that is refused "
                     + "too, correct what it names or give --accept-faults, or stop the daemons of \(region.label) first"
             )
+        }
+        if let remedy = ClusterView.firstActivation(of: target, among: others + [new]) {
+            let what =
+                "no region has been active yet, so a plain nodeos may still produce, and this would sign beside it"
+            add(.noneActive, nil, what, remedy, as: .warning)
         }
         checkNodeos(new, nil)
         checkAnnouncements(new)

@@ -89,6 +89,12 @@ public struct ClusterView: Hashable, Sendable {
 
     var isAllStandby: Bool { regions.count > 1 && regions.allSatisfy { $0.isActive == false } }
 
+    /// How to activate that region while none is. Nil unless all regions say that they have never been active.
+    static func firstActivation(of region: String, among regions: [RegionView]) -> String? {
+        guard regions.allSatisfy({ $0.isActive == false && $0.activatedEpoch == .unset }) else { return nil }
+        return Check.firstActivation(shell("prodha activate --region \(region)"))
+    }
+
     /// Problems across regions.
     public var concerns: [String] {
         regions.compactMap(\.openSwitch?.unended).uniqued()

@@ -19,7 +19,10 @@ public struct StatusScreen: Sendable {
         lines += view.chainSummary.map { wrapped($0, width: width, indent: 2) } ?? []
         for alarm in view.alarms { lines += finding("ALARM: " + alarm, style.alarm) }
         if view.isAllStandby, view.regions.allSatisfy({ $0.openSwitch == nil }) {
-            let first = shell("prodha failover --region \(view.regions[0].label) --accept-loss")
+            let region = view.regions[0].label
+            let first =
+                ClusterView.firstActivation(of: region, among: view.regions)
+                ?? shell("prodha failover --region \(region) --accept-loss")
             lines +=
                 finding("no region is active, so nothing produces", style.yellow)
                 + note("remedy", "choose one, for example: \(first)")

@@ -230,6 +230,22 @@ import Testing
         #expect(view.headline.hasSuffix("; no region is active, so nothing produces"))
     }
 
+    /// In the middle of a take-over, a forced switch would sign beside the old producer.
+    @Test(arguments: [(0, false), (3, true)] as [(Epoch, Bool)])
+    func onlyRegionsThatHaveBeenActiveAreToldToForceASwitch(activation: Epoch, isForced: Bool) {
+        var regions = TwoRegions()
+        regions.eachOfEast {
+            ($0.active, $0.can, $0.state, $0.reason) = (false, false, .standby, .regionStandby)
+            $0.activatedEpoch = activation
+        }
+        let screen = StatusScreen(width: 1000).lines(regions.view).joined()
+        let plans = [SwitchKind.planned, .forced].map {
+            Preflight(regions.view.regions, to: "east", kind: $0).findings.map(\.remedy).joined()
+        }
+        #expect(screen.contains("--accept-loss") == isForced, "\(screen)")
+        for text in [screen] + plans { #expect(text.contains("activate --region east --take-over") != isForced) }
+    }
+
     @Test func aSilentPeerIsShownWithItsLatestKnownStatus() throws {
         let old = KnownStatus(id: 1, ageMS: 9000, status: PeerFixture.follower(1) { $0.commit = 50 }.status)
         let newer = KnownStatus(id: 1, ageMS: 4000, status: PeerFixture.leader(1) { $0.commit = 60 }.status)
