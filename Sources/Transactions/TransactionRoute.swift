@@ -11,7 +11,7 @@ public enum TransactionRoute: Hashable, Sendable {
     /// Nothing is sent, for this reason.
     case nowhere(String)
 
-    /// The last report of another region that answers this peer, or did within `patience`.
+    /// The last report of another region that answers this peer, or did so lately that its silence may be a late poll.
     public struct Neighbour: Sendable {
         let name: String
         /// Grows with each activation; nil unless the region is active.
@@ -38,8 +38,6 @@ public enum TransactionRoute: Hashable, Sendable {
         public init() {}
     }
 
-    /// For so long after a region's last report, its silence may be a late poll, and fails no client.
-    public static let patience = Duration.seconds(5)
     /// Two switches in a row, as in a drill, can pass a transaction on twice. Further hops would be a loop.
     public static let mostHops = 3
 

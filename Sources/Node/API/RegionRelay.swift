@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Checks
 import HTTP
 import NIOCore
 import NIOHTTP1
@@ -55,7 +56,7 @@ final class RegionRelay {
         (facts.isSwitching, facts.switchEndedAt) = (wasSwitching, switchEndedAt)
         facts.neighbours = beacon.watch.heard.compactMap { name, heard in
             let isAnswering = !beacon.answeringAPIs(of: name).isEmpty
-            guard isAnswering || Clock.now() - heard.at < TransactionRoute.patience else { return nil }
+            guard isAnswering || Clock.now() - heard.at < .milliseconds(Margin.regionReport.value) else { return nil }
             let activation = heard.report.activity == .active ? heard.report.activatedEpoch.number : nil
             return .init(name, activation: activation, at: heard.at, isAnswering: isAnswering)
         }
@@ -70,15 +71,15 @@ final class RegionRelay {
 
     // MARK: - Transactions
 
-    /// - Parameter handIn: gives the transaction to this region, and completes within `timeout`.
-    func submit(_ request: Request, timeout: Duration, handIn: @escaping () -> EventLoopFuture<Response>)
+    /// - Parameter handIn: gives the transaction to this region, and completes by the deadline.
+    func submit(_ request: Request, by deadline: Instant, handIn: @escaping () -> EventLoopFuture<Response>)
         -> EventLoopFuture<Response>
     {
         let (now, promise) = (Clock.now(), group.eventLoop.makePromise(of: Response.self))
         lastTicket += 1
         let ticket = lastTicket
         clients[ticket] = Client(
-            request: request, arrival: now, deadline: now + timeout, handIn: handIn, promise: promise)
+            request: request, arrival: now, deadline: deadline, handIn: handIn, promise: promise)
         request.over?.assumeIsolated().whenComplete { [weak self] _ in self?.answer(ticket, .error(.overloaded)) }
         advance(ticket, readFacts(), at: now)
         timer.wake(by: now + Self.interval)

@@ -56,7 +56,7 @@ struct TransactionAPI: APISection {
             group.replica.state.region.activity == .active
             ? group.eventLoop.makeSucceededFuture(false) : transactions.isCommitted(call, body, from: request.origin)
         return isKnownHere.assumeIsolated().flatMap {
-            $0 ? handIn() : relay.submit(request, timeout: .milliseconds(timeout), handIn: handIn)
+            $0 ? handIn() : relay.submit(request, by: deadline, handIn: handIn)
         }.nonisolated().map { .other($0) }
     }
 
