@@ -76,8 +76,7 @@ struct SnapshotAPI: APISection {
     }
 
     private func create(_ body: SnapshotRequest, _ act: OperatorAct) throws -> Answer<SnapshotsDocument> {
-        // After each commit, a follower's nodeos is one block behind for a moment.
-        guard let attachment, [.well, .behind(by: 1)].contains(attachment.status.condition),
+        guard let attachment, attachment.status.isReachable, attachment.nodeosGuard.isSteady(at: Clock.now()),
             let chain = attachment.status.chainID
         else {
             throw Rejection(.snapshotRefused, "this peer has no healthy nodeos; nothing was done")
