@@ -100,7 +100,7 @@ struct Announcement {
                 ["switch": .string(end.id)])
         case .leftBehind(let report, _, _):
             Self(
-                .region, "region \(region) was left behind: \(report.forkText)",
+                .region, "region \(region) was superseded: \(report.forkText)",
                 ["by": .string(report.name), "their_epoch": JSONValue(report.activatedEpoch)])
         case .leads, .transferFailed: nil
         }

@@ -93,7 +93,7 @@ extension HistoryEntry {
         case .confirm: return "no other region is active"
         case .failover: return "failover" + (about.map { ", \(printable($0))" } ?? "")
         case .missedSlots: return "\(about.map { printable($0, limit: 40) } ?? "time slots") without a block"
-        case .leftBehind: return "left behind" + (about.map { ": \(printable($0))" } ?? "")
+        case .leftBehind: return "superseded" + (about.map { ": \(printable($0))" } ?? "")
         case .memberAdded: return "\(peer) joins"
         case .memberVotes: return "\(peer) has a vote"
         case .memberChanged: return "\(peer) has another site or witness"

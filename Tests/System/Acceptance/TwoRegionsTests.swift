@@ -199,7 +199,7 @@ extension Acceptance {
                     regions.west, "activate", ["epoch": 1_000_000, "force": true, "base": .string(far[1].hex)])
                 try #require(forced.status == 200)
                 for peer in regions.east.peers {
-                    try await eventually("peer \(peer.id) knows that east was left behind") {
+                    try await eventually("peer \(peer.id) knows that east was superseded") {
                         try await peer.status()["production.superseded.by"]?.string == "west"
                     }
                     try await peer.get("/v1/prodha/region/head?id=\(far[2].id)").error(404, "block_not_found")
@@ -216,7 +216,7 @@ extension Acceptance {
                 try #require(entries.last { $0["event"]?.string == "left_behind" }?["about"]?.string == words)
                 let log = try await leader.get("/v1/prodha/log?limit=1000").document()["entries"]?.array ?? []
                 try #require(log.contains { $0["operation.about"]?.string == words }, "\(log)")
-                try await leader.says("region east was left behind: \(words)")
+                try await leader.says("region east was superseded: \(words)")
             }
         }
 
