@@ -93,7 +93,7 @@ struct InstallationSteps {
                 ["\(activate) --take-over \(listener)"]),
             step(for: old.machine, heading: "Last, on \(host):", wait: wait),
             SetupStep([
-                "If no nodeos produces now, the order does not matter: leave out after-turn and --take-over, and activate last."
+                "If no nodeos produces now, the order does not matter: leave out \(old.turn == nil ? "" : "after-turn and ")--take-over, and activate last."
             ]),
         ]
     }
