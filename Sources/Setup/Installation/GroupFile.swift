@@ -104,16 +104,7 @@ public struct GroupFile {
         }
         let shared = sharedFiles(of: archive, in: file.parentFolder, for: new)
         let files = shared.filter { access($0.name, F_OK) != 0 }
-        let isQueueKept = archive.configuration.amqp.map {
-            $0.addresses != new.amqp?.addresses || $0.queue != new.amqp?.queue
-        }
-        let differing = shared.filter {
-            !files.map(\.name).contains($0.name) && $0.name.lastPathPart != PrometheusFiles.peersToken
-                && !NewFile.holds($0.name, $0.bytes)
-        }
-        let kept = ((isQueueKept == true ? ["the section amqp"] : []) + differing.map(\.name)).map {
-            "kept \($0), although the archive has another; to take that, remove it here and repeat this"
-        }
+        let kept = keptSettings(of: new, against: archive, shared: shared)
         guard old != new || !files.isEmpty else {
             return SetupReport(
                 isChanged: false, directory: file.parentFolder, summary: ["\(file) is up to date"] + kept)
@@ -130,6 +121,22 @@ public struct GroupFile {
             isChanged: true, directory: file.parentFolder,
             summary: ["updated \(file)"] + files.map { "wrote \($0.name)" } + kept,
             steps: [SetupStep(["Now run:"], on: archive.machine, ["systemctl \(verb) prodha@\(instance)"])])
+    }
+
+    /// A line for each setting of this machine that stays, although the archive has another.
+    private static func keptSettings(of file: Configuration, against archive: MachineArchive, shared: [Tar.Entry])
+        -> [String]
+    {
+        let isQueueKept = archive.configuration.amqp.map {
+            $0.addresses != file.amqp?.addresses || $0.queue != file.amqp?.queue
+        }
+        let differing = shared.filter {
+            access($0.name, F_OK) == 0 && $0.name.lastPathPart != PrometheusFiles.peersToken
+                && !NewFile.holds($0.name, $0.bytes)
+        }
+        return ((isQueueKept == true ? ["the section amqp"] : []) + differing.map(\.name)).map {
+            "kept \($0), although the archive has another; to take that, remove it here and repeat this"
+        }
     }
 
     /// The archive's files for readers and for the broker that this file names, with their paths on the machine.
