@@ -53,6 +53,8 @@ install: $(PROGRAM)
 	done
 	@sed -i 's|^\(Exec[A-Z][a-z]*\)=/usr/bin/|\1=$(PREFIX)/bin/|' $(foreach file,$(UNITS),"$(DESTDIR)$(UNITDIR)/$(notdir $(file))")
 	@cd "$(DESTDIR)$(DOCDIR)" && sed -i -E $(RELINK) $(notdir $(PAGES)) $(INDEX)
+	@sed -i -E 's,Documentation/(guides|reference|internals)/,$(DOCDIR)/,g' \
+	    "$(DESTDIR)$(DOCDIR)"/examples/*.yaml "$(DESTDIR)$(MANDIR)"/man[1-9]/prodha*.[1-9]
 
 uninstall:
 	rm -f $(foreach pair,$(INSTALLED),"$(DESTDIR)$(lastword $(subst :, ,$(pair)))")
