@@ -30,8 +30,9 @@ public struct KeptSnapshot: Document {
 
 /// The answer of `snapshots` and of `snapshots/create`.
 public struct SnapshotsDocument: Document {
-    /// The most bytes that one call of `snapshots/content` returns.
-    public static let partBytes = 1 << 20
+    /// The most bytes that one call of `snapshots/content` returns. With its headers, a part fits into a buffer of
+    /// 256 KiB, so a peer that passes it on copies it within the processor's cache.
+    public static let partBytes = 252 << 10
 
     /// The latest snapshot that the peer was asked to make since it started.
     public struct Creation: Codable, Hashable, Sendable {

@@ -79,6 +79,11 @@ public final class OpenFile: Sendable {
         }
     }
 
+    /// Starts to write these bytes to the disk, and does not wait. Linux does so when it is told to drop dirty pages.
+    func beginSync(of range: Range<UInt64>) {
+        posix_fadvise(descriptor, off_t(range.lowerBound), off_t(range.count), POSIX_FADV_DONTNEED)
+    }
+
     public func sync() throws(ChainFileError) {
         guard fdatasync(descriptor) == 0 else { throw .cannot("write", path) }
     }

@@ -73,6 +73,8 @@ public struct SnapshotFile: Sendable {
 public struct SnapshotWriter {
     /// A larger backlog of unwritten pages would delay the sync of the peer's log on the same disk.
     private static let syncedBytes: UInt64 = 8 << 20
+    /// The disk works on these while the next ones arrive, so that a sync has little left to wait for.
+    private static let writtenBytes: UInt64 = 1 << 20
 
     public private(set) var bytes: UInt64 = 0
     private let file: OpenFile
@@ -85,7 +87,12 @@ public struct SnapshotWriter {
         part.withUnsafeBytes { hash.update(bufferPointer: $0) }
         let before = bytes
         bytes += UInt64(part.count)
-        if bytes / Self.syncedBytes != before / Self.syncedBytes { try file.sync() }
+        let (start, end) = (before - before % Self.writtenBytes, bytes - bytes % Self.writtenBytes)
+        if bytes / Self.syncedBytes != before / Self.syncedBytes {
+            try file.sync()
+        } else if start < end {
+            file.beginSync(of: start..<end)
+        }
     }
 
     public mutating func append(contentsOf source: OpenFile, progress: (UInt64) -> Void = { _ in })

@@ -131,7 +131,8 @@ struct Forwarding {
             return unreachable("peer \(peer) does not accept forwarded calls: update its prodha")
         }
         let headers: HTTPHeaders = answer.contentType.map { ["content-type": $0] } ?? [:]
-        return Response(status: HTTPResponseStatus(statusCode: answer.status), headers: headers, body: Array(body))
+        let status = HTTPResponseStatus(statusCode: answer.status)
+        return Response(status: status, headers: headers, body: ByteBuffer(bytes: body))
     }
 
     /// Serves a request that another peer of the group has forwarded.

@@ -30,7 +30,8 @@ final class PeerRouter {
     init(credentials: Credentials, eventLoop: any EventLoop) {
         self.eventLoop = eventLoop
         token = credentials.token
-        client = HTTPClient(eventLoop: eventLoop, security: credentials.security)
+        client = HTTPClient(
+            eventLoop: eventLoop, maxIdleConnectionsPerHost: Inspector.partsInFlight, security: credentials.security)
     }
 
     // MARK: - Routes

@@ -8,7 +8,7 @@ import NIOCore
 /// The calls with which `prodha reinit` and `prodha snapshot` reach the peers. They block like `wait(for:)`.
 extension Inspector {
     /// Parts that are on their way at once, so that a round trip does not limit the rate.
-    private static let partsInFlight = 4
+    static let partsInFlight = 16
     private static let partTimeoutMS: Int64 = 60_000
     private static let attemptsForAPart = 5
     /// A peer has to ask its nodeos, which may be busy.
