@@ -8,10 +8,7 @@ import Testing
 @testable import BrokerHarness
 @testable import Harness
 
-// Figures, not promises: `make bench-nodeos` runs them with a release program.
-//
-//     PRODHA_MEASURE   must be set
-//     PRODHA_CHAIN     the data folder of a nodeos that was ended by SIGTERM, with the long chain for `syncThroughAGate`
+// Figures, not promises: `make bench-nodeos` sets PRODHA_MEASURE, and runs them with a release program.
 
 private let environment = ProcessInfo.processInfo.environment
 
@@ -177,44 +174,6 @@ extension Guarded {
 
         private func page(_ machine: Machine) async throws -> String {
             try await machine.peer.get("/metrics").text
-        }
-
-        /// A fresh outside node gets all of a long chain: from nodeos itself, and through its gate.
-        @Test(.enabled(if: environment["PRODHA_CHAIN"] != nil, "PRODHA_CHAIN is not set"))
-        func syncThroughAGate() async throws {
-            let data = URL(fileURLWithPath: environment["PRODHA_CHAIN"] ?? "")
-            func prepare(_ chain: GuardedChain) throws {
-                for node in chain.machines.map(\.nodeos) + [chain.outside] {
-                    try FileManager.default.copyItem(at: data, to: node.dataDirectory)
-                }
-            }
-            try await withGuardedChain(.calm, prepare: prepare) { chain in
-                let machine = chain.others(than: try await chain.producer())[0]
-                var (straight, gated): ([Double], [Double]) = ([], [])
-                for _ in 0..<rounds {
-                    straight.append(try await sync(from: machine.nodeos.p2p, chain))
-                    gated.append(try await sync(from: machine.gatePort, chain))
-                }
-                let height = try await chain.outside.head().number
-                print(
-                    "\(height) blocks from nodeos: \(straight.map(Figures.text)) s; through the gate: \(gated.map(Figures.text)) s"
-                )
-            }
-        }
-
-        /// How many seconds a fresh node takes.
-        private func sync(from port: Int, _ chain: GuardedChain) async throws -> Double {
-            let node = try Nodeos(.nobody)
-            try await node.startAndServe()
-            let goal = try await chain.outside.head().number
-            let start = ContinuousClock.now
-            try await node.ask("/v1/net/connect", .string("127.0.0.1:\(port)"))
-            try await eventually("the node has all blocks", within: .seconds(600)) {
-                try await node.head().number >= goal
-            }
-            let time = (ContinuousClock.now - start) / .seconds(1)
-            try await node.kill()
-            return time
         }
     }
 }
