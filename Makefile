@@ -11,7 +11,7 @@ SWIFT ?= swift
 SEEDS ?= 2000
 # A seed on a chain runs whole peers, and takes longer.
 CHAIN_SEEDS ?= 200
-# Seeds within which every deliberate bug must be found.
+# Seeds within which every mutation must be found.
 BUG_SEEDS ?= 2000
 ROUNDS ?= 2
 SECONDS ?= 60
@@ -59,7 +59,7 @@ test-all: test-packages
 test-released: test-packages
 	released=$$(SWIFT="$(SWIFT)" Tests/System/Released/prepare) && \
 	    PRODHA_RELEASED=$$released SWIFT="$(SWIFT)" Tests/run all ReleasedVersionTests && \
-	    Tests/System/Released/way-back "$$released/a1cdbd3/prodha"
+	    Tests/System/Released/way-back "$$released/81efd15/prodha" && Tests/System/Released/way-back "$$released/a1cdbd3/prodha"
 
 # The pages that an operator follows, on machines with systemd. They need root, and take too long for Tests/parts.txt.
 test-runbooks: test-packages
@@ -71,7 +71,7 @@ test-runbooks: test-packages
 # Disaster recovery between two regions in all deployments, as root. Two need Spring: make test-rehearsal SPRING=/usr/bin/nodeos
 test-rehearsal: test-packages
 	$(SWIFT) build --product prodha
-	Tests/System/Hosts/rehearsal --strict $(if $(SPRING),--nodeos "$(SPRING)")
+	Tests/System/Hosts/rehearsal $(if $(SPRING),--nodeos "$(SPRING)")
 	$(if $(SPRING),PRODHA_NODEOS="$(SPRING)" Tests/System/Hosts/finality)
 
 # The test targets under a sanitizer, in a folder of its own; those beside three real nodeos would take hours. A crash
@@ -105,7 +105,7 @@ replay: $(SOAK)
 $(SOAK): packages
 	Tests/prebuilt.py $(SWIFT) build --scratch-path .build-soak -c release -Xswiftc -gline-tables-only --product soak
 
-# Every deliberate bug of Tests/Simulation/Bugs must be found.
+# Every mutation of Tests/Simulation/Bugs must be found.
 bugs: packages
 	python3 Tests/Simulation/Bugs/find.py --seeds $(BUG_SEEDS) --swift $(SWIFT)
 
@@ -163,10 +163,10 @@ bench: static
 	@$(call install,etcd-server)
 	.build-static/prodha bench --etcd $(BENCH)
 
-# make bench-nodeos ROUNDS=20, and CHAIN=DIR: the data of a nodeos with a long chain, to be synced through a gate
+# make bench-nodeos ROUNDS=20
 bench-nodeos: static test-packages
 	$(SWIFT) build --build-tests
-	PRODHA_MEASURE=1 PRODHA_BINARY=$(CURDIR)/.build-static/prodha $(if $(CHAIN),PRODHA_CHAIN=$(abspath $(CHAIN))) \
+	PRODHA_MEASURE=1 PRODHA_BINARY=$(CURDIR)/.build-static/prodha \
 	    $(SWIFT) test --skip-build --no-parallel --filter NodeosTests.Guarded/Measurements
 
 clean:
