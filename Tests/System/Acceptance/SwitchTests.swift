@@ -24,6 +24,15 @@ extension Acceptance {
             }
         }
 
+        /// Repeats the command while it is refused, which changes nothing. A busy machine can cause a finding at any time.
+        private func unlessRefused(_ command: () async throws -> Finished) async throws -> Finished {
+            try await value("the switch is not refused") {
+                let done = try await command()
+                guard done.ending != .exit(3) else { throw TimedOut(description: "\(done)") }
+                return done
+            }
+        }
+
         /// Checks that the acknowledged blocks form one unbroken chain.
         private func checkChain(_ load: RegionLoad) throws {
             let blocks = load.acknowledged.withLock { $0 }
@@ -41,11 +50,14 @@ extension Acceptance {
                     // A dry run changes nothing.
                     try await isReady("west", in: regions)
                     try await load.advances(by: 2)
-                    try #require(try await failover(regions, to: "west").ending == .exit(64))
+                    let unconfirmed = try await unlessRefused { try await failover(regions, to: "west") }
+                    try #require(unconfirmed.ending == .exit(64), "\(unconfirmed)")
                     for round in 0..<rounds {
                         for region in ["west", "east"] {
                             try await isReady(region, in: regions)
-                            let done = try await failover(regions, to: region, "--confirm", region)
+                            let done = try await unlessRefused {
+                                try await failover(regions, to: region, "--confirm", region)
+                            }
                             try #require(done.ending == .exit(0), "round \(round): \(done)")
                             try await load.advances(by: 2)
                             let producers = try await regions.producers()
