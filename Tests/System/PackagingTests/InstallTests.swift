@@ -68,10 +68,12 @@ struct InstallTests {
                 #expect(wanted.insert(target).inserted, "two files want to be \(target)")
                 // The links of the pages are rewritten, which Tests/System/Manual/links checks.
                 if source.hasSuffix(".md") { continue }
-                #expect(
-                    FileManager.default.contentsEqual(
-                        atPath: project.appending(path: source).path, andPath: directory.appending(path: target).path),
-                    "\(source) is not \(target)")
+                let original = try String(contentsOf: project.appending(path: source), encoding: .utf8)
+                let relinked = ["guides", "reference", "internals"].reduce(original) {
+                    $0.replacingOccurrences(of: "Documentation/\($1)/", with: "/usr/share/doc/prodha/")
+                }
+                let installed = try String(contentsOf: directory.appending(path: target), encoding: .utf8)
+                #expect(installed == relinked, "\(source) is not \(target)")
             }
             #expect(try files(under: directory) == wanted)
             for file in wanted {
