@@ -14,9 +14,9 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'Tests/Support/Python'))
 from harness.nodeos import is_spring
-from harness.peer import Peer
 from harness.regions import Deployment, Regions
 from harness.results import require
+from harness.usage import megabytes
 from harness.waiting import until
 from harness.workspace import Workspace, program
 
@@ -48,11 +48,6 @@ def shorten(checkout: Path) -> None:
         file.write_text(source)
 
 
-def megabytes(peer: Peer, kind: str) -> float:
-    peer.require_running()
-    return int(re.findall(rf'{kind}:\s+(\d+)', Path(f'/proc/{peer.pid}/status').read_text())[0]) / 1000
-
-
 class ShortLogs(Regions):
     def install(self) -> None:
         super().install()
@@ -75,7 +70,9 @@ def run(prodha: Path, nodeos: Path, times: float) -> None:
         full = time.monotonic()
         samples: list[tuple[float, dict[str, float]]] = []
         while (now := time.monotonic()) < full + times * (full - start):
-            samples.append(((now - full) / 3600, {name: megabytes(peer, 'RssAnon') for name, peer in peers.items()}))
+            for peer in peers.values():
+                peer.require_running()
+            samples.append(((now - full) / 3600, {name: megabytes(peer.pid, 'RssAnon') for name, peer in peers.items()}))
             time.sleep(SAMPLE_SECONDS)
         print(f'full after {(full - start) / 60:.0f} min, then {(now - full) / 60:.0f} min; {regions.outside.head() - first} blocks, '
               f'{sum(len(clients.confirmations) for clients in everybody)} transactions')
@@ -83,7 +80,7 @@ def run(prodha: Path, nodeos: Path, times: float) -> None:
             hours, sizes = [hour for hour, _ in samples], [size[name] for _, size in samples]
             quarters = ' '.join(f'{sizes[(len(sizes) - 1) * part // 4]:.2f}' for part in range(5))
             print(f'{name}: anonymous {quarters} MB, trend {statistics.linear_regression(hours, sizes).slope:+.2f} MB/h; '
-                  f'resident {megabytes(peer, "VmRSS"):.0f} MB')
+                  f'resident {megabytes(peer.pid, "VmRSS"):.0f} MB')
 
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)

@@ -10,7 +10,6 @@ import argparse
 import hashlib
 import math
 import os
-import re
 import statistics
 import struct
 import sys
@@ -23,6 +22,7 @@ from harness.blocks import FIRST_ID, Block, Submitter
 from harness.group import Group
 from harness.peer import Peer
 from harness.results import require
+from harness.usage import counter, megabytes
 from harness.waiting import until
 from harness.workspace import Workspace, program
 
@@ -95,12 +95,6 @@ def producer(peers: list[Peer]) -> Peer:
     return found
 
 
-def counter(peer: Peer, file: str, key: str) -> int:
-    found = re.search(rf'{key}:\s+(\d+)', Path(f'/proc/{peer.pid}/{file}').read_text())
-    assert found, key
-    return int(found[1])
-
-
 def evict(folder: Path) -> None:
     for file in folder.rglob('prodha.db*'):
         with file.open('rb') as data:
@@ -114,13 +108,13 @@ def restart(peer: Peer) -> dict[str, float]:
     peer.start()
     until('the peer answers', lambda: peer.get('status', 60), PATIENCE_S, 0.005)
     answers = last_read = time.monotonic()
-    read = counter(peer, 'io', 'rchar')
+    read = counter(peer.pid, 'io', 'rchar')
     while time.monotonic() < last_read + QUIET_S:
         time.sleep(0.02)
-        if (now := counter(peer, 'io', 'rchar')) > read + QUIET_BYTES:
+        if (now := counter(peer.pid, 'io', 'rchar')) > read + QUIET_BYTES:
             read, last_read = now, time.monotonic()
     figures = {'answers after, s': answers - start, 'scans end after, s': last_read - start, 'read, MB': read / 1e6,
-               'peak memory, MB': counter(peer, 'status', 'VmHWM') / 1e3}
+               'peak memory, MB': megabytes(peer.pid, 'VmHWM')}
     start = time.monotonic()
     _, output = peer.prodha('log', '-n', '3600', '-o', 'json', '--timeout', '60s', must=True)
     figures['log -n 3600, s'] = time.monotonic() - start

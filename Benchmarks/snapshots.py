@@ -5,10 +5,10 @@ Three machines are network namespaces with real nodeos and the files of `prodha 
 bytes. The same file is then copied between the same machines over a plain TLS connection. It needs root, and twice the size on the disk.
 """
 import argparse
+import contextlib
 import hashlib
 import json
 import os
-import re
 import socket
 import ssl
 import struct
@@ -22,6 +22,7 @@ from harness.networks import Switch
 from harness.nodeos import Nodeos
 from harness.peer import Peer
 from harness.results import require
+from harness.usage import megabytes
 from harness.waiting import eventually
 from harness.workspace import Workspace, program
 
@@ -54,12 +55,6 @@ def enlarge(file: Path) -> None:
             digest.update(part)
     record = file.with_suffix('.json')
     record.write_text(json.dumps(json.loads(record.read_text()) | {'bytes': file.stat().st_size, 'sha256': digest.hexdigest()}))
-
-
-def resident(pid: int) -> float:
-    """In MB; 0 if the process has ended."""
-    found = re.search(r'VmRSS:\s+(\d+)', Path(f'/proc/{pid}/status').read_text())
-    return int(found[1]) / 1000 if found else 0
 
 
 def plain_copy(file: Path, source: Peer, target: Peer) -> float:
@@ -103,10 +98,12 @@ def reinit(target: Peer, peers: dict[str, Peer], size: int) -> tuple[float, dict
         time.sleep(0.002)
     start = time.monotonic()
     pids = {name: peer.pid for name, peer in peers.items()} | {'the command': process.pid}
-    before = {name: resident(pid) for name, pid in pids.items()}
+    before = {name: megabytes(pid, 'VmRSS') for name, pid in pids.items()}
     growth = dict.fromkeys(pids, 0.0)
     while process.poll() is None and copy.exists() and copy.stat().st_size < size:
-        growth = {name: max(growth[name], resident(pid) - before[name]) for name, pid in pids.items()}
+        # The command can end at any moment.
+        with contextlib.suppress(ProcessLookupError):
+            growth = {name: max(growth[name], megabytes(pid, 'VmRSS') - before[name]) for name, pid in pids.items()}
         time.sleep(0.05)
     seconds, output = time.monotonic() - start, process.communicate()[0]
     require('the copy is verified', process.returncode == UNFINISHED and copy.stat().st_size == size, output)

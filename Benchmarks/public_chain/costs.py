@@ -11,6 +11,7 @@ from pathlib import Path
 
 from harness.p2p import Stranger, kept_alive
 from harness.slots import SLOT_SECONDS, slot_in, time_in
+from harness.usage import megabytes
 
 from .chain import Chain
 from .report import Row, blocks_row
@@ -106,10 +107,6 @@ def cpu_percentages(pids: tuple[int, ...]) -> Iterator[list[float]]:
     percentages += [100 * (cpu_seconds(pid) - before) / seconds for pid, before in zip(pids, used, strict=True)]
 
 
-def peak_megabytes(pid: int) -> float:
-    return int(Path(f'/proc/{pid}/status').read_text().partition('VmHWM:')[2].split()[0]) / 1024
-
-
 def crowd(chain: Chain, rounds: int) -> list[Row]:
     """The leader's gate and the plain nodeos get the same number of p2p peers."""
     chain.schedule.wait_for_slot(GUARDED, -2 * TURN)
@@ -125,7 +122,7 @@ def crowd(chain: Chain, rounds: int) -> list[Row]:
             blocks = chain.kept_by_both(chain.next_turns(rounds))
         linked = [sum(peer.is_linked() for peer in peers) for peers in crowds]
     still_leads = chain.group.leader() == leader
-    memory = [peak_megabytes(pid) for pid in pids]
+    memory = [megabytes(pid, 'VmHWM') for pid in pids]
     return [
         Row(f'p2p peers linked, of {CROWD}', str(linked[0]), str(linked[1]), linked[0] == CROWD),
         Row('the leader has stayed the same', 'yes' if still_leads else 'no', '', still_leads),
