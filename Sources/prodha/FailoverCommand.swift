@@ -16,6 +16,9 @@ struct FailoverCommand: ClientCommand, SessionCommand {
             is rolled back. Every step is in the logs of both regions, so that --resume or --rollback works from any \
             machine. ^C rolls back if it still can; a second ^C exits and leaves the switch unfinished.
 
+            Use a planned switch for a switchover or a failback, and --force for disaster recovery. The steps before and \
+            after it are in disaster-recovery.md.
+
             If --region names a site of the group, leadership moves there: nothing stops, and nothing can be lost.
 
             --force is for a region that cannot be reached. "Unreachable" is not "stopped": it may produce until it \

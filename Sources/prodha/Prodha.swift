@@ -14,8 +14,8 @@ struct Prodha: ParsableCommand {
         abstract: "High availability for block producers of EOSIO-style chains.",
         discussion: """
             Several machines share one producer key, each with a nodeos and a prodha peer. One of them produces at a \
-            time, and another takes over when it fails. Begin with `prodha status`. The manual is in \
-            /usr/share/doc/prodha; during an outage, read incidents.md there.
+            time, and another takes over when it fails, without double signing. Begin with `prodha status`. The manual is \
+            in /usr/share/doc/prodha; during an outage, read incidents.md there.
             """,
         version: Build.title,
         groupedSubcommands: [

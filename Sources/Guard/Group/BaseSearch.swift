@@ -133,7 +133,8 @@ extension NodeosGuard {
             return nil
         }
         let common = highestCommonBlock(with: others, quorum: facts.quorum)
-        // A start below the chain's head would sign its last heights again. Among other producers, it would only lag.
+        // A sole producer that activates below the chain head would double-sign published heights. Among other
+        // producers, it would only lag.
         let isBehind = producers == .all && isBelowQuorum(common ?? status.head, on: chainID, facts)
         if producers == .all, isBehind || awaitsBlock(above: common, facts) {
             if baseSearch.progress.shouldRelink(now) { actions.append(.relink) }

@@ -120,7 +120,7 @@ public struct MachineKeys {
         try NewFile.update(pendingFile, recordJSON(pending))
         do throws(CommandError) {
             try peer.setMaintenance(true)
-            // The hand-over may have waited for a turn, so the others are judged again.
+            // The transfer can take a whole turn, so recheck that another peer can produce.
             try wait(Self.shortWait) {
                 !$0.isRelieved ? "no other peer has taken over" : options.isForced ? nil : $0.indispensability
             }
