@@ -49,6 +49,8 @@ def main(nspawn: str, space: str, folder: str, *shared: str) -> None:
         (group / 'cgroup.procs').write_text(str(os.getpid()))
     if not has_own_system:
         mount_overlays(root)
+        # The overlay has these already. A read-only /usr/bin, shared for a nodeos there, would keep packages from being installed.
+        shared = tuple(path for path in shared if not Path(path).is_relative_to('/usr'))
     if is_new:
         prepare_first_boot(root)
     os.execve(nspawn, [
