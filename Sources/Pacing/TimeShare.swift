@@ -7,8 +7,9 @@ import NIOCore
 public struct TimeShare: Sendable {
     private let parts: Int64
     private let burst: TimeAmount
-    /// No work may begin before this time.
-    private(set) var readyAt = NIODeadline.distantPast
+    /// When the share will have paid for all work so far. The burst is deducted only in `readyAt`, because a deadline
+    /// cannot be earlier than the machine's start.
+    private var paidAt = NIODeadline.distantPast
 
     /// - Parameters:
     ///   - parts: 4 means a quarter of the time.
@@ -20,12 +21,14 @@ public struct TimeShare: Sendable {
 
     var fraction: Double { 1 / Double(parts) }
 
-    mutating func rest(until time: NIODeadline) { readyAt = max(readyAt, time) }
+    /// No work may begin before this time.
+    var readyAt: NIODeadline { paidAt - burst * parts }
+
+    mutating func rest(until time: NIODeadline) { paidAt = max(paidAt, time + burst * parts) }
 
     /// Counts work that has just ended.
     /// - Parameter factor: by which the share is smaller at present.
     mutating func charge(_ work: TimeAmount, slowedBy factor: Double = 1, at now: NIODeadline) {
-        readyAt =
-            max(readyAt, now - work - burst * parts) + .nanoseconds(Int64(Double(work.nanoseconds) * factor)) * parts
+        paidAt = max(paidAt, now - work) + .nanoseconds(Int64(Double(work.nanoseconds) * factor)) * parts
     }
 }

@@ -213,6 +213,15 @@ private final class Stage {
         #expect(share.readyAt == now - .milliseconds(11) + .milliseconds(4))
     }
 
+    @Test(arguments: [1, 86_400]) func theBurstIsTheSameAtAnyUptime(seconds: Int64) {
+        var share = TimeShare(oneIn: 4, burst: .seconds(3))
+        let now = NIODeadline.uptimeNanoseconds(0) + .seconds(seconds)
+        for _ in 0..<3 { share.charge(.seconds(1), at: now) }
+        #expect(share.readyAt <= now)
+        share.charge(.seconds(1), at: now)
+        #expect(share.readyAt == now + .seconds(3))
+    }
+
     @Test func aQuietSenderGoesAheadOfAllThatFloodButGetsNoMoreThanThey() {
         var queue = FairQueue<Int, Int>(maxCount: .max, maxBytes: .max)
         func serve() -> Int? {
