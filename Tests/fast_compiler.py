@@ -10,8 +10,9 @@ import subprocess
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
+IS_CHOSEN = os.environ.get("PRODHA_FAST_BUILDS") == "1"
 # A glibc before 2.35 ignores this.
-HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
+HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"} if IS_CHOSEN else {}
 STANDARD = "-std=c++17"
 # With more cores, it is faster to spread the files of a module over them.
 FEW_CORES = 4
@@ -31,7 +32,7 @@ def whole_modules(swift: str) -> dict[str, str]:
     """For the first debug build. One process compiles a whole module, so that its imports and declarations are read only once.
     Later builds go file by file, and so compile a module once more at its first change."""
     is_first = not (ROOT / ".build/debug/Modules").exists()
-    if os.environ.get("PRODHA_FAST_BUILDS") != "1" or not is_first or (os.cpu_count() or 1) > FEW_CORES:
+    if not IS_CHOSEN or not is_first or (os.cpu_count() or 1) > FEW_CORES:
         return {}
     # With -num-threads each file still gets its own object, as SwiftPM expects.
     flags = "-whole-module-optimization -disable-batch-mode -num-threads 1 -no-emit-module-separately-wmo"
@@ -45,7 +46,7 @@ def precompiled_headers(swift: str) -> dict[str, str]:
 
     Empty without PRODHA_FAST_BUILDS=1, with another C compiler than Swift's, and in a folder whose name would need quotes."""
     has_other_compiler = "CC" in os.environ or "CXX" in os.environ
-    if os.environ.get("PRODHA_FAST_BUILDS") != "1" or has_other_compiler or not re.fullmatch(r"[\w./-]+", str(ROOT)):
+    if not IS_CHOSEN or has_other_compiler or not re.fullmatch(r"[\w./-]+", str(ROOT)):
         return {}
     target, clang = target_info(swift), tool(swift, "clang")
     compiled, options = ROOT / ".build/standard_library.pch", ROOT / ".build/standard_library.cfg"
