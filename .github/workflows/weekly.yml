@@ -14,13 +14,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-all, test-released, test-runbooks, package-test, sanitize-thread, sanitize-address]
+        target: [test-all, test-released, test-runbooks, sanitize-thread, sanitize-address]
         spring: [false]
         # The tests fetch a Leap themselves, and skip what needs Savanna.
         include:
           - {target: test-rehearsal SPRING=/usr/bin/nodeos, spring: true}
           - {target: test-runbooks PRODHA_NODEOS=/usr/bin/nodeos, spring: true}
-          - {target: test-all PARTS=Nodeos PRODHA_NODEOS=/usr/bin/nodeos, spring: true}
+          - {target: test-all PARTS="Nodeos Hosts" PRODHA_NODEOS=/usr/bin/nodeos, spring: true}
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
@@ -39,3 +39,14 @@ jobs:
           sudo apt-get update && sudo apt-get install -y ./spring.deb
       - run: sudo git config --system --add safe.directory "$PWD"
       - run: sudo env "PATH=$PATH" CI=true make ${{ matrix.target }}
+
+  # It needs Debian 12's lintian and C library, and boots a machine with systemd.
+  package:
+    runs-on: ubuntu-24.04
+    container: {image: "swift:6.3-bookworm", options: --privileged}
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: git config --system --add safe.directory "$PWD"
+      - run: apt-get update && apt-get install -y make
+      - run: make test-packages package-test
