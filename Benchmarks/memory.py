@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Whether the memory of two regions is flat once every window is full.
 
-Each region has two nodeos and a witness, and clients send transactions to both regions and to a queue. The windows of a release take three hours
+Each region has two nodeos and a witness, and clients send transactions to both regions and to a queue. The windows of a release take ten hours
 to fill. `shorten` therefore changes them in the sources of a spare checkout; build that with `make static`. `run` waits until they are full,
 and then samples each peer's anonymous memory for as long again. It needs root and rabbitmq-server.
 """
@@ -14,6 +14,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'Tests/Support/Python'))
 from harness.nodeos import is_spring
+from harness.peer import Peer
 from harness.regions import Deployment, Regions
 from harness.results import require
 from harness.usage import megabytes
@@ -31,13 +32,15 @@ WINDOWS = (
     ('Pacing/FairQueue.swift', 'maxAccounts: Int { ', TRANSACTIONS // 12),
     ('Guard/P2P/CommittedIDs.swift', 'static let most = ', BLOCKS),
     ('Guard/P2P/PublicBlocks.swift', 'static let capacity = ', BLOCKS),
-    ('Guard/P2P/ArrivedBlocks.swift', 'static let capacity = ', BLOCKS),
+    # Only about one block in seven comes back to the leader.
+    ('Guard/P2P/ArrivedBlocks.swift', 'static let capacity = ', BLOCKS // 30),
+    ('Guard/P2P/ArrivedBlocks.swift', 'static let signatureCapacity = ', BLOCKS // 30),
     ('Gate/P2P/P2PTransactionIDs.swift', 'static let limit = ', TRANSACTIONS),
     ('Node/Transactions/QueueService.swift', 'RecentIDs<TransactionID>(limit: ', TRANSACTIONS // 6))
 # The log is cut at twice this length.
 SNAPSHOT_DISTANCE = BLOCKS // 5
 CLIENT_SECONDS = 0.25
-SAMPLE_SECONDS = 10
+SAMPLES, SAMPLE_SECONDS = 12, 5
 
 
 def shorten(checkout: Path) -> None:
@@ -48,6 +51,16 @@ def shorten(checkout: Path) -> None:
         file.write_text(source)
 
 
+def anonymous_memory(peers: dict[str, Peer]) -> dict[str, float]:
+    samples: dict[str, list[float]] = {name: [] for name in peers}
+    for _ in range(SAMPLES):
+        for name, peer in peers.items():
+            peer.require_running()
+            samples[name].append(megabytes(peer.pid, 'RssAnon'))
+        time.sleep(SAMPLE_SECONDS)
+    return {name: statistics.median(sizes) for name, sizes in samples.items()}
+
+
 class ShortLogs(Regions):
     def install(self) -> None:
         super().install()
@@ -56,7 +69,7 @@ class ShortLogs(Regions):
                 peer.file.write_text(f'{peer.file.read_text()}snapshot_distance: {SNAPSHOT_DISTANCE}\n')
 
 
-def run(prodha: Path, nodeos: Path, times: float) -> None:
+def run(prodha: Path, nodeos: Path, times: int) -> None:
     with Workspace(prodha, nodeos) as workspace:
         deployment = Deployment(is_sole_producer=True, has_witness=True, has_savanna=is_spring(nodeos), has_full_blocks=False)
         regions = ShortLogs(workspace, deployment, has_queue=True)
@@ -65,22 +78,21 @@ def run(prodha: Path, nodeos: Path, times: float) -> None:
         everybody = (regions.clients, *regions.other_clients)
         peers = {f'{group.region}/{peer.id}': peer for group in regions.groups for peer in group.peers}
         start, first = time.monotonic(), regions.outside.head()
-        until('the windows are full', lambda: (
-            regions.outside.head() > first + BLOCKS and sum(len(clients.confirmations) for clients in everybody) > TRANSACTIONS), 4 * BLOCKS, every=1)
-        full = time.monotonic()
-        samples: list[tuple[float, dict[str, float]]] = []
-        while (now := time.monotonic()) < full + times * (full - start):
-            for peer in peers.values():
-                peer.require_running()
-            samples.append(((now - full) / 3600, {name: megabytes(peer.pid, 'RssAnon') for name, peer in peers.items()}))
-            time.sleep(SAMPLE_SECONDS)
-        print(f'full after {(full - start) / 60:.0f} min, then {(now - full) / 60:.0f} min; {regions.outside.head() - first} blocks, '
-              f'{sum(len(clients.confirmations) for clients in everybody)} transactions')
-        for name, peer in peers.items():
-            hours, sizes = [hour for hour, _ in samples], [size[name] for _, size in samples]
-            quarters = ' '.join(f'{sizes[(len(sizes) - 1) * part // 4]:.2f}' for part in range(5))
-            print(f'{name}: anonymous {quarters} MB, trend {statistics.linear_regression(hours, sizes).slope:+.2f} MB/h; '
-                  f'resident {megabytes(peer.pid, "VmRSS"):.0f} MB')
+
+        def confirmed() -> int:
+            return sum(len(clients.confirmations) for clients in everybody)
+
+        print(f'the windows take at least {BLOCKS // 120} minutes to fill', flush=True)
+        until('the windows are full', lambda: regions.outside.head() > first + BLOCKS and confirmed() > TRANSACTIONS, 4 * BLOCKS, every=1)
+        period = time.monotonic() - start
+        print('anonymous memory in MB, as the median of a minute; * marks a leader', flush=True)
+        for number in range(times + 1):
+            time.sleep(max(0, start + (number + 1) * period - time.monotonic()))
+            minute, sizes = (time.monotonic() - start) / 60, anonymous_memory(peers)
+            leaders = [group.leader() for group in regions.groups]
+            print(f'minute {minute:.0f}, {regions.outside.head() - first} blocks, {confirmed()} transactions: '
+                  + ', '.join(f'{name}{"*" * (peers[name] in leaders)} {size:.2f}' for name, size in sizes.items()), flush=True)
+        print('resident at the end: ' + ', '.join(f'{name} {megabytes(peer.pid, "VmRSS"):.0f}' for name, peer in peers.items()))
 
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -89,7 +101,7 @@ commands.add_parser('shorten').add_argument('checkout', type=Path)
 runner = commands.add_parser('run')
 runner.add_argument('--prodha', type=program, required=True, help='with short windows')
 runner.add_argument('--nodeos', type=program, required=True, help='with Spring, the chain runs Savanna')
-runner.add_argument('--times', type=float, default=1, help='how many times as long again it runs')
+runner.add_argument('--times', type=int, default=1, help='how many times as long again it runs')
 options = parser.parse_args()
 if options.command == 'shorten':
     shorten(options.checkout)
