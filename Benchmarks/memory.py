@@ -21,6 +21,7 @@ from harness.usage import megabytes
 from harness.waiting import until
 from harness.workspace import Workspace, program
 
+# With a third as many blocks, the active region still grows after the listed windows are full.
 BLOCKS, TRANSACTIONS = 1500, 3000
 # The collections that grow with blocks, transactions or connections for longer than these take: the file, the text before the limit, and the short limit.
 WINDOWS = (
@@ -85,13 +86,13 @@ def run(prodha: Path, nodeos: Path, times: int) -> None:
         print(f'the windows take at least {BLOCKS // 120} minutes to fill', flush=True)
         until('the windows are full', lambda: regions.outside.head() > first + BLOCKS and confirmed() > TRANSACTIONS, 4 * BLOCKS, every=1)
         period = time.monotonic() - start
-        print('anonymous memory in MB, as the median of a minute; * marks a leader', flush=True)
+        print('anonymous memory in MB, as the median of a minute; * marks the peer that produces', flush=True)
         for number in range(times + 1):
             time.sleep(max(0, start + (number + 1) * period - time.monotonic()))
             minute, sizes = (time.monotonic() - start) / 60, anonymous_memory(peers)
-            leaders = [group.leader() for group in regions.groups]
+            leader = regions.active.leader()
             print(f'minute {minute:.0f}, {regions.outside.head() - first} blocks, {confirmed()} transactions: '
-                  + ', '.join(f'{name}{"*" * (peers[name] in leaders)} {size:.2f}' for name, size in sizes.items()), flush=True)
+                  + ', '.join(f'{name}{"*" * (peers[name] is leader)} {size:.2f}' for name, size in sizes.items()), flush=True)
         print('resident at the end: ' + ', '.join(f'{name} {megabytes(peer.pid, "VmRSS"):.0f}' for name, peer in peers.items()))
 
 
