@@ -21,7 +21,7 @@ from harness.usage import megabytes
 from harness.waiting import until
 from harness.workspace import Workspace, program
 
-# With a third as many blocks, the active region still grows after the listed windows are full.
+# Enough blocks to fill the windows that are not shortened, such as the 1024 commits of `EventLog`.
 BLOCKS, TRANSACTIONS = 1500, 3000
 # The collections that grow with blocks, transactions or connections for longer than these take: the file, the text before the limit, and the short limit.
 WINDOWS = (
@@ -30,6 +30,8 @@ WINDOWS = (
     ('Transactions/TransactionTracker.swift', 'CommittedTransactions(limit: ', TRANSACTIONS),
     ('Transactions/TrackerEvents.swift', 'public var expired = ', TRANSACTIONS),
     ('Transactions/TrackerEvents.swift', 'longestWait = Duration.seconds(', BLOCKS // 3),
+    # It keeps up to twice as many.
+    ('ProducerHA/BlockIndex.swift', 'static let idsKept = ', BLOCKS // 3),
     ('Pacing/FairQueue.swift', 'maxAccounts: Int { ', TRANSACTIONS // 12),
     ('Guard/P2P/CommittedIDs.swift', 'static let most = ', BLOCKS),
     ('Guard/P2P/PublicBlocks.swift', 'static let capacity = ', BLOCKS),
