@@ -1,17 +1,15 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """What the gates cost while nothing fails: the delay of blocks, and the leader's memory and CPU."""
 import contextlib
-import os
 import re
 import statistics
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass
-from pathlib import Path
 
 from harness.p2p import Stranger, kept_alive
 from harness.slots import SLOT_SECONDS, slot_in, time_in
-from harness.usage import megabytes
+from harness.usage import cpu_seconds, megabytes
 
 from .chain import Chain
 from .report import Row, blocks_row
@@ -90,11 +88,6 @@ def delay(load: Load, chain: Chain, rounds: int) -> list[Row]:
         Row(f'transactions a second in those blocks, of {load.rate}', f'{rates[0]:.0f}', f'{rates[1]:.0f}',
             min(rates) >= LEAST_SHARE_OF_LOAD * load.rate),
         blocks_row('blocks a turn', *blocks)]
-
-
-def cpu_seconds(pid: int) -> float:
-    user, system = Path(f'/proc/{pid}/stat').read_text().rpartition(')')[2].split()[11:13]
-    return (int(user) + int(system)) / os.sysconf('SC_CLK_TCK')
 
 
 @contextlib.contextmanager
