@@ -51,6 +51,20 @@ import Testing
         }
     }
 
+    @Test func onlyTheLatestExpiredTransactionsAreRemembered() {
+        var bounds = TransactionTracker.Bounds()
+        bounds.expired = 2
+        let stage = Stage(leader: 2, bounds: bounds)
+        stage.commit(1000, [])
+        let reference = stage.reference(1000).id
+        stage.handIn(1, trx(1, expires: stage.time(1010), after: reference))
+        stage.handIn(2, trx(2, expires: stage.time(1020), after: reference))
+        stage.handIn(3, trx(3, expires: stage.time(1030), after: reference))
+        for number: UInt32 in 1001...1031 { stage.commit(number, []) }
+        let states = [id(1), id(2), id(3)].map { stage.tracker.lookUp($0).state }
+        #expect(states == [.unknownHere, .expired, .expired])
+    }
+
     /// The chain may let a transaction live for days.
     @Test func noLengthOfTheIndexIsAProof() {
         let stage = stage()
