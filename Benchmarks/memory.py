@@ -30,7 +30,7 @@ WINDOWS = (
     ('Transactions/TransactionTracker.swift', 'CommittedTransactions(limit: ', TRANSACTIONS),
     ('Transactions/TrackerEvents.swift', 'public var expired = ', TRANSACTIONS),
     ('Transactions/TrackerEvents.swift', 'longestWait = Duration.seconds(', BLOCKS // 3),
-    # It keeps up to twice as many.
+    # The index grows to twice its limit before it is cut.
     ('ProducerHA/BlockIndex.swift', 'static let idsKept = ', BLOCKS // 3),
     ('Pacing/FairQueue.swift', 'maxAccounts: Int { ', TRANSACTIONS // 12),
     ('Guard/P2P/CommittedIDs.swift', 'static let most = ', BLOCKS),
