@@ -17,6 +17,7 @@ extension TransactionService {
     func search(for transaction: UnpackedTransaction, done: @escaping () -> Void) {
         searches.append((transaction, done))
         guard searches.count == 1 else { return }
+        searchBackOff = SearchBackOff()
         group.eventLoop.assumeIsolated().execute { self.continueSearch() }
     }
 
@@ -24,6 +25,10 @@ extension TransactionService {
         guard !isStopped, let search = searches.first else { return }
         guard let id = tracker.blockToSearch(for: search.transaction), let blocks else { return endSearch() }
         blocks.fetch(id).assumeIsolated().whenSuccess { [self] reading in
+            if let delay = searchBackOff.delay(after: reading, at: Clock.now()) {
+                group.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(delay), continueSearch)
+                return
+            }
             guard case .block(let block) = reading, block.reference.id == id, prepend(block) else { return endSearch() }
             continueSearch()
         }

@@ -56,6 +56,7 @@ final class TransactionService {
     private(set) lazy var blocks = attachment.map { BlockFetcher($0, http: http) }
     /// The first one is under way. The queue's size bounds them.
     var searches: [(transaction: UnpackedTransaction, done: () -> Void)] = []
+    var searchBackOff = SearchBackOff()
 
     init(_ group: any Group, attachment: NodeosAttachment?, queue settings: QueueSettings?) {
         self.group = group
