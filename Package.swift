@@ -3,7 +3,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import PackageDescription
 
-// Set by `make test` and CI; elsewhere a newer compiler's new warnings must not break a build.
+// Set by CI; elsewhere a newer compiler's new warnings must not break a build.
 let strict: [SwiftSetting] =
     Context.environment["PRODHA_STRICT"] == "1" ? [.treatAllWarnings(as: .error)] : []
 
@@ -40,7 +40,9 @@ let layers: [Target] = [
             "Antelope", "Keys", "Leadership", "ProducerHA", "Raft", "Vocabulary",
             product("DequeModule", "swift-collections"),
         ]),
-    .target(name: "RegionRules", dependencies: ["API", "Antelope", "Guard", "ProducerHA", "Raft", "Vocabulary"]),
+    .target(name: "Failover", dependencies: ["API", "Vocabulary"]),
+    .target(
+        name: "RegionRules", dependencies: ["API", "Antelope", "Failover", "Guard", "ProducerHA", "Raft", "Vocabulary"]),
     .target(name: "Slots", dependencies: ["API", "Antelope", "Guard", "ProducerHA", "Raft"]),
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(
@@ -124,7 +126,6 @@ let layers: [Target] = [
             product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOEmbedded", "swift-nio"),
         ]),
-    .target(name: "Failover", dependencies: ["API", "Vocabulary"]),
     .target(
         name: "Operations",
         dependencies: [
@@ -173,6 +174,7 @@ let layers: [Target] = [
 
 let tests: [Target] = [
     .target(name: "Repository", path: "Tests/Support/Repository"),
+    .target(name: "LongProofs", path: "Tests/Support/LongProofs"),
     .target(name: "CSerialTests", path: "Tests/Support/CSerialTests"),
     .testTarget(name: "LayersTests", dependencies: ["CSerialTests", "Repository"]),
     .testTarget(name: "ConfigurationTests", dependencies: ["Configuration", "Repository"]),
@@ -217,11 +219,12 @@ let tests: [Target] = [
     .target(
         name: "ChainSimulation",
         dependencies: [
-            "API", "Antelope", "Failover", "Guard", "Keys", "Leadership", "NodeosFaults", "ProducerHA", "Queue", "Raft",
+            "API", "Antelope", "Checks", "Failover", "Guard", "Keys", "Leadership", "NodeosFaults", "Operations",
+            "ProducerHA", "Queue", "Raft",
             "RegionRules", "Simulation", "Slots", "Transactions", "Vocabulary",
         ], path: "Tests/Simulation/Chain"),
     .testTarget(
-        name: "SimulationTests", dependencies: ["ChainSimulation", "Simulation"],
+        name: "SimulationTests", dependencies: ["ChainSimulation", "LongProofs", "Simulation"],
         path: "Tests/Simulation/SimulationTests"),
     .target(name: "Scenarios", dependencies: ["Raft"], path: "Tests/Simulation/Scenarios/Player"),
     .testTarget(name: "RaftTests", dependencies: ["Raft", "Repository", "Scenarios"]),
@@ -247,7 +250,8 @@ let tests: [Target] = [
     .testTarget(
         name: "GuardTests",
         dependencies: [
-            "API", "Antelope", "Guard", "Keys", "Leadership", "ProducerHA", "Raft", "ReplicaFixtures", "Vocabulary",
+            "API", "Antelope", "Guard", "Keys", "Leadership", "LongProofs", "ProducerHA", "Raft", "ReplicaFixtures",
+            "Vocabulary",
         ]),
     .testTarget(
         name: "SlotsTests",
@@ -268,7 +272,10 @@ let tests: [Target] = [
         ]),
     .testTarget(
         name: "TransactionsTests",
-        dependencies: ["API", "Antelope", "CZlib", "NodeosFaults", "ProducerHA", "Raft", "Repository", "Transactions"]),
+        dependencies: [
+            "API", "Antelope", "CZlib", "LongProofs", "NodeosFaults", "ProducerHA", "Raft", "Repository",
+            "Transactions",
+        ]),
     .testTarget(
         name: "QueueTests",
         dependencies: ["Antelope", "Keys", "NodeosFaults", "Queue", "Raft", "Transactions", "Vocabulary"]),
@@ -279,7 +286,7 @@ let tests: [Target] = [
             "API", "Antelope", "Configuration", "Guard", "HTTP", "Leadership", "Node", "NodeosAPI", "Pacing",
             "ProducerHA",
             "Raft",
-            "ReplicaFixtures", "Repository", "Slots", "StatusFixtures", "Storage", "Transactions",
+            "RegionRules", "ReplicaFixtures", "Repository", "Slots", "StatusFixtures", "Storage", "Transactions",
             "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
             product("NIOCore", "swift-nio"),
             product("NIOEmbedded", "swift-nio"),
@@ -294,7 +301,7 @@ let tests: [Target] = [
     .testTarget(name: "FuzzTests", dependencies: ["FuzzTargets", "Repository"]),
     .testTarget(name: "APITests", dependencies: ["API", "Raft", "Repository", "Vocabulary"]),
     .testTarget(name: "ChecksTests", dependencies: ["API", "Checks", "Operations", "Repository", "StatusFixtures"]),
-    .testTarget(name: "FailoverTests", dependencies: ["Failover", "Raft", "Vocabulary"]),
+    .testTarget(name: "FailoverTests", dependencies: ["Failover", "LongProofs", "Raft", "Vocabulary"]),
     .target(
         name: "Harness", dependencies: ["Antelope", "Lab", "Repository", "Vocabulary"], path: "Tests/Support/Harness"),
     .testTarget(name: "HarnessTests", dependencies: ["Harness"], path: "Tests/Support/HarnessTests"),
@@ -331,7 +338,7 @@ let tests: [Target] = [
     .testTarget(
         name: "StorageTests",
         dependencies: [
-            "Antelope", "CSQLite", "ProducerHA", "Raft", "SimulatedDisk", "Storage", "Vocabulary",
+            "Antelope", "CSQLite", "LongProofs", "ProducerHA", "Raft", "SimulatedDisk", "Storage", "Vocabulary",
             product("NIOConcurrencyHelpers", "swift-nio"),
         ]),
     .testTarget(
@@ -351,7 +358,8 @@ let tests: [Target] = [
     .testTarget(
         name: "OperationsTests",
         dependencies: [
-            "API", "Checks", "Configuration", "Failover", "HTTP", "Operations", "StatusFixtures", "Vocabulary",
+            "API", "Checks", "Configuration", "Failover", "HTTP", "LongProofs", "Operations", "StatusFixtures",
+            "Vocabulary",
             product("Logging", "swift-log"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
@@ -384,6 +392,10 @@ for target in layers where small.contains(target.name) {
 }
 
 if let library = prebuilt.first {
+    // The simulator calls these a few times in a run, or only links them. Optimizing them would take longer than its seeds.
+    for target in layers where ["Checks", "Configuration", "HTTP", "Operations", "Transport"].contains(target.name) {
+        target.swiftSettings?.append(.unsafeFlags(["-Onone"]))
+    }
     for target in compiled {
         target.dependencies.removeAll { if case .productItem = $0 { true } else { false } }
         target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags(Array(prebuilt.dropFirst()))]

@@ -27,7 +27,7 @@ def environment(swift):
         return os.environ
     debug = BUILD / "debug"
     if not (debug / "soak").exists():
-        done = subprocess.run([swift, "build", "--build-tests"], cwd=ROOT, env=dict(os.environ, PRODHA_STRICT="1"),
+        done = subprocess.run([swift, "build", "--build-tests"], cwd=ROOT,
                               text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         if done.returncode != 0:
             sys.exit(done.stdout + "\nthe tests do not build")

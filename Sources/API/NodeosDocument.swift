@@ -37,12 +37,43 @@ extension StatusDocument {
         /// The highest head that a node of `nodeos.p2p.peers` has announced lately, if nodeos is below it; among other
         /// producers, by more than three blocks. Null from peers up to version 0.3.0.
         @Nullable public var announcedHead: AnnouncedBlock?
+        /// Only present while the producer is scheduled and this region is not active, and not up to version 0.4.0.
+        public var arrivals: Arrivals?
 
         public init(http: String, reachable: Bool, condition: NodeosCondition = .well, production: String = "unknown") {
             self.http = http
             self.reachable = reachable
             self.condition = condition
             self.production = production
+        }
+    }
+
+    /// What the chain shows of the region that makes the producer's blocks.
+    public struct Arrivals: Codable, Hashable, Sendable {
+        public struct Block: Codable, Hashable, Sendable {
+            public var blockNum: UInt32
+            /// Negative until its time slot has come.
+            public var slotAgeMS: Milliseconds
+            /// The time since it became nodeos's head.
+            public var acceptedAgeMS: Milliseconds
+
+            public init(blockNum: UInt32, slotAgeMS: Milliseconds, acceptedAgeMS: Milliseconds) {
+                (self.blockNum, self.slotAgeMS, self.acceptedAgeMS) = (blockNum, slotAgeMS, acceptedAgeMS)
+            }
+        }
+
+        /// Blocks have stopped when so many of the producer's slots have stayed empty. A change of leader costs fewer, and so do
+        /// the blocks that the chain drops at the end of a turn.
+        public static let emptySlots = 6
+
+        /// The latest block of the producer that nodeos has accepted and this region has not made.
+        @Nullable public var last: Block?
+        /// How far the producer's last `emptySlots` slots reach into the past.
+        public var dueAgeMS: Milliseconds
+
+        public init(last: Block?, dueAgeMS: Milliseconds) {
+            self.last = last
+            self.dueAgeMS = dueAgeMS
         }
     }
 

@@ -115,6 +115,8 @@ public struct RegionRequest: Codable, Hashable, Sendable {
     @Nullable public var givenUp: GivenUpRegion?
     /// For `activate`: the caller has seen the former producer end, so the chain's head need not stand still for long.
     public var producerEnded: Bool?
+    /// For a forced `activate`: the region continues from its own last block, even if another region has left that out.
+    public var ownBranch: Bool?
 
     public init(
         expects: Epoch? = nil, epoch: Epoch? = nil, state: RegionActivity? = nil, base: String? = nil,

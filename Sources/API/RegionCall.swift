@@ -20,6 +20,15 @@ public enum RegionCall: Hashable, Sendable {
     case state(Verb, RegionRequest)
     case beginSwitch(SwitchRecord)
     case endSwitch(SwitchEndRequest)
+
+    /// The switch to which the call belongs.
+    public var switchID: String? {
+        switch self {
+        case .state(_, let body): body.switch
+        case .beginSwitch(let record): record.id
+        case .endSwitch(let body): body.id
+        }
+    }
 }
 
 extension OperatorCall {

@@ -183,6 +183,8 @@ public struct StatusDocument: Document {
         /// The age of the report. Both are null until the first one arrives.
         @Nullable public var ageMS: Milliseconds?
         @Nullable public var report: RegionReportDocument?
+        /// The age of the last up-to-date report that this peer has fetched itself. Only present if it has had one.
+        public var currentAgeMS: Milliseconds?
         /// That region's last block, if this peer has fetched it to continue from it. Null with an attached nodeos.
         @Nullable public var held: BlockReference?
         @Nullable public var peers: [Contact]?
@@ -243,6 +245,11 @@ public struct StatusDocument: Document {
         /// On a chain with several producers: how long the leader must wait to hand over without an empty time slot; 0
         /// between its producer's turns. Null where no wait applies.
         @Nullable public var turnEndsInMS: Milliseconds?
+        /// This peer leads a region that has returned, and has not ruled out that somebody continued the chain without it. Absent
+        /// up to version 0.4.0, as is the next member.
+        public var looksForSurvivor: Bool?
+        /// The group makes all blocks, and this peer could make the one after `head`, even if another region has left that out.
+        public var holdsLastBlock: Bool?
 
         public init(
             regionActive: Bool, state: RegionActivity? = nil, activatedEpoch: Epoch? = nil,

@@ -18,6 +18,14 @@ public struct ProducerSchedule: Hashable, Sendable {
         return UInt32(exactly: max(first, turn * length)).map(BlockTimestamp.init(slot:))
     }
 
+    /// The earliest of the last `count` slots up to `last` that belong to a producer selected by `own`; nil if there is none.
+    /// - Parameter count: at most the length of a turn.
+    public func earliest(ofLast count: Int, slotsOf own: (Name) -> Bool, upTo last: BlockTimestamp) -> BlockTimestamp? {
+        let round = (0...last.slot).reversed().prefix(producers.count * Int(Self.turn))
+        let slots = round.filter { own(producers[Int($0 / Self.turn) % producers.count]) }
+        return slots.prefix(count).last.map(BlockTimestamp.init(slot:))
+    }
+
     /// The milliseconds to wait until the producers selected by `own` can stop without missing a slot.
     ///
     /// Nil if the schedule has no gap that is long enough.

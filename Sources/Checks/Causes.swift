@@ -42,6 +42,8 @@ struct Cause: Sendable {
 
     static let silentActiveRegion = anywhere("regions_answer").when { $0.lacksActiveRegion }
 
+    static let twoBranches = anywhere("region_active").when { $0.choiceOfBranch != nil }
+
     static let ofLostBlocks = [anywhere("production", "quorum"), Cause(scope: .leader, checks: obstacles)]
 }
 

@@ -74,10 +74,7 @@ extension Check {
         "safety", .critical, label: "alarm", promise: "one peer at most may produce, and nobody else has the key",
         remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's", alert: nil
     ) { facts in
-        let remedy =
-            "stop that nodeos, and leave the group's running: it is often the old producer or a forgotten spare, and its log says Produced block. "
-            + "If none of yours does, the key is stolen: register a new one. The alarm ends ten minutes after its last block"
-        let stranger = facts.all.keyUsedElsewhere.map { [Symptom($0, remedy: remedy)] }
+        let stranger = SecondSigner(seenBy: facts.all).map { [Symptom($0.text, remedy: $0.remedy)] }
         return Outcome((facts.survey?.alarms ?? []) + (stranger ?? []))
     }
 
@@ -131,12 +128,14 @@ extension Check {
     public static let regionsAnswer = Check(
         "regions_answer", .warning, label: "region down", promise: "every other region answers",
         remedy: "start its peers, or repair the network to them", alert: nil
-    ) { facts in facts.withSurvey { $0.silentRegions.map(facts.symptom) } }
+    ) { facts in facts.withSurvey { $0.silentRegions.compactMap(facts.symptom) } }
 
     public static let regionSwitch = Check(
         "region_switch", .fault, label: "not ready for a switch",
         promise: "no switch is open, and a standby region could take over",
-        remedy: "prodha failover --resume continues with an open switch, and --rollback undoes it", alert: nil,
+        remedy:
+            "the peers end it within 10 s of its command if the regions hear each other; otherwise prodha failover --resume continues it, and --rollback undoes it",
+        alert: nil,
         explainedBy: [Cause(scope: .oneInvolved, checks: nil)]
     ) { $0.withSurvey(\.regions) }
 
@@ -159,6 +158,7 @@ extension Check {
             if let reason = evidence.standbyReason, others.allSatisfy({ $0.report?.state != .active }) {
                 return .failed("prodha has made the region standby, so nothing produces: \(reason)")
             }
+            if let choice = facts.choiceOfBranch { return .failed(choice) }
             if facts.survey?.hasOtherRegions == true { return .skipped("other regions were asked") }
             let start = facts.isNew ? firstActivation("prodha activate") : nil
             if others.isEmpty {
@@ -168,7 +168,7 @@ extension Check {
                         isExpected: facts.isNew))
             }
             return others.allSatisfy {
-                $0.report?.state == .standby && $0.ageMS.map { $0 <= Margin.regionReport } == true
+                $0.report?.state == .standby && $0.isRecent
             }
                 ? .failed(Symptom("no region is active, so nothing produces", remedy: start)) : .passed
         }
@@ -310,15 +310,6 @@ extension Check {
             }
         },
     ]
-}
-
-extension [StatusDocument] {
-    /// The one alarm that a peer can raise by itself.
-    public var keyUsedElsewhere: String? {
-        compactMap(\.nodeos?.signedElsewhere?.blockNum).max().map {
-            "a nodeos outside the group has the producer's key and made block \($0): find it and stop it"
-        }
-    }
 }
 
 extension Facts {

@@ -114,7 +114,7 @@ extension Check {
             "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. "
             + "If prodha guards it, run there: prodha reinit; otherwise start it from a snapshot of this chain",
         alert: Alert("ProdhaNodeForked"),
-        explainedBy: [.own("nodeos_branch"), .eachInvolved("nodeos_branch")]
+        explainedBy: [.own("nodeos_branch"), .eachInvolved("nodeos_branch"), .twoBranches]
     ) { facts in
         facts.withGate { p2p, chain in
             let listed = Set(p2p.peers.map(\.address))
@@ -123,6 +123,10 @@ extension Check {
                     // Anybody can dial in, and claim a fork.
                     Symptom(
                         .its, "nodeos and the node \(printable(node, limit: 100)) are on different forks",
+                        remedy: facts.caution(
+                            before:
+                                "start that node from a snapshot of this chain, or if prodha guards it, run there: prodha reinit"
+                        ),
                         severity: listed.contains(node) ? nil : .note, involving: facts.otherPeers(at: node)
                     ).from([node])
                 })

@@ -143,6 +143,27 @@ extension Check {
             : .failed(Symptom(.its, "nodeos does not answer", isExpected: facts.isInMaintenance(facts.status.peer.id)))
     }
 
+    public static let nodeosBranch = Check(
+        "nodeos_branch", .fault, label: "diverged", promise: "nodeos is on the group's branch",
+        remedy: "if this lasts, on {host}: prodha reinit{config}",
+        alert: Alert("ProdhaNodeosDiverged"),
+        explainedBy: [
+            .split, .anywhere("abandoned_block"), .own("nodeos_fits", "clock", "disk_writes", "log", "p2p_node"),
+            .anywhere("safety"), .twoBranches,
+        ]
+    ) { facts in
+        facts.withChain { nodeos, chain in
+            guard nodeos.condition == .diverged, !chain.steady else { return .passed }
+            // Its last block may only be waiting for a commit.
+            if facts.status.evidence?.inQuorum == false { return .skipped("the peer has no quorum") }
+            // It may only hold the group's next block, and its data may be the last copy of the chain.
+            let keep = "keep its data, because no other nodeos of the group works; repair another one first"
+            return .its(
+                "nodeos is on another branch",
+                remedy: facts.hasOtherWorkingNodeos ? facts.caution(before: "on {host}: prodha reinit{config}") : keep)
+        }
+    }
+
     private static let nodeos: [Check] = [
         nodeosAnswers,
         Check(
@@ -189,24 +210,7 @@ extension Check {
                 return .its("nodeos is \(text), and prodha was tried only up to \(newest.fullName)")
             }
         },
-        Check(
-            "nodeos_branch", .fault, label: "diverged", promise: "nodeos is on the group's branch",
-            remedy: "if this lasts, on {host}: prodha reinit{config}",
-            alert: Alert("ProdhaNodeosDiverged"),
-            explainedBy: [
-                .split, .anywhere("abandoned_block"), .own("nodeos_fits", "clock", "disk_writes", "log", "p2p_node"),
-                .anywhere("safety"),
-            ]
-        ) { facts in
-            facts.withChain { nodeos, chain in
-                guard nodeos.condition == .diverged, !chain.steady else { return .passed }
-                // Its last block may only be waiting for a commit.
-                if facts.status.evidence?.inQuorum == false { return .skipped("the peer has no quorum") }
-                // It may only hold the group's next block, and its data may be the last copy of the chain.
-                let keep = "keep its data, because no other nodeos of the group works; repair another one first"
-                return .its("nodeos is on another branch", remedy: facts.hasOtherWorkingNodeos ? nil : keep)
-            }
-        },
+        nodeosBranch,
         Check(
             "nodeos_head", .fault, label: "nodeos behind", promise: "nodeos is at the chain's head",
             remedy:

@@ -7,6 +7,8 @@ public struct SilentRegion: Hashable, Sendable {
     public enum Kind: Hashable, Sendable {
         /// No region that answers is active, so the chain may depend on this one.
         case perhapsActive
+        /// Its blocks still arrive.
+        case producing(BlockArrival)
         /// Another region is active, or may be.
         case spare
         /// Only this command cannot ask it.
@@ -26,7 +28,7 @@ public struct SilentRegion: Hashable, Sendable {
 }
 
 extension Facts {
-    func symptom(of region: SilentRegion) -> Symptom {
+    func symptom(of region: SilentRegion) -> Symptom? {
         let start = "start its peers, or repair the network to them"
         switch region.kind {
         case .unasked(let remedy):
@@ -37,13 +39,16 @@ extension Facts {
                 ? ". Until then, \(status.peer.region) resumes after an outage of its own only when an operator confirms it"
                 : ""
             return Symptom("region \(region.name) does not answer", remedy: start + risk).from(region.hosts)
+        case .producing(let arrival): return arrival.symptom(of: region.name)?.from(region.hosts)
         case .perhapsActive:
+            let force = shell("prodha failover --region \(status.peer.region) --force --accept-loss")
+            let choice = hasOrphanedBranch ? caution(before: "restore nodeos with prodha reinit, and look again") : nil
             return Symptom(
                 "region \(region.name) does not answer, and no other one is active",
                 remedy:
                     "\(start). If \(region.name) is lost, verify that it cannot produce (by its power, consoles or network links), "
-                    + "and that no node outside has later blocks than the nodeos here. Then switch without it: "
-                    + shell("prodha failover --region \(status.peer.region) --force --accept-loss"), severity: .critical
+                    + "and that no node outside has later blocks than the nodeos here. Then"
+                    + (choice.map { ", \($0)" } ?? " switch without it: \(force)"), severity: .critical
             ).from(region.hosts)
         }
     }

@@ -44,7 +44,7 @@ extension Session {
                 "--config and --peer cannot be used here, since the question would be about another group; connect to "
                     + "it first")
         }
-        if case .switch(let request) = confirmation { return try confirmAndSwitch(request, words, ask) }
+        if case .switch(let request) = confirmation { return try confirmAndSwitch(request, command, ask) }
         let view = state.withLockedValue { $0.view }
         let region = try regionName(of: command.namedPeer, given: givenRegion) ?? ""
         let pinned = givenRegion == nil ? try pin(words, to: region) : command
@@ -92,7 +92,11 @@ extension Session {
         guard questions.allSatisfy({ $0.isConfirmed(by: ask($0.prompt)) }) else {
             throw CommandError("nothing was done: it was not confirmed", name: "not_confirmed", exitCode: 3)
         }
-        // The permission may have expired while a question was open.
+        try requirePermission()
+    }
+
+    /// The permission may have expired while a question was open.
+    func requirePermission() throws(CommandError) {
         guard isEnabled else {
             throw CommandError(
                 "nothing was done: read-only again, since the answer came late; enable first", name: "read_only",

@@ -54,6 +54,6 @@ public enum Confirmation: Hashable, Sendable {
     case question(ActQuestion)
     /// A change that concerns no region, but the machine on which the session runs.
     case ofThisMachine(ActQuestion)
-    /// A switch between regions. It continues when the session ends.
+    /// A switch between regions. It continues after ^C, and the peers finish it if the session ends.
     case `switch`(FailoverRequest)
 }

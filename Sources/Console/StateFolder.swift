@@ -4,11 +4,11 @@ import Glibc
 /// The folder for files that outlive a session: `$XDG_STATE_HOME/prodha`, else `~/.local/state/prodha`.
 enum StateFolder {
     /// Makes the folder if necessary. Nil if it cannot be made, or neither variable is set.
-    static func path(_ environment: [String: String], inner: String? = nil) -> String? {
+    static func path(_ environment: [String: String]) -> String? {
         let given = environment["XDG_STATE_HOME"].flatMap { $0.hasPrefix("/") ? $0 : nil }
         let home = environment["HOME"].flatMap { $0.hasPrefix("/") ? $0 + "/.local/state" : nil }
         guard let base = given ?? home else { return nil }
-        let folder = base + "/prodha" + (inner.map { "/" + $0 } ?? "")
+        let folder = base + "/prodha"
         var path = ""
         for part in folder.split(separator: "/") {
             path += "/" + part

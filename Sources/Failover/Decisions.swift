@@ -40,6 +40,8 @@ extension RegionSwitch {
             return finish(to)
         }
         if let from, progress(of: from) == .restarted { return finishRollback(from) }
+        // The new region has been stopped since, and no request of this switch can activate it again.
+        if isUnattended, let to, to.activatedEpoch > record.toExpects { return finish(to) }
         if fromIsLost { return decideForced() }
         if let to, to.activatedEpoch > record.toExpects { return overtaken() }
         guard let from else { return .wait(.look) }
@@ -77,11 +79,11 @@ extension RegionSwitch {
             }
             // The switch and its rollback each confirm the region that they activate.
             if from.isUnconfirmed, !isBegun {
-                return .turnBack(
+                return .hesitate(
                     "\(from.name) has not heard all other regions since its return; reach them, or see prodha confirm")
             }
             if !to.isHeadFinal, !isBegun {
-                return .turnBack(
+                return .hesitate(
                     "\(to.name) has just lost its leader, or its last block is provisional; let it reach the other regions, "
                         + "and repeat the command")
             }
@@ -167,7 +169,9 @@ extension RegionSwitch {
         let isWitnessed = to.witnessed.map { $0.blockNum > to.base?.blockNum ?? 0 } ?? false
         if isOpen(to), !isWitnessed, !isProofOverdue, !to.isPaused, !to.awaitsTurn { return .wait(.prove) }
         let summary =
-            if isWitnessed { "\(to.name) produces" } else if to.awaitsTurn {
+            if isUnattended { "\(Self.abandonment), and the peers have finished it" } else if isWitnessed {
+                "\(to.name) produces"
+            } else if to.awaitsTurn {
                 "\(to.name) may produce, and waits for its producer's turn"
             } else { "\(to.name) is active; that it produces was not seen" }
         if !fromIsLost, let from, isOpen(from) { return end(.close, .from, summary, gapMS: to.gapMS) }
@@ -228,10 +232,12 @@ extension RegionSwitch {
     }
 
     private func send(_ step: Step, _ side: Side, _ change: SwitchRequest.Change) -> Move {
-        .send(
-            SwitchRequest(
-                step: step, to: side, region: name(of: side), operation: "\(record.id)/\(step.rawValue)",
-                change: change))
+        .send(request(step, side, change))
+    }
+
+    func request(_ step: Step, _ side: Side, _ change: SwitchRequest.Change) -> SwitchRequest {
+        SwitchRequest(
+            step: step, to: side, region: name(of: side), operation: "\(record.id)/\(step.rawValue)", change: change)
     }
 
     private func overtaken() -> Move {

@@ -45,6 +45,9 @@ public struct RegionSwitch: Sendable {
     var isIrreversible = false
     /// No block of the new region was seen in time.
     var isProofOverdue = false
+    /// The peers run this engine. They wait for no block, and leave nothing to an operator that they can close.
+    var isUnattended = false
+    private var heartbeatAt: Int64?
     private var sent: (request: SwitchRequest, at: Int64)?
     private var refusal: String?
     private var refusedBases = 0
@@ -58,6 +61,8 @@ public struct RegionSwitch: Sendable {
     enum Move {
         case send(SwitchRequest)
         case wait(Step)
+        /// The switch cannot begin in this state, which may pass.
+        case hesitate(String)
         case turnBack(String)
         case end(SwitchEnding)
     }
@@ -76,6 +81,27 @@ public struct RegionSwitch: Sendable {
         self.timeOfDay = timeOfDay
         highest = max(known, record.fromExpects, record.toExpects)
         if goal == .back { reason = "the operator asked for it" }
+    }
+
+    /// The engine with which a peer finishes a switch whose command has gone.
+    public init(abandoned open: OpenSwitch, known: Epoch, forcedBase: BlockReference?) {
+        self.init(open.record, known: known, forcedBase: forcedBase, timeOfDay: open.act.at.unixMilliseconds)
+        (isUnattended, isProofOverdue) = (true, true)
+        reason = Self.abandonment
+    }
+
+    public static let abandonment = "its command has gone"
+
+    /// The requests that keep the peers from finishing the switch themselves. They change nothing, because the switch is open
+    /// already. Call this after each `next`, and do not wait for the replies.
+    public mutating func heartbeats(at now: Int64) -> [SwitchRequest] {
+        let last = heartbeatAt ?? now
+        heartbeatAt = last
+        guard ending == nil, now - last >= SwitchLimits.heartbeatMS else { return [] }
+        heartbeatAt = now
+        return [(Side.from, from), (.to, to)].filter { $0.1?.openSwitch?.id == record.id }.map {
+            request(.begin, $0.0, .begin(record))
+        }
     }
 
     /// The last block of the old region, once it has stopped: the new region's nodeos must hold it.
@@ -139,6 +165,7 @@ public struct RegionSwitch: Sendable {
             case .turnBack(let why):
                 turnBack(why)
                 continue
+            case .hesitate: (step, request) = (.look, nil)
             case .wait(let what): (step, request) = (what, nil)
             case .send(let what): (step, request) = (what.step, what)
             }
@@ -146,6 +173,8 @@ public struct RegionSwitch: Sendable {
             if let why = timeout(at: now) {
                 if isIrreversible, step == .prove {
                     isProofOverdue = true
+                } else if case .hesitate(let state) = move {
+                    turnBack(state)
                 } else if goal == .forward, !isIrreversible {
                     turnBack(why)
                 } else {

@@ -82,4 +82,5 @@ extension SwitchEnding {
     /// The remedy for a switch that is open.
     public static let waysOn =
         "on any machine, continue it: prodha failover --resume; or undo it: prodha failover --rollback"
+    public static let endsByItself = "If the regions hear each other, the peers end it by themselves within 10 s"
 }

@@ -85,6 +85,10 @@ public enum SwitchLimits {
     public static let baseTries = 4
     /// The pause between two readings while there is nothing to send.
     public static let pauseMS: Int64 = 50
+    /// A command tells both leaders at this interval that it still drives the switch.
+    public static let heartbeatMS: Int64 = 1_000
+    /// The peers finish a switch whose command has been silent for this long. The command's requests time out sooner.
+    public static let abandonedMS: Int64 = 5_000
     /// The old region is stopped once the new region's nodeos are at most this many blocks behind.
     public static let nearBlocks: UInt32 = 4
 }

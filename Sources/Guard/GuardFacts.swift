@@ -21,9 +21,9 @@ extension NodeosGuard {
 
         var replica: Replica
         /// The clock of leases.
-        var now: Instant
+        package internal(set) var now: Instant
         /// In milliseconds since 1970.
-        var wallClock: Int64
+        package internal(set) var wallClock: Int64
         var links: [Link]
         var latestVotes: LatestVotes
         var groupObstacle: CanProduceReason?
@@ -45,7 +45,8 @@ extension NodeosGuard {
         var needsChain: Bool { replica.need != nil }
         /// This peer's log has entries that are not committed yet.
         var isCommitting: Bool { replica.raft.commitIndex < replica.raft.lastIndex }
-        /// This group makes the guarded blocks, or is changing to or from that state.
-        var isActive: Bool { state.head != nil && state.region.activity != .standby }
+        /// This group makes the guarded blocks. One that has handed over does not: say east has, after block 13, and the switch
+        /// stays open while west makes 14 to 47. If east's gates dropped those, a forced switch back would start at 13.
+        var isActive: Bool { state.head != nil && state.region.activity == .active }
     }
 }

@@ -96,6 +96,7 @@ package struct NodeosGuard {
     /// The heads of their nodeos.
     var headsOfLostPeers = RecentMaximum<AnnouncedHead>(over: AnnouncedHead.lifetime)
     package internal(set) var signedElsewhere = SignedElsewhereWatch()
+    var latestOfOtherRegion: OtherRegionsBlock?
     package internal(set) var turns = OwnTurns()
     package internal(set) var finalizer: FinalizerActivation?
 

@@ -41,6 +41,8 @@ public struct Branch: Sendable {
             return [lost ?? (change.isBlind ? 0 : nil), givenFrom].compactMap(\.self).min()
         }
         let (own, parent) = (try id(block.number), try id(below))
+        // The region continues its own branch, so the blocks that another one had left out are the chain's again.
+        if own == block.id, block.number == head { return block.number }
         if own != block.id { givenFrom = min(givenFrom ?? .max, block.number) }
         if own == block.id || parent == block.previous { return min(lost ?? .max, block.number) }
         // The other region may have been rebased below the recorded fork since.

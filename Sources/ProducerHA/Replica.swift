@@ -197,6 +197,11 @@ public struct Replica: Sendable {
         regions.heard.values.count { $0.currentAt.map { now - $0 <= RegionWatch.reportAge } ?? false }
     }
 
+    /// Every other region has just answered, and its answer would show a forced switch that this region has missed.
+    package func knowsAllRegions(at now: Instant) -> Bool {
+        regions.haveAllAnswered(since: now + (.zero - RegionWatch.reportAge), state)
+    }
+
     /// A peer in maintenance leads only if no other peer can.
     public func isInMaintenance(_ peer: PeerID) -> Bool { state.maintenance[peer] != nil }
 

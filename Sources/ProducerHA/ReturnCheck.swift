@@ -149,6 +149,13 @@ extension Replica {
         checksReturn(at: now) && !state.region.isPaused
     }
 
+    /// Whether the command of a planned switch waits for this leader. If all members are back, only a plain nodeos can have
+    /// continued the chain, and the command waits only as long as the leader's nodeos can show that.
+    public func looksForSurvivor(doesNodeosAnswer: Bool, at now: Instant) -> Bool {
+        guard raft.role == .leader, state.region.activity == .active, !state.region.isPaused else { return false }
+        return keepsSwitchWaiting(at: now) || mustCheckChain && doesNodeosAnswer
+    }
+
     public var mayHaveSurvivor: Bool { !hasProducedSinceReturn && !possibleSurvivors.isEmpty }
 
     /// That shows that a leader has made the check.

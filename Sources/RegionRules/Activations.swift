@@ -39,6 +39,12 @@ extension RegionRules {
         var change = change
         change.isForced = true
         change.givenUp = try givenUp(body.givenUp)
+        if body.ownBranch == true {
+            guard body.base == nil else { throw .malformed("base and own_branch exclude each other") }
+            // An active region only needs the higher epoch, and may have made another block by then.
+            if region.activity != .active { change.base = replica.state.lastBlock?.bytes }
+            return .change(change)
+        }
         // A forced switch names a base if it has seen no nodeos. One may have come since.
         if body.base == nil || body.switch != nil {
             if let (kind, why) = objectionToChoosingBase { throw .objection(kind, why) }

@@ -36,6 +36,9 @@ public struct Epoch: Hashable, Comparable, Sendable {
         return Epoch(jump.overflow ? .max : jump.partialValue)
     }
 
+    /// Whether a forced switch has chosen this epoch.
+    public var isForced: Bool { isSet && number.isMultiple(of: Self.forcedStride) }
+
     /// Whether the epoch of a forced switch lies between `earlier` and this one.
     public func includesForcedSwitch(after earlier: Epoch) -> Bool {
         number / Self.forcedStride > earlier.number / Self.forcedStride

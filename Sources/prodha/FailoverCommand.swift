@@ -1,8 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import ArgumentParser
 import Console
-import FoundationEssentials
-import Glibc
 import Operations
 
 struct FailoverCommand: ClientCommand, SessionCommand {
@@ -14,7 +12,8 @@ struct FailoverCommand: ClientCommand, SessionCommand {
             the region's name has been typed (or given with --confirm). A planned switch loses nothing: the old region \
             stops, and the new one continues from its last block. A switch that fails before the new region is active \
             is rolled back. Every step is in the logs of both regions, so that --resume or --rollback works from any \
-            machine. ^C rolls back if it still can; a second ^C exits and leaves the switch unfinished.
+            machine. ^C rolls back if it still can; a second ^C exits at once. If the command is gone and the regions \
+            hear each other, the peers finish or roll back the switch within 10 s.
 
             Use a planned switch for a switchover or a failback, and --force for disaster recovery. The steps before and \
             after it are in disaster-recovery.md.
@@ -23,11 +22,16 @@ struct FailoverCommand: ClientCommand, SessionCommand {
 
             --force is for a region that cannot be reached. "Unreachable" is not "stopped": it may produce until it \
             hears of the switch, and blocks that only it has are lost (prodha history --loss lists them). The new region \
-            needs a quorum of its peers and one nodeos. It first takes the blocks that its nodeos and their p2p peers have.
+            needs a quorum of its peers and one nodeos. It first takes the blocks that its nodeos and their p2p peers have. \
+            It is refused while the old region's blocks still arrive.
+
+            --own-branch takes a forced switch back: the region continues from its own last block, and the other one loses \
+            what it has made since the fork.
 
             Examples:
               prodha failover --region west --reason "power work in east"
               prodha failover --region west --force --accept-loss
+              prodha failover --region east --own-branch --accept-loss
 
             Exit codes: 0 done, nothing to do, or a --dry-run that would begin; 1 other failure, such as a drill that \
             did not switch back or made no block, or a concurrent change of the regions; 3 refused, nothing was done; 4 rolled back: \
@@ -45,7 +49,10 @@ struct FailoverCommand: ClientCommand, SessionCommand {
     @Flag(help: "Switch without the old region, which cannot be reached.")
     var force = false
 
-    @Flag(help: "With --force: blocks that only the old region has may be lost.")
+    @Flag(help: "Take a forced switch back: continue from the region's own last block.")
+    var ownBranch = false
+
+    @Flag(help: "With --force or --own-branch: blocks that only the old region has may be lost.")
     var acceptLoss = false
 
     @Flag(help: "Begin a planned switch although peers of the new region have faults.")
@@ -84,66 +91,38 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         try ActOptions.check(reason: reason)
     }
 
-    /// Set by the console: `record` is the journal to write, and `known` is a file that lists the peers to call.
-    @Option(help: .hidden)
-    var record: String?
-
-    @Option(help: .hidden)
-    var known: String?
-
     var request: FailoverRequest {
         FailoverRequest(
             force ? .forced : drill ? .drill : resume ? .resume : rollback ? .rollBack : .planned, region: region,
-            isDryRun: dryRun, confirmation: confirm, acceptsLoss: acceptLoss, isNow: now, acceptsFaults: acceptFaults)
+            isDryRun: dryRun, confirmation: confirm, acceptsLoss: acceptLoss, isNow: now, acceptsFaults: acceptFaults,
+            keepsOwnBranch: ownBranch)
     }
 
     func confirmation(region _: String) -> Confirmation? { dryRun ? nil : .switch(request) }
 
     func execute() throws {
         let report = target.report(of: FailoverOutcome.self)
-        let recorder = try recorder()
         let showsProgress = target.output == .table || Invocation.current.errorTerminal.kind != .none
         let (sink, terminal) = (Invocation.current.sink, Invocation.current.errorTerminal)
-        // The journal omits the plan, which the console has already shown.
-        var hasBegun = false
+        var countsSignals = false
         let runner = FailoverRunner(
-            try inspector(), who: ActOptions.whoami(), reason: reason, isVerbose: verbose,
+            try target.inspector(), who: ActOptions.whoami(), reason: reason, isVerbose: verbose,
             interruptions: { Interruptions.count },
             progress: { text in
-                if hasBegun { recorder?.progress(text) }
                 if showsProgress { sink.writeError(folded(text, width: terminal.width)) }
             },
             ask: Invocation.current.ask,
             willBegin: {
-                hasBegun = true
+                if let detach = Invocation.current.detach { return detach() }
+                countsSignals = true
                 Interruptions.startCounting()
             })
         let outcome = runner.run(request)
-        if hasBegun { Interruptions.release() }
-        recorder?.ended(outcome)
+        if countsSignals { Interruptions.release() }
         try target.print(report.text(outcome, isVerbose: verbose))
         if outcome.kind.exitCode != 0, target.output == .table {
             sink.writeError(folded("prodha: \(outcome.message)", width: terminal.width))
         }
         throw ExitCode(outcome.kind.exitCode)
-    }
-
-    private func inspector() throws -> Inspector {
-        guard let known else { return try target.inspector() }
-        guard let bytes = try? Data(contentsOf: URL(filePath: known)), let peers = PeerSource(json: bytes) else {
-            throw CommandError("\(known) cannot be read", name: "cannot_read", exitCode: ExitCode.usage.rawValue)
-        }
-        // The console wrote the file for this process only.
-        unlink(known)
-        return try target.inspector(for: peers)
-    }
-
-    /// Opens the journal that the console follows.
-    private func recorder() throws -> SwitchJournal.Writer? {
-        guard let record else { return nil }
-        let writer = try SwitchJournal.Writer(record)
-        writer.progress(
-            "\(request.purpose.rawValue)\(region.map { " to \($0)" } ?? ""), begun by \(ActOptions.whoami())")
-        return writer
     }
 }

@@ -22,7 +22,7 @@ extension NodeosGuard {
     /// Blocks can also be read from a nodeos that produces. It cannot finish one without the signature gate. So if block 100 is
     /// committed when the read begins, and nothing is signed until it ends, nodeos has had no block 101 to show.
     package func beginChainRead(of scope: ChainRead.Scope = .state, _ facts: Facts) -> ChainRead? {
-        let isAtRest = isKnownPaused && (!facts.isLeader || facts.state.region.activity == .standby)
+        let isAtRest = isKnownPaused && (!facts.isLeader || facts.state.region.activity != .active)
         let isBetweenBlocks = scope == .blocks && facts.isLeader && hasSignatureGate && !mayHaveOpenBlock
         return isAtRest || isBetweenBlocks ? ChainRead(scope: scope, signatures: signatureCount) : nil
     }

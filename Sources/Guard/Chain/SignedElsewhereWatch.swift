@@ -28,6 +28,12 @@ package struct SignedElsewhereWatch {
     /// The log has jumped to this height, by a snapshot or because the region starts there.
     package mutating func logJumped(to height: UInt32) { unknownUpTo = height }
 
+    /// Another region has committed blocks up to this height, so they prove no further nodeos.
+    mutating func excuse(upTo height: UInt32) {
+        suspects.removeAll { $0.blockNumber <= height }
+        if latest?.id.blockNumber ?? .max <= height { latest = nil }
+    }
+
     /// - Parameters:
     ///   - completeUpTo: the log has every block that the group has committed up to this height.
     ///   - committed: the log's block at a height.
@@ -47,6 +53,11 @@ extension NodeosGuard {
     /// A block that proves that another nodeos has the key, unless the alarm is raised already. Call this regularly.
     mutating func findBlockSignedElsewhere(_ facts: Facts) -> BlockID? {
         let (state, ids) = (facts.state, committedIDs)
+        // Two regions have signed until one of them stopped. The alarm would keep production from failing back.
+        for other in facts.replica.regions.heard.values.map(\.report) where other.activity != .active || !facts.isActive
+        {
+            if let head = other.head { signedElsewhere.excuse(upTo: head.blockNumber) }
+        }
         guard let head = state.head?.block, state.region.activity == .active else { return nil }
         // A leader with a lease has applied everything that was ever committed.
         let completeUpTo = [nil, .askingMembers].contains(facts.groupObstacle) ? .max : head.number

@@ -44,7 +44,7 @@ extension NodeosGuard {
         new.isAloneAtBase = !isAmongOthers && new.committed != nil && new.committed == region.base
         new.chainID = facts.state.chainID
         // A nodeos that has a provisional block is ahead of the group's head, and has not diverged.
-        new.isStandby = region.epoch.isSet && region.activity == .standby || facts.state.provisional != nil
+        new.isStandby = region.epoch.isSet && region.activity != .active || facts.state.provisional != nil
         new.lacksVotes = lacksVotes(facts)
         new.lacksOnlyOwnVotes = lacksOnlyOwnVotes(facts)
         return new
@@ -106,5 +106,6 @@ extension NodeosGuard {
         publicBlocks.follow(facts.state, nodeos: status, ids: committedIDs)
         let isOthers = status.hasHead(ofOtherThan: producers)
         signedElsewhere.suspect(publicBlocks.followHead(of: status, isOfOtherProducer: isOthers, ids: committedIDs))
+        noteBlockOfOtherRegion(facts)
     }
 }

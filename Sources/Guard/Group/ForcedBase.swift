@@ -113,7 +113,7 @@ extension NodeosGuard {
 
     /// This also runs before a switch, so that a leader whose nodeos has long been down hands over at once.
     mutating func watchLeadersLag(_ facts: Facts) {
-        let usable = facts.isLeader && facts.state.region.activity == .standby ? usableNodeos(facts) : []
+        let usable = facts.isLeader && facts.state.region.activity != .active ? usableNodeos(facts) : []
         let own = usable.first { $0.peer == facts.id }
         let best = bestHead(of: usable, facts)
         baseSearch.leadersLag.observe(
@@ -141,7 +141,7 @@ extension NodeosGuard.Facts {
     /// The open switch, while it has neither activated this region nor fenced it.
     var switchToThisRegion: SwitchRecord? {
         let region = state.region
-        guard let record = region.openSwitch?.record, region.activity == .standby, region.epoch == record.toExpects,
+        guard let record = region.openSwitch?.record, region.activity != .active, region.epoch == record.toExpects,
             !replica.regions.others.contains(record.to)
         else { return nil }
         return record

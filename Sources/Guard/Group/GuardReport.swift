@@ -128,7 +128,7 @@ extension NodeosGuard {
         if fitness(facts) != reported.fitness { actions.append(.sendReport(to: nil)) }
         guard let leader = facts.replica.raft.leader, leader != facts.id, status.head != reported.head else { return }
         // An activation needs the heads of a quorum, and each second that it waits costs a sole producer two blocks.
-        guard facts.state.region.activity == .standby || isHeadUrgent(facts) else { return }
+        guard facts.state.region.activity != .active || isHeadUrgent(facts) else { return }
         reported.head = status.head
         actions.append(.sendReport(to: leader))
     }

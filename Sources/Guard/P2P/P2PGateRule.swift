@@ -80,8 +80,7 @@ public enum P2PGateRule {
     }
 
     /// Decides whether a block from outside may reach the local nodeos.
-    /// - Parameter isActive: this group makes the guarded blocks, or is changing to or from that state. Otherwise
-    ///   another region makes them, and they come over p2p.
+    /// - Parameter isActive: this group makes the guarded blocks. Otherwise another region makes them, and they come over p2p.
     package static func incoming(
         _ block: Provenance, isActive: Bool, production: P2PProduction, nodeosHasIt: Bool
     ) -> P2PIncomingVerdict {

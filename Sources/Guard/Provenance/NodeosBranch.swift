@@ -52,6 +52,15 @@ extension NodeosGuard {
         status.irreversible.map { record(of: $0, facts) } == .orphaned
     }
 
+    /// nodeos has the log's last block or can get it from the log, and has not followed another region beyond it. Among other
+    /// producers a region has no branch of its own.
+    package func holdsLastBlock(_ facts: Facts) -> Bool {
+        guard !isAmongOthers, status.isReachable, let head = status.head, let last = facts.state.lastBlock?.block,
+            head.blockNumber <= Provenance.highestOwnHeight(above: last.number)
+        else { return false }
+        return head == last.previous || blocksUpToHead.contains(last.id) || isOrphaned(facts)
+    }
+
     /// nodeos answers, and its blocks are those of the chain that the group continues.
     package func hasTheGroupsChain(_ facts: Facts) -> Bool {
         let isRightChain = facts.state.chainID.map { $0 == status.chainID } ?? true

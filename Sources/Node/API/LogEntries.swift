@@ -4,6 +4,7 @@ import API
 import Antelope
 import ProducerHA
 import Raft
+import RegionRules
 import Storage
 
 // How log entries appear in the API's log, in the history and in the event stream.

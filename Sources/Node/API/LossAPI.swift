@@ -6,6 +6,7 @@ import HTTP
 import Keys
 import NIOCore
 import ProducerHA
+import RegionRules
 import Transactions
 
 /// The routes that show and discard the records of losses, and the one with which other regions compare theirs.

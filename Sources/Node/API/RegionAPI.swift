@@ -12,8 +12,7 @@ import RegionRules
 /// The routes below /v1/prodha/region: what other regions read, and the changes that operators and switches request.
 struct RegionAPI: APISection {
     let group: any Group
-    let regions: RegionService
-    let bootstrap: ActivationWaiters?
+    let calls: RegionCalls
 
     var routes: [ServedEndpoint] {
         [
@@ -27,20 +26,9 @@ struct RegionAPI: APISection {
     private var region: RegionState { group.replica.state.region }
 
     private func regionReport() -> APIReply<RegionReportDocument> {
-        guard let state = group.replica.regionReport(named: group.settings.region, at: Clock.now()) else {
+        guard let report = RegionReportDocument(of: group.replica, named: group.settings.region, at: Clock.now()) else {
             return .error(.busy, message: "the group has not begun yet")
         }
-        var report = RegionReportDocument(state, peer: group.id)
-        report.paused = region.isPaused
-        report.base = region.base.map { BlockReference($0) }
-        report.leaderID = Int(group.replica.leaderID)
-        report.term = group.replica.raft.term
-        report.switch = region.openSwitch
-        report.unconfirmed = group.replica.isRegionUnconfirmed ? true : nil
-        // This route needs no token, so it must not reveal who began the switch, or why.
-        report.switch?.act.who = ""
-        report.switch?.act.from = ""
-        report.switch?.act.reason = ""
         return .document(report)
     }
 
@@ -58,18 +46,12 @@ struct RegionAPI: APISection {
     // MARK: - Changes
 
     private func carryOut(_ call: RegionCall, _ act: OperatorAct) throws -> Answer<RegionDocument> {
-        switch try decide(call, act) {
-        case .inEffect(let index): return answer(regionResponse(changedAt: index))
-        case .change(let change): return answer(to: act, regions.change(change))
-        case .record(let record): return answer(to: act, group.change(.record(record)))
-        case .search(let change, let hasEnded):
-            guard let bootstrap else { throw rejection(.busy) }
-            return answer(to: act, bootstrap.begin(with: change, isForced: change.isForced, hasProducerEnded: hasEnded))
-        }
-    }
-
-    private func decide(_ call: RegionCall, _ act: OperatorAct) throws -> RegionRules.Decision {
-        do { return try regions.rules.decide(call, act) } catch {
+        do {
+            switch try calls.receive(call, act) {
+            case .inEffect(let index): return answer(regionResponse(changedAt: index))
+            case .proposed(let result): return answer(to: act, result)
+            }
+        } catch {
             switch error {
             case .group(let refusal): throw rejection(for: refusal)
             case .malformed(let why): throw Rejection.malformed(why)

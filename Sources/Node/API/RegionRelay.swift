@@ -20,7 +20,6 @@ final class RegionRelay {
     private static let interval = Duration.milliseconds(50)
     /// The other region answers at the client's timeout, and that answer should still arrive.
     private static let margin = Duration.seconds(2)
-    private static let lookUpTime = Duration.seconds(1)
     /// The parameter that counts how often a request was passed on.
     private static let hopsName = "region_hops"
 
@@ -148,7 +147,7 @@ final class RegionRelay {
             return group.eventLoop.makeSucceededFuture(nil)
         }
         openCalls += 1
-        return send(request, to: name, timeout: Self.lookUpTime).assumeIsolated().map { response in
+        return send(request, to: name, timeout: PollRecord.timeout).assumeIsolated().map { response in
             self.openCalls -= 1
             return response.status == .ok ? response : nil
         }.nonisolated()

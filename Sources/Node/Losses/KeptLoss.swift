@@ -5,6 +5,7 @@ import Antelope
 import NIOCore
 import ProducerHA
 import Raft
+import RegionRules
 import Transactions
 
 /// One record of a loss at this peer: reads its blocks from the log, and keeps it on the disk. Runs on the node's event

@@ -6,6 +6,7 @@ import Gate
 import NIOCore
 import ProducerHA
 import Raft
+import RegionRules
 import Transactions
 
 /// Makes a record whenever another region supersedes this one, has it compared with the continued chain, and keeps it

@@ -2,22 +2,9 @@
 
 import API
 import Gate
+import RegionRules
 
 // The local nodeos in status, log and metrics.
-
-extension NodeosStatus.Condition {
-    /// The name in the status document.
-    var name: NodeosCondition {
-        switch self {
-        case .unreachable: .unreachable
-        case .wrongChain: .wrongChain
-        case .unsupported: .unsupported
-        case .behind: .behind
-        case .diverged: .diverged
-        case .well: .well
-        }
-    }
-}
 
 extension NodeosStatus {
     /// The text for the log. It changes only if the change matters to a person.

@@ -2,6 +2,7 @@
 
 import API
 import Raft
+import RegionRules
 
 // What the status says about nodeos's place on the chain.
 
@@ -19,6 +20,7 @@ extension NodeosAttachment {
         {
             document.announcedHead = .init(blockNum: head.height, by: head.source)
         }
+        document.arrivals = .init(at: nodeosGuard, facts)
         if let lag = nodeosGuard.lag(facts) {
             document.condition = .behind
             document.problem = "it lacks \(lag) blocks that another peer's nodeos has: see its p2p links and its load"

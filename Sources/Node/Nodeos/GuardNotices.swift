@@ -50,7 +50,7 @@ extension NodeosAttachment {
                 .nodeos,
                 """
                 the chain has built on block \(id.blockNumber) of this producer, which the group did not commit: another \
-                nodeos has the key. The group follows the chain; find that nodeos and stop it
+                nodeos has the key, perhaps in another region. The group follows the chain; prodha status says what to stop
                 """, ["block_num": .integer(Int64(id.blockNumber)), "block_id": .string(id.hex)], level: .critical)
         case .syncStalled(let blocks):
             logger.notice(

@@ -16,7 +16,7 @@ extension RunningPeer {
             OperatorAPI(group: node, transfers: transfers, membership: membership, leaders: leaders, slots: slots),
             members,
             SurvivorAPI(group: node, attachment: attachment, survivors: survivors, members: { members.members }),
-            RegionAPI(group: node, regions: regions, bootstrap: bootstrap),
+            RegionAPI(group: node, calls: regionCalls),
             LossAPI(group: node, losses: losses),
             SnapshotAPI(group: node, attachment: attachment, live: live),
         ]

@@ -25,6 +25,7 @@ final class RunningPeer {
     let reports: PeerReports
     let survivors: SurvivorWatch
     let bootstrap: ActivationWaiters?
+    let regionCalls: RegionCalls
     let handOvers: HandOvers
     let flags: FlagFollower
     let membership: Membership
@@ -60,6 +61,7 @@ final class RunningPeer {
         } else {
             bootstrap = nil
         }
+        regionCalls = RegionCalls(node, regions: regions, bootstrap: bootstrap)
         handOvers = HandOvers(
             node, attachment: attachment, transfers: transfers, leaders: leaders)
         flags = FlagFollower(node, regions: regions, bootstrap: bootstrap, handOvers: handOvers)
@@ -122,6 +124,7 @@ final class RunningPeer {
         flags.readFlag()
         flags.followEditedFlags()
         regions.announceConflict()
+        regionCalls.finishSwitch()
         losses.advance()
         let now = Clock.now()
         problems.logExpiry(of: live.certificates, at: now)

@@ -8,13 +8,12 @@ import NIOCore
 import NIOSSL
 import ProducerHA
 import Raft
+import RegionRules
 import Transport
 
 /// Polls the peers of the other regions for their state, once a second. Runs on the node's event loop.
 final class RegionBeacon {
     static let interval = TimeAmount.seconds(1)
-    /// The timeout of a request. Each peer has at most one outstanding.
-    static let timeout = TimeAmount.milliseconds(900)
     static let maxReportBytes = 64 << 10
 
     private struct Member: Hashable {
@@ -23,21 +22,17 @@ final class RegionBeacon {
     }
 
     let group: any Group
-    /// Where a nodeos is attached, it has the last blocks of the other regions.
+    /// Where a nodeos is attached, it has the last blocks of the other regions. Only the block of a hand-over is fetched then.
     private let fetchesHeads: Bool
     /// Called for each answer, with the peer that gave it.
     var onReport: (RegionReport, PeerID, _ age: Duration) -> Void = { _, _, _ in }
+    var onDocument: (RegionReportDocument, _ askedAt: Instant) -> Void = { _, _ in }
     let regions: [Region]
     private var client: HTTPClient
     /// On the API's loop, because callers choose how many TLS handshakes it makes.
     private(set) var forwardingClient: HTTPClient
     private var isStopped = false
-    private var pending: Set<Member> = []
-    /// Why the last request to each peer failed.
-    private var trouble: [Member: String] = [:]
-    /// When each peer last answered.
-    private var contacts: [Member: Instant] = [:]
-    /// The last blocks of other regions, where no nodeos is attached that would have them.
+    private var polls: [Member: PollRecord] = [:]
     private var heads = FetchedHeads()
     private var fetching: Set<String> = []
     /// First-hand reports only; the replica also has second-hand ones.
@@ -77,23 +72,22 @@ final class RegionBeacon {
     func block(_ id: BlockID) -> [UInt8]? { heads.block(id, as: group.replica.regions) }
 
     /// The id of that region's last block, if it was fetched.
-    func held(of region: String) -> BlockID? { heads.held(of: region, as: group.replica.regions) }
+    func held(of region: String) -> BlockID? { fetchesHeads ? heads.held(of: region, as: group.replica.regions) : nil }
 
     /// The APIs of that region's peers whose last poll has succeeded.
     func answeringAPIs(of region: String) -> [ServiceURL] {
         (regions.first { $0.name == region }?.peers ?? []).filter { peer in
-            let member = Member(region: region, id: peer.id)
-            return contacts[member] != nil && trouble[member] == nil
+            polls[Member(region: region, id: peer.id)]?.isAnswering(at: Clock.now()) == true
         }.map(\.api)
     }
 
     /// For each peer of that region: when it last answered, and why the last request failed.
     func contacts(with region: String, at now: Instant) -> [StatusDocument.OtherRegion.Contact] {
         (regions.first { $0.name == region }?.peers ?? []).map { peer in
-            let member = Member(region: region, id: peer.id)
+            let record = polls[Member(region: region, id: peer.id)]
             return .init(
-                id: peer.id, ageMS: contacts[member].map { Milliseconds(now - $0) },
-                trouble: trouble[member].map { printable($0) })
+                id: peer.id, ageMS: record?.contact.map { Milliseconds(now - $0) },
+                trouble: record?.trouble.map { printable($0) })
         }
     }
 
@@ -108,14 +102,13 @@ final class RegionBeacon {
         for region in regions where !isStopped {
             for peer in region.peers {
                 let member = Member(region: region.name, id: peer.id)
-                guard pending.insert(member).inserted else { continue }
                 let askedAt = Clock.now()
+                guard polls[member, default: PollRecord()].begin(at: askedAt) else { continue }
                 client.send(call(peer.api, Endpoints.region.path, maxBytes: Self.maxReportBytes))
                     .assumeIsolated().whenComplete { [weak self] result in
                         guard let self else { return }
-                        pending.remove(member)
                         do { try receive(result.get(), from: member, at: peer.api, askedAt: askedAt) } catch {
-                            note("\(error)", member)
+                            note("\(error)", member, askedAt: askedAt)
                         }
                     }
             }
@@ -127,7 +120,7 @@ final class RegionBeacon {
     ) -> HTTPCall {
         HTTPCall(
             .GET, api.appending(path),
-            headers: ["accept": accept], timeout: Self.timeout, maxAnswerBytes: maxBytes)
+            headers: ["accept": accept], timeout: TimeAmount(PollRecord.timeout), maxAnswerBytes: maxBytes)
     }
 
     /// A report is as old as its question: it may have waited in a socket while this process was frozen.
@@ -144,24 +137,26 @@ final class RegionBeacon {
         guard let report = RegionReport(document, heardBy: state.region, on: state.head?.block.id) else {
             throw PlainError("its report cannot be read")
         }
-        note(nil, member)
-        contacts[member] = Clock.now()
+        note(nil, member, askedAt: askedAt)
         watch.hear(report, from: PeerID(member.id), at: askedAt)
         onReport(report, PeerID(member.id), Clock.now() - askedAt)
+        onDocument(document, askedAt)
         fetchHead(of: report, at: api)
     }
 
     /// Logs a failure or a recovery once, not every second.
-    private func note(_ why: String?, _ member: Member) {
-        guard trouble[member] != why else { return }
-        trouble[member] = why
+    private func note(_ why: String?, _ member: Member, askedAt: Instant) {
+        let before = polls[member]?.trouble
+        polls[member]?.end(askedAt, failure: why, at: Clock.now())
+        guard polls[member]?.trouble != before else { return }
         let peer = "peer \(member.id) of region \(member.region)"
         guard let why else { return group.logger.info("\(peer) reports its region's state again") }
         group.logger.info("\(peer) does not report its region's state: \(printable(why, limit: 300))")
     }
 
     private func fetchHead(of report: RegionReport, at api: ServiceURL) {
-        guard fetchesHeads, group.replica.state.region.activity == .standby, let head = report.head,
+        guard fetchesHeads || report.activity == .activating, group.replica.state.region.activity != .active,
+            let head = report.head,
             heads.wants(report, as: group.replica.regions), fetching.insert(report.name).inserted
         else { return }
         let path = Endpoints.regionHead.path(query: "id=\(head.hex)")

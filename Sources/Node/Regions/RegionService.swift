@@ -83,12 +83,10 @@ final class RegionService {
 
     func documents(at now: Instant) -> [StatusDocument.OtherRegion] {
         group.replica.regions.others.map { name in
-            let heard = group.replica.regions.heard[name]
-            return .init(
-                name: name, ageMS: heard.map { Milliseconds(now - $0.at) },
-                report: heard.map { RegionReportDocument($0.report, peer: $0.sourcePeer) },
-                held: beacon?.held(of: name).map { BlockReference($0) },
-                peers: beacon?.contacts(with: name, at: now))
+            var document = StatusDocument.OtherRegion(name, asHeardBy: group.replica, at: now)
+            document.held = beacon?.held(of: name).map { BlockReference($0) }
+            document.peers = beacon?.contacts(with: name, at: now)
+            return document
         }
     }
 }

@@ -5,6 +5,7 @@ import Antelope
 import Logging
 import ProducerHA
 import Raft
+import RegionRules
 import Vocabulary
 
 /// A line of the log, and an event with the same text and details.

@@ -4,6 +4,7 @@ import API
 import Configuration
 import ProducerHA
 import Raft
+import RegionRules
 import Slots
 import Vocabulary
 
@@ -14,7 +15,6 @@ extension PeerSnapshot {
 
     var status: StatusDocument {
         let raft = replica.raft
-        let region = replica.state.region
         var lease = StatusDocument.Lease(held: false, remainingMS: 0, expiryMS: Milliseconds(raft.settings.leaseLength))
         switch raft.lease(at: now) {
         case .held(let rest): (lease.held, lease.remainingMS) = (true, Milliseconds(rest))
@@ -42,25 +42,23 @@ extension PeerSnapshot {
                 membersIndex: replica.state.membersAt,
                 outdatedFile: membersInFile.outdatedFile(beside: replica.state.members)),
             peers: peers.filter { $0.id != id.value }.map { other($0) },
-            production: .init(
-                regionActive: region.activity == .active, state: region.activity,
-                activatedEpoch: region.activatedEpoch, switch: region.openSwitch, lastDrill: region.lastDrill,
-                superseded: region.superseded.map { .init($0) },
-                epoch: region.epoch, paused: region.isPaused,
-                pause: region.pause, canProduce: obstacle == nil,
-                reason: obstacle,
-                head: replica.state.head.map {
-                    .init(
-                        blockNum: $0.block.number, blockID: $0.block.id.hex,
-                        committedAt: headAppliedAt.map { UTCInstant(unixMilliseconds: $0) })
-                }, control: nodeos != nil ? .nodeos : configuration.hasExternalControl ? .external : .nobody,
-                missedSlots: missedSlots.countsByName, turnEndsInMS: nodeos?.turnEndsIn.map { Milliseconds($0) },
-                keptLosses: keptLosses.isEmpty ? nil : keptLosses),
+            production: production,
             maintenance: maintenanceDocuments, regions: otherRegions, nodeos: nodeos?.document,
             transactions: transactions.document
         )
         status.evidence = evidence
         return status
+    }
+
+    private var production: StatusDocument.Production {
+        var production = StatusDocument.Production(
+            of: replica, obstacle: obstacle, nodeos: nodeos.map { ($0.status.isReachable, $0.holdsLastBlock) }, at: now)
+        production.head?.committedAt = headAppliedAt.map { UTCInstant(unixMilliseconds: $0) }
+        production.control = nodeos != nil ? .nodeos : configuration.hasExternalControl ? .external : .nobody
+        production.missedSlots = missedSlots.countsByName
+        production.turnEndsInMS = nodeos?.turnEndsIn.map { Milliseconds($0) }
+        production.keptLosses = keptLosses.isEmpty ? nil : keptLosses
+        return production
     }
 
     private var maintenanceDocuments: [StatusDocument.Maintenance] {

@@ -30,6 +30,7 @@ struct PeerSnapshot {
         /// nil without the p2p gate, as is `turnedAway`.
         var withheldTransactions: UInt64?
         var turnedAway: UInt64?
+        var holdsLastBlock = false
     }
 
     struct Transactions {
@@ -105,6 +106,7 @@ extension RunningPeer {
             turnEndsIn: attachment.turnEndsIn,
             blocksSignedElsewhere: attachment.nodeosGuard.signedElsewhere.count,
             signingTime: attachment.signing?.signingTime,
-            withheldTransactions: attachment.p2p?.withheldTransactions, turnedAway: attachment.p2p?.turnedAway)
+            withheldTransactions: attachment.p2p?.withheldTransactions, turnedAway: attachment.p2p?.turnedAway,
+            holdsLastBlock: attachment.nodeosGuard.holdsLastBlock(attachment.facts))
     }
 }

@@ -15,7 +15,12 @@ extension FailoverRunner {
 
     func switchBack(_ there: FailoverOutcome, isNow: Bool) -> FailoverOutcome {
         guard let old = there.plan?.from, let new = there.region else { return there }
-        let hasFailed = !there.isWitnessed && !isNow && missesItsTurn(new)
+        let turn = there.isWitnessed ? .made : isNow ? .notSeen : firstTurn(of: new)
+        let hasFailed = turn == .missed
+        var there = there
+        there.message =
+            there.proof?.text
+            ?? (turn == .made ? "\(new) made blocks" : "\(new) was active, and no block of it was seen")
         let (deadline, followDeadline) = (timing.now() + Self.readyMS, timing.now() + Self.followMS)
         progress("the way back: waiting until \(old) is ready")
         while true {
@@ -34,7 +39,7 @@ extension FailoverRunner {
                 guard hasFailed, result.kind == .done else { return result }
                 (result.kind, result.reason) = (.failed, "no_block")
                 result.message =
-                    "the drill does not count, because \(new) made no block when one was due: see "
+                    "\(new) made no block when one was due: see "
                     + shell("prodha history --region \(new)") + " and prodha doctor. Back: \(back.message)"
                 return result
             }
@@ -48,27 +53,32 @@ extension FailoverRunner {
         }
     }
 
+    private enum FirstTurn {
+        case made, missed
+        /// None is due, or the operator does not wait.
+        case notSeen
+    }
+
     /// Waits for the region's first block, since a drill without one would prove little. Among other producers that can take
     /// a whole round.
-    /// - Returns: false if it makes one, if none is due, or after ^C.
-    private func missesItsTurn(_ name: String) -> Bool {
+    private func firstTurn(of name: String) -> FirstTurn {
         guard let region = inspector.clusterView().region(named: name), region.hasNodeos,
             region.leaderStatus?.nodeos?.scheduled != false,
             let leader = group(region).look().leader?.target,
             let base = try? inspector.document(Endpoints.region, of: leader).base
-        else { return false }
+        else { return .notSeen }
         let wait = region.nextTurnIn?.value ?? 0
         progress("waiting \(span(wait)) for the first turn of \(name) (--now does not wait)")
         let (group, deadline) = (group(region), timing.now() + Int64(wait) + Self.turnMS)
         while interruptions() == 0 {
             if group.look().statuses.contains(where: { $0.production.head?.blockNum ?? 0 > base.blockNum }) {
                 progress("\(name) makes blocks")
-                return false
+                return .made
             }
-            guard timing.now() < deadline else { return true }
+            guard timing.now() < deadline else { return .missed }
             timing.pause(500)
         }
-        return false
+        return .notSeen
     }
 
     /// Combines both outcomes. A refused switch back must not read as "nothing was done", since the first switch was.
@@ -102,5 +112,15 @@ extension FailoverRunner {
             "there: \(there.message). Not back: \(clause(why)). \(now); "
             + shell("prodha failover --region \(old)") + " brings it back"
         return result
+    }
+}
+
+extension FailoverOutcome {
+    /// The verdict comes first, unless the drill was not tried.
+    var withVerdictOfDrill: FailoverOutcome {
+        guard plan != nil else { return self }
+        var outcome = self
+        outcome.message = "drill \(kind == .done ? "passed" : "failed"); \(message)"
+        return outcome
     }
 }

@@ -39,8 +39,11 @@ extension FailoverPlan {
         self.init(kind: record.kind, from: record.from, to: record.to, lines: [], loss: "")
         if kind == .forced {
             if record.from.isEmpty { record.from = "the old region" }
-            describeForced(record, new, lastKnown: preflight.givenUp?.known)
-            if preflight.from?.isActive != false {
+            describeForced(record, new, lastKnown: preflight.givenUp?.known, isOneStep: preflight.needsOnlyActivation)
+            if preflight.isOnOwnBranch { loss = Self.lossOfBranch(of: record.from, preflight) }
+            if preflight.isOnOwnBranch, preflight.from?.isActive == true {
+                loss += ". \(record.from) is active, and produces until it hears of the switch"
+            } else if preflight.from?.isActive != false {
                 loss +=
                     ". Unreachable is not stopped: \(record.from) may be producing now, until it hears of the switch"
             }
@@ -51,6 +54,19 @@ extension FailoverPlan {
             describePlanned(record, new, isAmongOthers: preflight.from?.isAmongOthers == true)
         }
         outline = Self.outline(record, isTieBreak: kind == .forced && new.isActive == true)
+        if preflight.isOnOwnBranch, new.isActive != true, let head = new.head {
+            outline = [
+                "\(to) continues its own branch from block \(head.blockNum), and that of \(record.from) is given up."
+            ]
+        }
+    }
+
+    private static func lossOfBranch(of old: String, _ preflight: Preflight) -> String {
+        let fork = (preflight.to?.superseded ?? preflight.from?.superseded)?.base
+        let start = fork.map { ", which is at block \($0.blockNum) or later" } ?? ""
+        let end = preflight.givenUp?.known.map { "; its last known block is \($0.block.blockNum), \($0.origin)" } ?? ""
+        return "every block and transaction that \(old) has committed since the fork\(start)\(end). Nodes that have "
+            + "followed \(old) may need a snapshot"
     }
 
     /// - Parameter isTieBreak: both regions are active, and the target is to remain so.
@@ -81,18 +97,16 @@ extension FailoverPlan {
     }
 
     private mutating func describeForced(
-        _ record: SwitchRecord, _ new: RegionView, lastKnown known: GivenUpRegion.Known?
+        _ record: SwitchRecord, _ new: RegionView, lastKnown known: GivenUpRegion.Known?, isOneStep: Bool
     ) {
         let old = record.from
         let start =
             new.hasNodeos
             ? "from the highest block that any of its nodeos has or can fetch" : "from the highest block that is known"
-        // If two regions are active, the target only needs a new activation.
-        let isActive = new.isActive == true
-        lines = Step.plan(fromIsLost: true).filter { !isActive || $0 == .activate }.map { step in
+        lines = Step.plan(fromIsLost: true).filter { !isOneStep || $0 == .activate }.map { step in
             var line = Line(step, record)
             switch step {
-            case .activate where isActive:
+            case .activate where isOneStep:
                 line.what = "gives \(to) an epoch far above that of \(old), which stops when it hears of it"
                 line.wayBack = "both stay as they are"
             case .begin: line.wayBack = "the switch is closed"

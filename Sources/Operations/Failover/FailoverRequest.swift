@@ -3,16 +3,15 @@ import API
 
 /// The arguments of `prodha failover`.
 public struct FailoverRequest: Hashable, Sendable {
-    /// The raw value is the name in the journal.
-    public enum Purpose: String, Hashable, Sendable {
-        case planned = "planned switch"
-        case forced = "forced switch"
+    public enum Purpose: Hashable, Sendable {
+        case planned
+        case forced
         /// A switch, and a switch back.
         case drill
         /// Continues the open switch.
-        case resume = "resumption"
+        case resume
         /// Rolls the open switch back, if that is still possible.
-        case rollBack = "rollback"
+        case rollBack
     }
 
     public var purpose: Purpose
@@ -27,11 +26,14 @@ public struct FailoverRequest: Hashable, Sendable {
     public var isNow: Bool
     /// Begins although peers of the new region have faults.
     public var acceptsFaults: Bool
+    /// The region continues from its own last block, and the others lose what they have made since the fork.
+    public var keepsOwnBranch: Bool
 
     public init(
         _ purpose: Purpose, region: String?, isDryRun: Bool = false, confirmation: String? = nil,
-        acceptsLoss: Bool = false, isNow: Bool = false, acceptsFaults: Bool = false
+        acceptsLoss: Bool = false, isNow: Bool = false, acceptsFaults: Bool = false, keepsOwnBranch: Bool = false
     ) {
+        self.keepsOwnBranch = keepsOwnBranch
         self.acceptsFaults = acceptsFaults
         self.isNow = isNow
         self.purpose = purpose
@@ -62,6 +64,13 @@ public struct FailoverRequest: Hashable, Sendable {
         }
         if purpose == .forced, !acceptsLoss, !isDryRun {
             return "--force needs --accept-loss: blocks that only the old region has are lost; --dry-run shows which"
+        }
+        if keepsOwnBranch, purpose != .planned, purpose != .forced {
+            return "--own-branch does not go with --drill, --resume or --rollback"
+        }
+        if keepsOwnBranch, !acceptsLoss, !isDryRun {
+            return
+                "--own-branch needs --accept-loss: blocks that only the other region has are lost; --dry-run shows which"
         }
         if purpose == .drill, acceptsLoss { return "--accept-loss does not go with --drill, which loses nothing" }
         if let confirmation, let region, confirmation.lowercased() != region.lowercased() {

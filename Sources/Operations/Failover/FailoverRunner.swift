@@ -6,9 +6,6 @@ import Failover
 /// Runs `prodha failover`: checks the regions, shows the plan, asks for confirmation, and starts a `SwitchRun`. It
 /// blocks the calling thread.
 public final class FailoverRunner {
-    /// How long a switch waits for faults of the new region to pass. Peers that have just started are well within seconds.
-    static let faultsMS: Int64 = 5000
-
     let inspector: Inspector
     let who: String
     let reason: String?
@@ -20,7 +17,7 @@ public final class FailoverRunner {
     let willBegin: () -> Void
     /// Tests replace these two.
     var timing = Timing.real
-    var limits = RegionGroup.Limits()
+    var limits: RegionGroup.Limits
 
     /// - Parameter interruptions: how often the operator has pressed ^C since `willBegin` was called.
     /// - Parameter progress: receives the plan and the progress, line by line, not folded.
@@ -39,6 +36,7 @@ public final class FailoverRunner {
         self.progress = progress
         self.ask = ask
         self.willBegin = willBegin
+        limits = RegionGroup.Limits(timeoutMS: inspector.timeoutMS)
     }
 
     func newID() -> String { "failover-\(String(UInt64.random(in: .min ... .max), radix: 36))" }
@@ -68,6 +66,7 @@ public final class FailoverRunner {
         request.region = request.region.map(fullName)
         request.confirmation = request.confirmation.map(fullName)
         switch request.purpose {
+        case .drill where !request.isDryRun: return begin(request, view).withVerdictOfDrill
         case .planned, .forced, .drill: return begin(request, view)
         case .resume: return resume(request, view, .forward)
         case .rollBack: return resume(request, view, .back)
@@ -77,24 +76,26 @@ public final class FailoverRunner {
     private func begin(_ request: FailoverRequest, _ view: ClusterView) -> FailoverOutcome {
         let region = request.region ?? ""
         var (request, view) = (request, view)
-        var preflight = Preflight(view.regions, to: region, kind: request.kind, acceptsFaults: request.acceptsFaults)
-        let deadline = timing.now() + Self.faultsMS
-        while preflight.needsConsent, timing.now() < deadline, !Invocation.current.isStopped {
+        var preflight = Preflight(view.regions, for: request)
+        let start = timing.now()
+        while timing.now() - start < preflight.patienceMS {
             timing.pause(500)
-            view = inspector.clusterView()
-            preflight = Preflight(view.regions, to: region, kind: request.kind)
+            let next = viewOfDisaster(for: request) ?? inspector.clusterView()
+            if Invocation.current.isStopped { break }
+            (view, preflight) = (next, Preflight(next.regions, for: request))
         }
-        if request.purpose == .planned, request.acceptsLoss, preflight.isUndecided {
-            // No region produces, so only the operator can decide which one continues.
-            request.purpose = .forced
-            preflight = Preflight(view.regions, to: region, kind: request.kind)
-        }
+        let checkedAt = timing.now()
+        askChain(&preflight, checkedAt: checkedAt)
+        if request.purpose != .drill { request.purpose = preflight.kind == .forced ? .forced : .planned }
         guard let to = preflight.to else {
             return FailoverOutcome(
                 .usage, reason: "unknown_region", preflight.refusals.map(\.text).joined())
         }
         if preflight.isActiveAlready {
-            let rest = to.openSwitch.map { "; \($0.text) has not ended: prodha failover --resume ends it" } ?? ""
+            var rest = to.openSwitch.map { "; \($0.text) has not ended: prodha failover --resume ends it" } ?? ""
+            if request.purpose == .forced, view.regions.contains(where: { $0.isActive == nil }) {
+                rest += ". To take back a switch that was forced to a silent region: \(Check.ownBranch(of: region))"
+            }
             return FailoverOutcome(
                 .unchanged,
                 "\(region) is active already (epoch \(to.epoch ?? .unset)); nothing was done\(rest)",
@@ -104,16 +105,7 @@ public final class FailoverRunner {
             .wouldBegin, "Dry run: all checks passed. Nothing was changed.", region: region)
         outcome.findings = preflight.findings
         outcome.plan = FailoverPlan(preflight, view.regions)
-        guard preflight.passes else {
-            outcome.kind = preflight.refusals.contains { $0.check == .denied } ? .denied : .refused
-            outcome.reason = preflight.refusals.first?.check.name
-            outcome.message =
-                "refused, nothing was done: "
-                + preflight.refusals.map { "\($0.text) (to make it pass: \($0.remedy))" }.joined(
-                    separator: "; ")
-            if preflight.needsConsent { outcome.message += ". To switch all the same, give --accept-faults" }
-            return outcome
-        }
+        guard preflight.passes else { return outcome.refused(by: preflight) }
         var job = SwitchJob(
             record: preflight.record(id: newID()), regions: view.regions, isNow: request.isNow,
             givenUp: preflight.givenUp)
@@ -126,10 +118,13 @@ public final class FailoverRunner {
         }
         for line in outcome.preview(isVerbose: isVerbose) { progress(line) }
         if let objection = confirm(request, region) { return objection }
+        // The operator may have waited at the question until the chain could tell.
+        if request.confirmation == nil { askChain(&preflight, checkedAt: checkedAt) }
+        guard preflight.passes else { return outcome.refused(by: preflight) }
         willBegin()
         // A region records a drill when a switch of that kind is done, so only the way back has it.
         if request.purpose == .drill { job.record.kind = .planned }
-        var ended = request.purpose == .forced ? force(job, to: to) : carryOut(job)
+        var ended = request.purpose == .forced ? force(job, to: to, after: preflight) : carryOut(job)
         ended.findings = outcome.findings
         if request.purpose != .forced { ended.plan = outcome.plan }
         return request.purpose == .drill && ended.kind == .done ? switchBack(ended, isNow: request.isNow) : ended
@@ -217,4 +212,22 @@ public final class FailoverRunner {
     }
 
     func carryOut(_ job: SwitchJob) -> FailoverOutcome { SwitchRun(job, by: self).run() }
+}
+
+extension FailoverOutcome {
+    fileprivate func refused(by preflight: Preflight) -> FailoverOutcome {
+        var outcome = self
+        let refusals = preflight.refusals
+        outcome.findings = preflight.findings
+        outcome.kind = refusals.contains { $0.check == .denied } ? .denied : .refused
+        outcome.reason = refusals.first?.check.name
+        outcome.message =
+            "refused, nothing was done: "
+            + refusals.map { "\($0.text) (to make it pass: \($0.remedy))" }.joined(separator: "; ")
+        if preflight.needsConsent { outcome.message += ". To switch all the same, give --accept-faults" }
+        if preflight.mayHaveStoppedSince, refusals.contains(where: { $0.check == .blocksArrive }) {
+            outcome.message += ". Only if you have seen that region stop since its last turn, give --accept-faults"
+        }
+        return outcome
+    }
 }

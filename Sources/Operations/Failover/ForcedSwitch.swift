@@ -10,7 +10,7 @@ extension FailoverRunner {
 
     /// A lost region drops packets, and the chain stands still while the command waits for its answer. So the command waits only
     /// as long as the steps of a switch do, if the new region's peers, which ask once a second, have not heard it for
-    /// `Preflight.recentlyHeard` either.
+    /// `Margin.regionReport` either.
     /// - Returns: nil if the peers must be asked with the whole timeout.
     func viewOfDisaster(for request: FailoverRequest) -> ClusterView? {
         guard request.purpose == .forced, limits.lookMS < inspector.timeoutMS,
@@ -26,9 +26,24 @@ extension FailoverRunner {
         return areOthersLost ? view : nil
     }
 
+    /// Waits until the new region's nodeos show whether the old region's blocks still arrive.
+    func askChain(_ preflight: inout Preflight, checkedAt: Int64) {
+        guard preflight.passes, preflight.asksChain, let new = preflight.to else { return }
+        // Only one of them may have a link that brings the blocks.
+        let watchers = new.answers.count { $0.status.nodeos?.arrivals != nil }
+        while watchers > 0, !Invocation.current.isStopped {
+            let elapsed = timing.now() - checkedAt
+            let look = group(new).startLook { $0.statuses.count { $0.nodeos?.arrivals != nil } >= watchers }()
+            if preflight.checkChainAgain(look.statuses, elapsedMS: elapsed) { return }
+            timing.pause(SwitchLimits.pauseMS)
+        }
+    }
+
     /// Runs a forced switch. An open switch to `new` continues as a forced one, and one from `new` is closed first.
-    func force(_ job: SwitchJob, to new: RegionView) -> FailoverOutcome {
-        if new.isActive == true { return breakTie(job, new) }
+    func force(_ job: SwitchJob, to new: RegionView, after preflight: Preflight) -> FailoverOutcome {
+        if let request = preflight.soleRequest(above: job.highestEpoch, timeOfDay: timing.timeOfDay()) {
+            return activate(new, by: request, job)
+        }
         var job = job
         job.fromIsLost = true
         job.base = forcedBase(new, of: job.regions.first { $0.name == job.record.from })
@@ -48,16 +63,25 @@ extension FailoverRunner {
         return carryOut(job)
     }
 
-    /// Resolves a tie between two active regions by reactivating this one at a higher epoch. The other region stops
-    /// when it hears of that. No switch is opened, because the one entry records everything.
-    private func breakTie(_ job: SwitchJob, _ region: RegionView) -> FailoverOutcome {
-        let epoch = job.highestEpoch.forced(at: timing.timeOfDay())
+    /// No switch is opened, because the one entry records everything. The peers close one that is open.
+    private func activate(_ region: RegionView, by request: RegionRequest, _ job: SwitchJob) -> FailoverOutcome {
         let ended = retry(
             on: Endpoints.activate, as: "\(job.record.id)/activate", in: region,
             within: Step.activate.limitMS(fromIsLost: true),
             isDone: { $0.state == .active && $0.activatedEpoch ?? .unset > job.highestEpoch },
-            change: { RegionRequest(expects: $0.epoch, epoch: epoch, renew: true, force: true, givenUp: job.givenUp) })
+            change: { production in
+                var request = request
+                request.expects = production.epoch
+                return request
+            })
         switch ended {
+        case .done(let production) where request.ownBranch == true:
+            let other = job.record.from
+            return FailoverOutcome(
+                .done,
+                "\(region.label) is active, and continues its own branch (epoch \(production.activatedEpoch ?? .unset)). When "
+                    + "\(other) hears of that, it is standby, and prodha history --loss lists what it has lost",
+                region: region.label)
         case .done(let production):
             return FailoverOutcome(
                 .done,

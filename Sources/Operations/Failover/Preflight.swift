@@ -10,13 +10,15 @@ public struct Preflight: Sendable {
     /// In milliseconds. A larger offset would date the new region's first block before the old one's last, or long
     /// after.
     public static let maxClockOffset = 1000.0
-    /// A region counts as alive if it was heard within this time. Peers poll other regions once a second.
-    public static let recentlyHeard = Margin.regionReport
 
     /// The name of the region that is to take over.
     public let target: String
     public let kind: SwitchKind
+    /// The switch is forced, and the region continues from its own last block.
+    public let isOnOwnBranch: Bool
     private let acceptsFaults: Bool
+    /// The operator has given `--accept-faults`, which a forced switch does not imply.
+    private let hasConsent: Bool
     public private(set) var findings: [Finding] = []
     /// The active region, or for a forced switch the most recently activated one. Nil if it is unknown.
     public private(set) var from: RegionView?
@@ -32,9 +34,18 @@ public struct Preflight: Sendable {
     var isUndecided: Bool { refusals.contains { [.noneActive, .severalActive].contains($0.check) } }
     /// Nothing refuses the switch but faults of the new region, which the operator can accept.
     private(set) var needsConsent = false
+    /// The switch gives up a region that may be active, so it matters whether blocks still arrive.
+    private(set) var asksChain = false
+    /// They did in the producer's last turn, and none is due now.
+    private(set) var mayHaveStoppedSince = false
 
     /// - Parameter acceptsFaults: the faults of the new region's peers are only warnings, as in a forced switch.
-    public init(_ regions: [RegionView], to target: String, kind: SwitchKind, acceptsFaults: Bool = false) {
+    public init(
+        _ regions: [RegionView], to target: String, kind: SwitchKind, acceptsFaults: Bool = false,
+        isOnOwnBranch: Bool = false
+    ) {
+        self.isOnOwnBranch = isOnOwnBranch
+        hasConsent = acceptsFaults
         self.target = target
         self.kind = kind
         self.acceptsFaults = acceptsFaults || kind == .forced
@@ -47,7 +58,7 @@ public struct Preflight: Sendable {
         let others = regions.filter { $0.name != target }
         let active = others.filter { $0.isActive == true }
         let isActive = new.isActive == true && new.standing != .activating
-        isActiveAlready = isActive && active.isEmpty
+        isActiveAlready = isActive && active.isEmpty && !isOnOwnBranch
         guard !others.isEmpty else {
             guard !isActiveAlready else { return }
             add(
@@ -66,7 +77,7 @@ public struct Preflight: Sendable {
     }
 
     /// The record with which this switch begins.
-    func record(id: String) -> SwitchRecord {
+    public func record(id: String) -> SwitchRecord {
         // A lost region cannot report its epoch, but the new region may have heard it.
         let heard = kind == .forced ? from.flatMap { to?.lastHeard(of: $0) }?.report?.epoch : nil
         return SwitchRecord(
@@ -75,7 +86,7 @@ public struct Preflight: Sendable {
             toExpects: to?.epoch ?? .unset)
     }
 
-    private mutating func add(
+    mutating func add(
         _ check: Check, _ region: RegionView?, _ what: String, _ remedy: String, as severity: Check.Severity? = nil
     ) {
         findings.append(Finding(check, Symptom(what, remedy: remedy, severity: severity), region: region?.name))
@@ -92,7 +103,7 @@ public struct Preflight: Sendable {
     private mutating func addFaults(of new: RegionView) {
         // Another refusal is the reason that scripts get, and the faults may only follow from it.
         let refuses = refusals.isEmpty && !acceptsFaults
-        for fault in new.obstaclesToActivation() {
+        for fault in new.obstaclesToActivation(excusing: isOnOwnBranch ? [.nodeosBranch] : []) {
             adopt(fault, of: new, as: refuses ? .fault : .warning)
             needsConsent = refuses
         }
@@ -130,6 +141,10 @@ public struct Preflight: Sendable {
         guard let old = active.first else {
             if let lost = others.first(where: { $0.isActive == nil }) {
                 checkReach(lost, heardBy: new)
+            } else if ([new] + others).contains(where: { $0.facts?.hasOrphanedBranch == true }) {
+                add(
+                    .noneActive, nil, "no region is active, and the regions have different branches",
+                    "if clients and nodes outside are on that of \(target): \(Check.ownBranch(of: target))")
             } else {
                 add(
                     .noneActive, nil, "no region is active, so there is none to take over from",
@@ -142,6 +157,13 @@ public struct Preflight: Sendable {
         checkGroup(old)
         if old.head == nil {
             add(.noBlock, old, "\(old.label) has no block yet", "wait for its first block")
+        }
+        if old.leaderStatus?.looksForSurvivor == true {
+            add(
+                .survivorCheck, old,
+                "\(old.label) has returned, and has not ruled out that a survivor has continued the chain",
+                "that needs its leader's nodeos and a confirmed region. If you are sure that no survivor exists: "
+                    + shell("prodha pause --region \(old.label)"))
         }
         if let pause = old.pause {
             add(
@@ -167,7 +189,7 @@ public struct Preflight: Sendable {
         let isEqual = { (region: RegionView) in
             new.isActive == true && new.activatedEpoch != nil && region.activatedEpoch == new.activatedEpoch
         }
-        for region in active where region.hasLiveLeader && !isEqual(region) {
+        for region in active where region.hasLiveLeader && !isEqual(region) && !isOnOwnBranch {
             add(
                 .reachable, region, "\(region.label) is active, and its leader answers and has a quorum",
                 "use a planned switch, which loses nothing: \(shell("prodha failover --region \(target)")); where that is refused "
@@ -180,12 +202,42 @@ public struct Preflight: Sendable {
             add(.noneActive, nil, what, remedy, as: .warning)
         }
         checkNodeos(new, nil)
-        checkAnnouncements(new)
+        if !isOnOwnBranch { checkAnnouncements(new) }
         guard let old = others.max(by: { $0.lastActivated(new) < $1.lastActivated(new) }) else { return nil }
         let heard = (others + [new]).flatMap(\.heardEverywhere).filter { $0.name == old.name }
         let epoch = heard.compactMap(\.report?.epoch).reduce(old.epoch ?? .unset, max)
         givenUp = GivenUpRegion(region: old.label, epoch: epoch, known: old.lastKnown(heard))
+        asksChain = !isOnOwnBranch && others.contains { $0.isActive != false && !$0.hasLiveLeader }
+        _ = checkChain(old.blockArrival(at: new), of: old)
         return old
+    }
+
+    /// Asks again whether the old region's blocks arrive. The statuses of the checks are from before the wait for its answer.
+    /// - Parameters:
+    ///   - statuses: of the new region.
+    ///   - elapsedMS: since that wait ended.
+    /// - Returns: false while the next block may be on its way. That lasts for about a second.
+    public mutating func checkChainAgain(_ statuses: [StatusDocument], elapsedMS: Int64) -> Bool {
+        guard let old = from else { return true }
+        return checkChain(BlockArrival(from: old.label, at: statuses, unreachableMS: Double(elapsedMS)), of: old)
+    }
+
+    private mutating func checkChain(_ arrival: BlockArrival, of old: RegionView) -> Bool {
+        guard asksChain else { return true }
+        findings.removeAll { [.blocksArrive, .noBlockDue].contains($0.check) }
+        // Between turns, the chain would show only in the next one that the operator has stopped the region.
+        if case .continues(_, .some) = arrival { mayHaveStoppedSince = true } else { mayHaveStoppedSince = false }
+        if let symptom = arrival.symptom(of: old.label, severity: mayHaveStoppedSince && hasConsent ? .warning : nil) {
+            findings.insert(Finding(.blocksArrive, symptom, region: old.name), at: 0)
+        }
+        if case .notDue(let time) = arrival {
+            add(
+                .noBlockDue, old,
+                "too few blocks were due since contact with \(old.label) ended, so the chain cannot tell yet whether it produces; "
+                    + "it will in \(span(time.value))",
+                "switch now only if you know that \(old.label) has stopped; waiting can cost that turn")
+        }
+        return arrival != .unsettled
     }
 
     // MARK: - One group
@@ -200,7 +252,9 @@ public struct Preflight: Sendable {
         if region.isDenied { return refuseToken(region) }
         guard region.up > 0 else {
             let remedy =
-                if let witness, region.isSilent {
+                if region.arrivingBlocks != nil {
+                    "it produces, since its blocks still arrive: repair the network to its APIs"
+                } else if let witness, region.isSilent {
                     region.isHeard(by: witness)
                         ? "it runs, since peers of \(witness.label) hear it: give the command where it can be reached"
                         : "reach it; if it is lost: "
@@ -279,7 +333,7 @@ public struct Preflight: Sendable {
             return
         }
         checkChains(new, attached.map(\.1), oldNodeos)
-        checkReadiness(readiness, of: new)
+        if !isOnOwnBranch { checkReadiness(readiness, of: new) }
         checkKeys(new, attached, oldNodeos, acceptsFaults ? 1 : new.quorumOrMajority)
     }
 
@@ -301,13 +355,14 @@ public struct Preflight: Sendable {
         // If no nodeos reports trouble, some peers are down or have no nodeos.
         let why = troubles.isEmpty ? "" : ": " + troubles.joined(separator: "; ")
         let isAccepted = acceptsFaults && !ready.isEmpty
+        let repair =
+            "bring them up and let them catch up; one that does not, or is on another branch, must be restored with prodha reinit"
         add(
             .nodeosNotReady, new,
             troubles.count == 1 && readiness.attached.count >= quorum
                 ? "\(new.label): \(troubles[0])"
                 : "\(counted(ready.count, "nodeos", "nodeos")) of \(new.label) stand ready, and the quorum is \(quorum)\(why)",
-            "bring them up and let them catch up; one that does not, or is on another branch, must be restored with "
-                + "prodha reinit"
+            (new.facts?.caution(before: repair) ?? repair)
                 + (isAccepted || ready.isEmpty ? "" : "; to switch without a spare, give --accept-faults"),
             as: isAccepted ? .warning : .fault)
     }
@@ -340,7 +395,7 @@ public struct Preflight: Sendable {
         _ new: RegionView, _ attached: [(PeerView, StatusDocument.Nodeos)], _ oldNodeos: [StatusDocument.Nodeos],
         _ quorum: Int
     ) {
-        if new.peers.contains(where: { $0.status?.production.reason == .nodeosSignerFailed }) {
+        if attached.allSatisfy({ $0.0.status?.evidence?.chain?.signerTest?.problem != nil }) {
             add(
                 .signerFailed, new, "no signature can be made in \(new.label)",
                 "see what the status of its nodeos says: the key, or the keosd behind it")

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Checks
 
 // What a switch needs to know about a region, derived from the statuses of its own peers and of other regions.
 
@@ -24,6 +25,11 @@ extension RegionView {
     /// True if the peers of `other` have heard this region recently.
     func isHeard(by other: RegionView) -> Bool {
         other.heard?.contains { $0.name == name && $0.isRecent } ?? false
+    }
+
+    /// Whether its blocks reach the nodeos of `other`.
+    func blockArrival(at other: RegionView) -> BlockArrival {
+        BlockArrival(from: label, at: other.answers.map(\.status))
     }
 
     /// The region's highest known block, according to its own peers or to what others have `heard` from it.
@@ -72,6 +78,9 @@ extension RegionView {
 }
 
 extension StatusDocument {
+    /// Versions up to 0.4.0 show it only as a reason, which another one can hide.
+    var looksForSurvivor: Bool { production.looksForSurvivor ?? (production.reason == .askingMembers) }
+
     /// A peer that may produce holds the lease, too.
     var holdsLease: Bool { raft.lease.held || production.canProduce }
 }
@@ -80,6 +89,11 @@ extension StatusDocument.Head {
     var reference: BlockReference { BlockReference(blockNum: blockNum, blockID: blockID) }
 }
 
-extension StatusDocument.OtherRegion {
-    var isRecent: Bool { ageMS.map { $0 <= Preflight.recentlyHeard } ?? false }
+extension [RegionView] {
+    /// The highest epoch that any peer has reported for any region.
+    public var highestEpoch: Epoch {
+        let own = flatMap { $0.peers.compactMap(\.status?.production.epoch) }
+        let heard = flatMap { $0.heardEverywhere.compactMap(\.report?.epoch) }
+        return (own + heard).max() ?? .unset
+    }
 }

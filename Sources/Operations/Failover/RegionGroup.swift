@@ -129,6 +129,11 @@ struct RegionGroup: Sendable {
         }
     }
 
+    /// Sends a request whose reply does not matter.
+    func post(_ call: OperatorCall, _ metadata: RequestMetadata, to target: PeerTarget) {
+        _ = inspector.send(call.endpoint, to: target, body: call.body(with: metadata), timeoutMS: limits.answerMS)
+    }
+
     /// Requests a change of the region.
     func send(_ call: OperatorCall, _ metadata: RequestMetadata, to target: PeerTarget) -> Reply {
         let body = call.body(with: metadata)
@@ -169,6 +174,18 @@ struct RegionGroup: Sendable {
             return (block, target)
         }
         return nil
+    }
+}
+
+extension RegionGroup.Limits {
+    /// A new connection to a region that is 600 ms away takes most of this time, and a step has little more.
+    private static let longestMS: Int64 = 3_000
+
+    /// An operator who gives a longer timeout than the usual one expects slow answers.
+    init(timeoutMS: Int64) {
+        self.init()
+        lookMS = max(lookMS, min(timeoutMS / 2, Self.longestMS))
+        answerMS = max(answerMS, min(timeoutMS, Self.longestMS))
     }
 }
 

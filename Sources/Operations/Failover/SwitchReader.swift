@@ -75,7 +75,7 @@ struct SwitchReader {
             activatedEpoch: production.activatedEpoch ?? .unset, head: production.head?.reference,
             openSwitch: production.switch)
         facts.chainHeight = status.chainHeight
-        facts.looksForSurvivor = production.reason == .askingMembers
+        facts.looksForSurvivor = status.looksForSurvivor
         facts.isInTurn = waitsForTurn && TurnWait(status) != nil
         let isTurnFar = status.liveChain?.nextTurnInMS.map { $0.value > Self.longestWaitForTurnMS } ?? false
         facts.awaitsTurn = production.canProduce && (isTurnFar || status.nodeos?.scheduled == false)

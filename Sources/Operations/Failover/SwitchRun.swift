@@ -37,12 +37,7 @@ struct SwitchJob {
     var base: LoggedBlock?
     var givenUp: GivenUpRegion?
 
-    /// The highest epoch that any peer has reported for any region.
-    var highestEpoch: Epoch {
-        let own = regions.flatMap { $0.peers.compactMap(\.status?.production.epoch) }
-        let heard = regions.flatMap { $0.heardEverywhere.compactMap(\.report?.epoch) }
-        return (own + heard).max() ?? .unset
-    }
+    var highestEpoch: Epoch { regions.highestEpoch }
 
     /// A quorum, or as many as were ready when the operator accepted fewer.
     var neededNodeos: Int {
@@ -141,7 +136,9 @@ final class SwitchRun {
             {
                 note("the leader of \(record.to): \(printable(problem, limit: 400))")
             }
-            switch engine.next(from: from, to: to, at: now) {
+            let directive = engine.next(from: from, to: to, at: now)
+            sendHeartbeats()
+            switch directive {
             case .ended(let ending): return outcome(of: ending)
             case _ where interruptions > 1: return interrupted
             case .wait(let until, let step):
@@ -157,6 +154,14 @@ final class SwitchRun {
     }
 
     // MARK: - Requests
+
+    private func sendHeartbeats() {
+        for request in engine.heartbeats(at: now) {
+            guard let leader = reader.looks[request.to]?.leader?.target else { continue }
+            let call = OperatorCall(request.call(packedBase: nil, givenUp: nil))
+            reader.groups[request.to]?.post(call, runner.metadata(request.operation), to: leader)
+        }
+    }
 
     private func send(_ request: SwitchRequest) {
         guard let group = reader.groups[request.to], let leader = reader.looks[request.to]?.leader else { return }
@@ -265,7 +270,9 @@ final class SwitchRun {
     private var interrupted: FailoverOutcome {
         let remedy = SwitchEnding.waysOn
         if job.isSeen {
-            return FailoverOutcome(.halfway, reason: "interrupted", "left halfway, as you asked: \(states); \(remedy)")
+            return FailoverOutcome(
+                .halfway, reason: "interrupted",
+                "left halfway, as you asked: \(states); \(remedy). \(SwitchEnding.endsByItself)")
         }
         return mayHaveChanged
             ? FailoverOutcome(.unknown, reason: "interrupted", "interrupted; unknown whether it has begun: \(remedy)")

@@ -32,6 +32,7 @@ public struct ClusterView: Hashable, Sendable {
                 quorumInFile: name.flatMap { inspection.quorumInFile[$0] }, hasOtherRegions: names.count > 1,
                 localPeer: name == inspection.localPeer?.region ? inspection.localPeer : nil)
         }
+        findSilentProducer()
         let silent = silentRegions
         let statuses = regions.map { $0.respondents.compactMap(\.status) }
         for index in regions.indices where regions[index].up > 0 && regions.count > 1 {
@@ -46,13 +47,29 @@ public struct ClusterView: Hashable, Sendable {
         }
     }
 
+    /// A region whose state is uncertain may be the active one, so nobody is told to force a switch.
+    private var isNoneActive: Bool { regions.allSatisfy { $0.up == 0 || $0.isActive == false } }
+
+    /// Of several silent regions, the blocks are taken for those of the one that was activated last.
+    private mutating func findSilentProducer() {
+        let silent = regions.indices.filter { regions[$0].isSilent }
+        for witness in regions where witness.up > 0 && isNoneActive {
+            guard
+                let index = silent.max(by: { regions[$0].lastActivated(witness) < regions[$1].lastActivated(witness) })
+            else { return }
+            let arrival = regions[index].blockArrival(at: witness)
+            if case .continues = arrival { regions[index].arrivingBlocks = arrival }
+        }
+    }
+
     private var silentRegions: [SilentRegion] {
-        // A region whose state is uncertain may be the active one, so nobody is told to force a switch.
-        let isNoneActive = regions.allSatisfy { $0.up == 0 || $0.isActive == false }
+        let isNoneActive = isNoneActive && regions.allSatisfy { $0.arrivingBlocks == nil }
         return regions.filter { $0.up == 0 && $0.name != nil }.map { region in
             let kind: SilentRegion.Kind =
                 if region.isDenied {
                     .unasked(remedy: CredentialChoice.remedy)
+                } else if let arrival = region.arrivingBlocks {
+                    .producing(arrival)
                 } else if regions.contains(where: region.isHeard(by:)) {
                     .unasked(
                         remedy:
@@ -88,6 +105,17 @@ public struct ClusterView: Hashable, Sendable {
     }
 
     var isAllStandby: Bool { regions.count > 1 && regions.allSatisfy { $0.isActive == false } }
+
+    /// How to start a region while all are standby. Nil if a finding says it, because they have different branches.
+    var wayToStart: String? {
+        guard !regions.contains(where: { $0.facts?.hasOrphanedBranch == true }) else { return nil }
+        // The region that was active last has all blocks.
+        let names = regions.sorted { $0.activatedEpoch ?? .unset > $1.activatedEpoch ?? .unset }.map(\.label)
+        guard let region = names.first(where: { Preflight(regions, to: $0, kind: .forced).passes }) ?? names.first
+        else { return nil }
+        return Self.firstActivation(of: regions[0].label, among: regions)
+            ?? shell("prodha failover --region \(region) --accept-loss")
+    }
 
     /// How to activate that region while none is. Nil unless all regions say that they have never been active.
     static func firstActivation(of region: String, among regions: [RegionView]) -> String? {

@@ -59,6 +59,7 @@ extension RegionView {
         if detail >= .firstLabel, causes.count > 1 { causes = [causes[0], "and \(causes.count - 1) more"] }
         guard up > 0 else {
             let isPlain = detail >= .states && name != nil && !isDenied && stoppedLocalPeer == nil
+            if arrivingBlocks != nil { return "\(label) produces, and only its API is unreachable" }
             return isPlain ? "\(label) is unreachable" : ([unreachableClause] + causes).joined(separator: ", ")
         }
         let (first, namesLeader) = detail >= .states && state == .paused ? ("\(label) is paused", false) : clause

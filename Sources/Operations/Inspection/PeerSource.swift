@@ -83,42 +83,6 @@ public struct PeerSource: Hashable, Sendable {
     }
 }
 
-/// The console passes its peers as JSON to the process that runs a region switch.
-extension PeerSource {
-    private struct Stored: Document {
-        struct Target: Document {
-            var region: String?
-            var id: Int?
-            var api: String?
-            var isNamed: Bool
-        }
-
-        var targets: [Target]
-        var quorum: [String: Int]
-        var authorityFile: String?
-        var tokenFile: String?
-    }
-
-    public func json() -> [UInt8] {
-        let list = targets.map {
-            Stored.Target(region: $0.region, id: $0.id, api: $0.api?.description, isNamed: $0.isNamed)
-        }
-        return Stored(targets: list, quorum: quorum, authorityFile: authorityFile, tokenFile: tokenFile).json()
-    }
-
-    public init?(json: some Sequence<UInt8>) {
-        guard let stored = try? Stored(json: json) else { return nil }
-        targets = stored.targets.map { target in
-            let api = target.api.flatMap { try? TargetChoice.url($0, from: "api") }
-            return PeerTarget(
-                region: target.region, id: target.id, api: api, origin: target.isNamed ? .given : .derived)
-        }
-        quorum = stored.quorum
-        authorityFile = stored.authorityFile
-        tokenFile = stored.tokenFile
-    }
-}
-
 extension PeerDirectory {
     /// All peers, those of the file's own region first.
     public var targets: [PeerTarget] {

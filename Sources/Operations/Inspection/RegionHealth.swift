@@ -11,7 +11,7 @@ extension RegionView {
 
     /// Safety violations.
     public var alarms: [String] {
-        contradictions + [answers.map(\.status).keyUsedElsewhere].compactMap(\.self)
+        contradictions + [SecondSigner(seenBy: answers.map(\.status))?.text].compactMap(\.self)
     }
 
     /// The violations that show when the peers' answers are compared.

@@ -83,6 +83,8 @@ extension RegionView {
     private var switchSymptom: Symptom? {
         if let openSwitch { return Symptom("\(openSwitch.text) has not ended") }
         guard let readiness, !readiness.refusals.isEmpty else { return nil }
+        // A silent region that produces is a finding of its own.
+        if !silentRegions.isEmpty, readiness.refusals.allSatisfy({ $0.check == .blocksArrive }) { return nil }
         let isOwnFault = readiness.refusals.allSatisfy { $0.region == name }
         return Symptom(
             readiness.text, remedy: readiness.refusals.map(\.remedy).uniqued().joined(separator: "; "),

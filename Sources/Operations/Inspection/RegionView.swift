@@ -56,6 +56,8 @@ public struct RegionView: Hashable, Sendable {
     /// Whether the region could take over now. Nil unless it is standby, answers, and other regions were asked too.
     public var readiness: SwitchReadiness?
     let hasOtherRegions: Bool
+    /// Nil unless no peer answers, and the region's blocks still reach another one. `ClusterView` sets it.
+    var arrivingBlocks: BlockArrival?
     /// The other regions that give no status. `ClusterView` sets it.
     var silentRegions: [SilentRegion] = []
     /// The statuses of each other region that gives any, its leader's first. `ClusterView` sets it.

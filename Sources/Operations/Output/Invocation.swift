@@ -44,6 +44,8 @@ public struct Invocation: Sendable {
     /// Prompts the operator and returns the answer. Nil if the command is not interactive.
     public var ask: (@Sendable (String) -> String?)?
     public var shouldStop: @Sendable () -> Bool = { Interruptions.isStop }
+    /// Lets the command run to its end: afterwards, ^C only ends its output. Nil unless an interactive console offers that.
+    public var detach: (@Sendable () -> Void)?
     /// Supplies the console's API clients, whose connections stay open between commands.
     public var cachedInspector: (@Sendable (PeerSource, Duration, CredentialChoice) throws(CommandError) -> Inspector)?
 

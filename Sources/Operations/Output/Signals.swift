@@ -17,13 +17,15 @@ public enum Pause {
 
 /// Counts termination signals instead of exiting, for commands that must finish a step first.
 public enum Interruptions {
-    nonisolated(unsafe) private static var counter: sig_atomic_t = 0
+    nonisolated(unsafe) private static var keystrokes: sig_atomic_t = 0
+    nonisolated(unsafe) private static var terminations: sig_atomic_t = 0
     nonisolated(unsafe) private static var endsWaiting = false
 
-    public static var count: Int { Int(counter) }
+    /// Only ^C can count twice. One closed terminal sends two SIGHUP, and the end of a login session SIGTERM and SIGHUP.
+    public static var count: Int { Int(max(keystrokes, terminations)) }
 
     /// A signal has asked the command to stop waiting.
-    static var isStop: Bool { endsWaiting && counter > 0 }
+    static var isStop: Bool { endsWaiting && count > 0 }
 
     static func endWaiting() {
         endsWaiting = true
@@ -32,7 +34,7 @@ public enum Interruptions {
 
     /// Starts counting. Also ignores SIGPIPE, so that a closed output does not end the command either.
     public static func startCounting() {
-        counter = 0
+        (keystrokes, terminations) = (0, 0)
         for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, increment) }
         signal(SIGPIPE, SIG_IGN)
     }
@@ -42,7 +44,9 @@ public enum Interruptions {
         for number in [SIGINT, SIGTERM, SIGHUP] { signal(number, SIG_DFL) }
     }
 
-    private static let increment: @convention(c) (Int32) -> Void = { _ in Interruptions.counter += 1 }
+    private static let increment: @convention(c) (Int32) -> Void = { number in
+        if number == SIGINT { Interruptions.keystrokes += 1 } else { Interruptions.terminations = 1 }
+    }
 }
 
 /// Hides the cursor during a watch, and restores it when a signal ends or suspends the process.

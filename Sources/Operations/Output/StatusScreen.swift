@@ -18,11 +18,7 @@ public struct StatusScreen: Sendable {
         var lines = wrapped(view.headline, width: width).map { style.verdict(view.verdict, $0) }
         lines += view.chainSummary.map { wrapped($0, width: width, indent: 2) } ?? []
         for alarm in view.alarms { lines += finding("ALARM: " + alarm, style.alarm) }
-        if view.isAllStandby, view.regions.allSatisfy({ $0.openSwitch == nil }) {
-            let region = view.regions[0].label
-            let first =
-                ClusterView.firstActivation(of: region, among: view.regions)
-                ?? shell("prodha failover --region \(region) --accept-loss")
+        if view.isAllStandby, view.regions.allSatisfy({ $0.openSwitch == nil }), let first = view.wayToStart {
             lines +=
                 finding("no region is active, so nothing produces", style.yellow)
                 + note("remedy", "choose one, for example: \(first)")

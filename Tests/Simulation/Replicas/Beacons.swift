@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import ProducerHA
 import Raft
+import RegionRules
 
 // The exchange of reports between regions, as `RegionBeacon` and the peer reports do it in the daemon.
 
@@ -42,6 +44,7 @@ extension TwoRegions {
             }
             if let confirmed { agenda.add(.confirmation(confirmed, to: to), at: arrival) }
         }
+        finishSwitch(at: host, of: region)
     }
 
     /// It does not travel on the simulated link. So a stopped process never gets it: it would come after later messages.
@@ -62,6 +65,18 @@ extension TwoRegions {
         else { return }
         checkers.claims(report, region, world, host: asker.asks, at: time)
         carry(.report(report, to: asker), from: region, to: asker.region)
+        guard !report.isOfFollower,
+            let document = RegionReportDocument(of: replica, named: report.name, at: host.clock.reading(at: time))
+        else { return }
+        carry(.document(document, to: asker), from: region, to: asker.region)
+    }
+
+    func hear(document: RegionReportDocument, _ asker: Asker) {
+        let host = enter(asker.region).hosts[asker.host]
+        guard host.life == asker.life, !host.isStopped, time <= asker.patience else { return }
+        let age = Duration.nanoseconds(time - (asker.patience - Self.patience))
+        host.finisher.hear(document, askedAt: host.clock.reading(at: time) + (.zero - age))
+        finishSwitch(at: asker.host, of: asker.region)
     }
 
     func hear(_ report: RegionReport, _ asker: Asker) {

@@ -3,6 +3,7 @@
 import Antelope
 import ProducerHA
 import Raft
+import RegionRules
 
 /// A machine: its clock, its disk and its process. It is a class because copies are expensive.
 package final class Host {
@@ -16,7 +17,8 @@ package final class Host {
     /// When the last message of each peer reached the process.
     package var lastContact: [PeerID: Instant] = [:]
     /// Counts the starts of the process. Events for an earlier start are dropped.
-    var life = 0
+    var life = 0 { didSet { finisher = SwitchFinisher() } }
+    package var finisher = SwitchFinisher()
     /// Stopped by SIGSTOP: its clock goes on, all else waits in `inbox`.
     package var isStopped = false
     /// Whether its process should run: it is an initial or added member, and was not removed.
@@ -29,7 +31,7 @@ package final class Host {
     /// A reload was requested and has not happened yet.
     var isFileUnread = false
     /// When it started or went on last.
-    var upSince: TrueTime = 0
+    package internal(set) var upSince: Int64 = 0
     var stopToken = 0
     /// Since when its hypervisor has stopped the machine, and its monotonic clock with it.
     var frozenSince: TrueTime?

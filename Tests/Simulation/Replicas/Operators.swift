@@ -202,6 +202,8 @@ extension TwoRegions {
         let both = [east, west]
         let open = both.compactMap(\.openSwitch?.record)
         if !open.isEmpty {
+            // In these runs, the peers must end it by themselves.
+            if plan.kind == .planned, plan.seed.isMultiple(of: 2) { return }
             tries += 1
             if tries > 6 {
                 checkers.check(
@@ -271,7 +273,7 @@ extension World {
         facts.base = base
         facts.isHeadFinal = replica.regionReport(named: name, at: now)?.isCurrent == true
         facts.isUnconfirmed = replica.isRegionUnconfirmed
-        facts.looksForSurvivor = replica.obstacle(at: now) == .askingMembers
+        facts.looksForSurvivor = replica.looksForSurvivor(doesNodeosAnswer: true, at: now)
         facts.isSuperseded = region.superseded != nil
         let seen = hosts.indices.filter { $0 != leader }.compactMap { hosts[$0].replica?.state.head?.block.number }
             .max()

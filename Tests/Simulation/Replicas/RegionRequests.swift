@@ -70,12 +70,28 @@ extension TwoRegions {
         OperatorAct(operation: operation, who: "simulator", from: "here", reason: "", at: world.timeOfDay)
     }
 
-    func receive(_ call: RegionCall, _ act: OperatorAct, at host: Int, of region: Int, from caller: Caller?) {
+    private func rules(at host: Int, of region: Int) -> RegionRules? {
         let process = worlds[region].hosts[host]
-        guard let replica = process.replica else { return }
         let chain = ChainSource.logs(hasExternalControl: true) { [checkers] in checkers.bytes[$0.hex] }
-        let rules = RegionRules(
-            region: RegionsPlan.names[region], replica, chain: chain, at: process.clock.reading(at: time))
+        return process.replica.map {
+            RegionRules(region: RegionsPlan.names[region], $0, chain: chain, at: process.clock.reading(at: time))
+        }
+    }
+
+    /// The peers hear nothing of the commands here, so they also take over a switch that is still driven.
+    func finishSwitch(at host: Int, of region: Int) {
+        let world = worlds[region]
+        guard let rules = rules(at: host, of: region),
+            let (call, act) = world.hosts[host].finisher.next(
+                rules, wallClock: world.timeOfDay, fetched: { checkers.bytes[$0.hex] })
+        else { return }
+        trace.add(time, nil) { "peer \(host + 1) of \(RegionsPlan.names[region]) takes the step \(act.operation)" }
+        report.count("steps of the peers")
+        receive(call, act, at: host, of: region, from: nil)
+    }
+
+    func receive(_ call: RegionCall, _ act: OperatorAct, at host: Int, of region: Int, from caller: Caller?) {
+        guard let rules = rules(at: host, of: region) else { return }
         do {
             switch try rules.decide(call, act) {
             case .inEffect(let index): respond(index == nil ? .unchanged : .done, to: caller, from: region)

@@ -83,6 +83,7 @@ public final class TwoRegions {
         case report(RegionReport, to: Asker)
         case secondHandReport(RegionReport, to: Asker)
         case confirmation(Epoch, to: Asker)
+        case document(RegionReportDocument, to: Asker)
         // Injected faults.
         case fault
         case heal(from: Int, to: Int)
@@ -234,6 +235,7 @@ public final class TwoRegions {
         case .report(let report, let asker): hear(report, asker)
         case .secondHandReport(let report, let asker): hear(report.asSecondHand, asker)
         case .confirmation(let activation, let asker): hear(confirmed: activation, asker)
+        case .document(let report, let asker): hear(document: report, asker)
         case .fault: nextFault()
         case .heal(let from, let to): heal(from, to)
         case .crashLeader(let region): crashLeader(region)
@@ -390,6 +392,7 @@ public struct RegionsReport: Sendable {
         ("done", 1), ("rolledBack", 0.3), ("refused", 0.1), ("activations", 2), ("fences", 0.1),
         ("forced activations", 0.2), ("settled", 2), ("regions killed", 0.3), ("gates passed", 3),
         ("words", 0.5), ("gates passed by a word", 0.02), ("rebases", 0.5), ("far bases", 0.1),
+        ("steps of the peers", 0.2),
         ("starts with a left-over block", 0.2), ("snapshots with a left-over block", 0.02),
     ]
 

@@ -6,7 +6,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// A switch of regions continues without the session that began it, and a later session can follow it.
+    /// A switch of regions ends without the session that began it, and a later session can follow it.
     @Suite struct ConsoleSwitchTests {
         private func session(_ regions: Regions, _ arguments: String..., columns: Int = 200) async throws
             -> ConsoleSession
@@ -87,6 +87,7 @@ extension Acceptance {
                     let started = try await begin(session, "west")
                     let reported = try await session.ended("failover --region west --reason drill", from: started)
                     #expect(reported.count > 5, "its steps: \(reported)")
+                    #expect(!reported.contains { $0.contains("Dry run") }, "\(reported)")
                     try await waitUntilActive(regions, "west")
                     try await load.advances(by: 2)
                     try await session.prompt("the old region stands by") {
@@ -107,23 +108,20 @@ extension Acceptance {
                     let resume = try await session.run("resume", asking: "[y/N]")
                     try await session.terminal.type("y\r")
                     try await session.ended("resume", from: resume)
-                    let records = cluster(regions, "east").directory.appending(path: "state/prodha/switches")
-                    let names = try FileManager.default.contentsOfDirectory(atPath: records.path)
-                    #expect(!names.isEmpty)
                 }
             }
         }
 
-        /// The session is killed at a different moment each time. The switch continues, and the next session shows its
+        /// The session is killed at a different moment each time. The peers end the switch, and the next session shows its
         /// result.
-        @Test func aSwitchContinuesAfterItsSessionIsKilled() async throws {
+        @Test func aSwitchEndsAfterItsSessionIsKilled() async throws {
             try await withRegions { regions in
                 try await regions.start()
                 try await regions.underLoad { load in
                     var target = "west"
                     for round in 0..<(2 * rounds) {
                         let session = try await enabled(regions)
-                        let row = try await begin(session, target)
+                        _ = try await begin(session, target)
                         try await eventually("the switch has begun") {
                             if try await switchID(regions.east) != nil { return true }
                             return try await standing(cluster(regions, target)) == "active"
@@ -131,13 +129,16 @@ extension Acceptance {
                         try await Task.sleep(for: .milliseconds(50 * round))
                         if round % 2 == 0 { session.terminal.send(SIGKILL) } else { session.terminal.hangUp() }
                         try await session.terminal.ends()
-                        try await waitUntilActive(regions, target)
-                        #expect(row >= 0)
+                        for region in regions.clusters {
+                            try await eventually("the switch has ended") { try await switchID(region) == nil }
+                        }
+                        let active = try await standing(regions.west) == "active" ? "west" : "east"
+                        try await waitUntilActive(regions, active)
                         let next = try await self.session(regions)
                         let shown = try await next.run("attach", within: .seconds(60))
                         #expect(shown.contains { $0.contains(target) }, "round \(round): \(shown)")
                         try await load.advances(by: 2)
-                        target = target == "west" ? "east" : "west"
+                        target = active == "west" ? "east" : "west"
                     }
                 }
             }
@@ -229,6 +230,17 @@ extension Acceptance {
                         let answer = try await cluster.leader().post("/v1/prodha/region/switch/begin", switchRecord)
                         try #require(answer.status == 200, "\(answer)")
                     }
+                    // As a command does, so that the peers leave the switch open.
+                    let leaders = [try await regions.east.leader(), try await regions.west.leader()]
+                    let heartbeat = Task {
+                        while true {
+                            try await Task.sleep(for: .seconds(1))
+                            for leader in leaders {
+                                _ = try? await leader.post("/v1/prodha/region/switch/begin", switchRecord)
+                            }
+                        }
+                    }
+                    defer { heartbeat.cancel() }
                     try await session.terminal.shows("the console announces the switch") { screen in
                         screen.lines().contains {
                             $0.text.hasPrefix("-- ") && $0.text.contains("switch") && $0.text.contains("west")

@@ -24,15 +24,6 @@ extension Acceptance {
             }
         }
 
-        /// Repeats the command while it is refused, which changes nothing. A busy machine can cause a finding at any time.
-        private func unlessRefused(_ command: () async throws -> Finished) async throws -> Finished {
-            try await value("the switch is not refused") {
-                let done = try await command()
-                guard done.ending != .exit(3) else { throw TimedOut(description: "\(done)") }
-                return done
-            }
-        }
-
         /// Checks that the acknowledged blocks form one unbroken chain.
         private func checkChain(_ load: RegionLoad) throws {
             let blocks = load.acknowledged.withLock { $0 }
@@ -50,14 +41,12 @@ extension Acceptance {
                     // A dry run changes nothing.
                     try await isReady("west", in: regions)
                     try await load.advances(by: 2)
-                    let unconfirmed = try await unlessRefused { try await failover(regions, to: "west") }
+                    let unconfirmed = try await failover(regions, to: "west")
                     try #require(unconfirmed.ending == .exit(64), "\(unconfirmed)")
                     for round in 0..<rounds {
                         for region in ["west", "east"] {
                             try await isReady(region, in: regions)
-                            let done = try await unlessRefused {
-                                try await failover(regions, to: region, "--confirm", region)
-                            }
+                            let done = try await failover(regions, to: region, "--confirm", region)
                             try #require(done.ending == .exit(0), "round \(round): \(done)")
                             try await load.advances(by: 2)
                             let producers = try await regions.producers()
@@ -100,13 +89,63 @@ extension Acceptance {
                         let accepted: [Ending] = [.exit(0), .exit(3), .exit(4)]
                         try #require(accepted.contains(next.ending), "round \(round): \(next)")
                         try await load.advances(by: 2)
-                        for peer in regions.peers {
-                            try await eventually("no switch is open") {
-                                let status = try await peer.status()
-                                return status["production.switch"] == .null
-                            }
-                        }
+                        try await expectClosedSwitch(in: regions)
                     }
+                    try checkChain(load)
+                }
+            }
+        }
+
+        /// Starts a switch to the standby region, and gives it these signals as soon as it reports that step.
+        private func interrupt(at step: String, by signals: [Int32], in regions: Regions) async throws -> Ending {
+            let isWest = try await regions.west.leader().status()["production.state"]?.string == "active"
+            let target = isWest ? "east" : "west"
+            try await isReady(target, in: regions)
+            let output = regions.east.directory.appending(path: "\(UUID()).txt")
+            let file = regions.east.peers[0].configurationFile.path
+            let child = try await ChildProcess.start(
+                [
+                    try Program.path(), "failover", "--region", target, "--confirm", target, "--config", file,
+                    "--verbose",
+                ],
+                in: regions.east.directory, output: output, errors: output)
+            // A step takes milliseconds, so `eventually` would miss it.
+            let deadline = ContinuousClock.now + .seconds(60)
+            while try !String(contentsOf: output, encoding: .utf8).contains("Z \(step): ") {
+                try #require(.now < deadline, "the switch has not come to the step \(step)")
+                await Task.yield()
+            }
+            for signal in signals { child.send(signal) }
+            return try await child.end()
+        }
+
+        private func expectClosedSwitch(in regions: Regions) async throws {
+            for peer in regions.peers {
+                try await eventually("no switch is open") { try await peer.status()["production.switch"] == .null }
+            }
+        }
+
+        @Test func thePeersFinishASwitchWhoseCommandIsKilled() async throws {
+            try await withRegions { regions in
+                try await regions.start()
+                try await regions.underLoad { load in
+                    for step in ["stop", "hand over", "activate", "stand down"] {
+                        _ = try await interrupt(at: step, by: [SIGKILL], in: regions)
+                        try await expectClosedSwitch(in: regions)
+                        try await load.advances(by: 2)
+                    }
+                    try checkChain(load)
+                }
+            }
+        }
+
+        @Test func theEndOfALoginSessionCountsAsOneInterruption() async throws {
+            try await withRegions { regions in
+                try await regions.start()
+                try await regions.underLoad { load in
+                    let ending = try await interrupt(at: "begin", by: [SIGTERM, SIGHUP], in: regions)
+                    #expect([.exit(0), .exit(4)].contains(ending), "it is done or rolled back, and not left halfway")
+                    try await load.advances(by: 2)
                     try checkChain(load)
                 }
             }

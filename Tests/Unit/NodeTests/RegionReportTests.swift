@@ -2,6 +2,7 @@
 
 import API
 import Antelope
+import RegionRules
 import Testing
 import Vocabulary
 

@@ -3,6 +3,7 @@
 import API
 import Failover
 import Foundation
+import LongProofs
 import NIOConcurrencyHelpers
 import Testing
 
@@ -13,7 +14,7 @@ private let drill = FailoverRequest(.drill, region: "west", confirmation: "west"
 private let resume = FailoverRequest(.resume, region: nil)
 private let rollBack = FailoverRequest(.rollBack, region: nil)
 
-@Suite struct FailoverRunnerTests {
+@Suite(.longProof) struct FailoverRunnerTests {
     @Test func aPlannedSwitchDoesNotBeginWithoutTheNewRegionsReport() async throws {
         let fakes = try await FakeRegions()
         fakes.change { $0.regions["west"]?.givesReport = false }
@@ -118,7 +119,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         fakes.change { $0.refuseActivation = { $0 == "east" } }
         let outcome = try await Operator(fakes)(drill)
         #expect(outcome.kind == .failed && outcome.kind.exitCode == 1 && outcome.reason == "not_back")
-        #expect(outcome.message.hasPrefix("there: west is active now"), "\(outcome.message)")
+        #expect(outcome.message.hasPrefix("drill failed; there: block 1005 was the last"), "\(outcome.message)")
         #expect(outcome.message.contains("Not back: rolled back: "), "\(outcome.message)")
         #expect(
             outcome.message.hasSuffix("active now: west; prodha failover --region east brings it back"),

@@ -3,6 +3,7 @@
 import API
 import Failover
 import Foundation
+import LongProofs
 import NIOConcurrencyHelpers
 import Testing
 
@@ -14,7 +15,7 @@ private let forced = FailoverRequest(
 private let resume = FailoverRequest(.resume, region: nil)
 private let rollBack = FailoverRequest(.rollBack, region: nil)
 
-@Suite struct ForcedFailoverTests {
+@Suite(.longProof) struct ForcedFailoverTests {
     @Test func aRolledBackForcedSwitchReportsTheOldRegionAsUnknown() async throws {
         let fakes = try await FakeRegions()
         fakes.change { world in

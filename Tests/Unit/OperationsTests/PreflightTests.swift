@@ -269,10 +269,6 @@ let flaws: [Flaw] = [
         attach(&$0)
         $0.west[2].nodeos = nodeos(1034, key: nil)
     },
-    .init("signer_failed", "no signature can be made in west", "the keosd behind it") {
-        attach(&$0)
-        $0.west[0].reason = .nodeosSignerFailed
-    },
     .init("keys_differ", .warning, "west signs with EOS7other", "check that the chain takes that key") {
         attach(&$0)
         $0.eachOfWest { $0.nodeos = nodeos(1034, key: "EOS7other") }
@@ -357,6 +353,22 @@ let flaws: [Flaw] = [
                 #expect(forced.passes && forced.findings.map(\.check.name) == [name], "\(name)")
             }
         }
+    }
+
+    /// The reason of a standby peer is always `standby`, so only the signer's test shows it.
+    @Test func aRegionThatCannotSignIsRefusedEvenWithItsFaultsAccepted() throws {
+        var regions = TwoRegions()
+        attach(&regions)
+        var reports = regions.reports
+        for index in 3...5 {
+            var answer = try #require(reports[index].answer)
+            answer.status.evidence = .init(service: "prodha")
+            answer.status.evidence?.chain = .init()
+            answer.status.evidence?.chain?.signerTest = .init(problem: "locked")
+            reports[index].outcome = .success(answer)
+        }
+        let refusals = Preflight(view(reports).regions, to: "west", kind: .planned, acceptsFaults: true).refusals
+        #expect(refusals.map(\.text) == ["no signature can be made in west"])
     }
 
     /// West has two nodeos and a witness, and the machine of one nodeos is down.

@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Guard
 import ProducerHA
 import Raft
+import RegionRules
 import Simulation
 
 /// Stands in for the `RegionBeacon` and the `LossKeeper` of each peer of a region. It belongs to no `Peer`, because a
@@ -16,7 +18,7 @@ final class Beacon {
 
     private var group: SimulatedGroup { region.group }
     private var timeline: Timeline { region.run.timeline }
-    private var isConnected: Bool { !region.isCutOff && !region.other.isCutOff }
+    private var isConnected: Bool { region.reachesOtherAPIs }
 
     func begin() {
         let chain = region.run.chain
@@ -30,38 +32,32 @@ final class Beacon {
     /// The peer asks each peer of the other region.
     func ask(from host: Int) {
         guard isConnected, group.isRunning(host) else { return }
-        let askedAt = timeline.time
+        let (askedAt, asked) = (timeline.time, group.now(on: host))
         timeline.after(region.distance) { [self] in
             let answers = region.other.hosts.compactMap(answer)
             timeline.after(region.distance) { [self] in
                 guard isConnected, group.isRunning(host) else { return }
                 for answer in answers {
-                    if answer.report.isCurrent { region.mustAsk = false }
-                    hear(report(answer, asHeardBy: host), of: answer.peer, askedAt: askedAt, on: host)
-                    compareLoss(with: answer.report, on: host)
+                    guard let report = report(answer, asHeardBy: host) else { continue }
+                    if report.isCurrent { region.mustAsk = false }
+                    hear(report, of: PeerID(answer.peer), askedAt: askedAt, on: host)
+                    group.hosts[host].finisher.hear(answer, askedAt: asked)
+                    compareLoss(with: report, on: host)
                 }
                 if let last = answers.last { passOn(last, askedAt: askedAt, from: host) }
             }
         }
     }
 
-    private typealias Answer = (peer: PeerID, report: RegionReport, region: RegionState)
-
-    private func answer(of host: Int) -> Answer? {
+    private func answer(of host: Int) -> RegionReportDocument? {
         let other = region.other
-        guard other.group.isRunning(host), let replica = other.group.hosts[host].replica,
-            let report = replica.regionReport(named: other.name, at: other.group.now(on: host))
-        else { return nil }
-        return (PeerID(host + 1), report, replica.state.region)
+        guard other.group.isRunning(host), let replica = other.group.hosts[host].replica else { return nil }
+        return RegionReportDocument(of: replica, named: other.name, at: other.group.now(on: host))
     }
 
-    private func report(_ answer: Answer, asHeardBy host: Int) -> RegionReport {
-        guard let state = group.hosts[host].replica?.state else { return answer.report }
-        var report = answer.report
-        let base = answer.region.base
-        let isShared = base != nil && (base == state.region.inherited || base == state.head?.block.id)
-        report.inherited = isShared ? base : report.inherited ?? base
-        return report
+    private func report(_ answer: RegionReportDocument, asHeardBy host: Int) -> RegionReport? {
+        guard let state = group.hosts[host].replica?.state else { return nil }
+        return RegionReport(answer, heardBy: state.region, on: state.head?.block.id)
     }
 
     private func compareLoss(with report: RegionReport, on host: Int) {
@@ -75,12 +71,12 @@ final class Beacon {
     }
 
     /// The peer's next report tells the others of its group.
-    private func passOn(_ answer: Answer, askedAt: Time, from host: Int) {
-        let report = report(answer, asHeardBy: host).asSecondHand
+    private func passOn(_ answer: RegionReportDocument, askedAt: Time, from host: Int) {
+        guard let report = report(answer, asHeardBy: host)?.asSecondHand else { return }
         timeline.after(region.run.chain.random.milliseconds(0...1000)) { [self] in
             for other in region.hosts where other != host && group.delay(from: host, to: other) != nil {
                 guard group.isRunning(host), group.isRunning(other) else { continue }
-                hear(report, of: answer.peer, askedAt: askedAt, on: other)
+                hear(report, of: PeerID(answer.peer), askedAt: askedAt, on: other)
             }
         }
     }

@@ -2,6 +2,7 @@
 
 import API
 import Antelope
+import Operations
 import ProducerHA
 import Raft
 import Simulation
@@ -21,10 +22,7 @@ extension TwoRegionRun {
         checkers.count("standby regions off")
         standby.lose(by: .power)
         disturbances.forEach(disturbActiveRegion)
-        script.then {
-            standby.start()
-            standby.isCutOff = false
-        }
+        script.then(standby.heal)
     }
 
     /// The region keeps its quorum and a usable nodeos, so it must go on without the other one.
@@ -74,18 +72,8 @@ extension TwoRegionRun {
         script.then { [self] in demand.excuse(during: start..<now, for: "pauses") }
     }
 
-    /// Repeats a call to the active region until it shows its effect.
     private func call(_ verb: RegionCall.Verb, until isDone: @escaping (RegionState) -> Bool) {
-        let operation = newOperation()
-        var nextTry: Time = 0
-        script.expect("an operator's call succeeds", within: Self.takeOverTime) { [self] in
-            if active.state.map(isDone) == true { return nil }
-            if now >= nextTry {
-                nextTry = now + milliseconds(500)
-                active.receive(.state(verb, RegionRequest()), operation: operation) { _ in }
-            }
-            return "\(verb) has no effect in \(active.name)"
-        }
+        call(.state(verb, RegionRequest()), in: active, until: isDone)
     }
 
     // MARK: - The active region is absent
@@ -136,10 +124,11 @@ extension TwoRegionRun {
 
     // MARK: - The active region is lost
 
-    func play(_ disaster: TwoRegionPlan.Disaster) {
+    /// - Parameter known: the active region's epoch of activation, if it is down already.
+    func play(_ disaster: TwoRegionPlan.Disaster, activatedAt known: Epoch? = nil) {
         let (old, new) = (active, active.other)
         let (epoch, snapshot) = (
-            old.state?.activatedEpoch ?? .unset, disaster.hasOldSnapshot ? chain.network.root : nil
+            known ?? old.state?.activatedEpoch ?? .unset, disaster.hasOldSnapshot ? chain.network.root : nil
         )
         if let fault = disaster.standbyFault { weaken(new, by: fault) }
         script.then { [self] in
@@ -153,7 +142,9 @@ extension TwoRegionRun {
             keepLastBlocks(disaster.lastBlocks, from: new)
             script.then { [self] in lose(old, by: disaster.loss) }
             script.sleep(random.milliseconds(100...3000))
-            script.then { [self] in force(from: old, activatedAt: epoch, lostSince: start) }
+            expectToPass(.force(new), in: new, checker: "a forced switch succeeds") { [self] in
+                force(from: old, after: $0, activatedAt: epoch, lostSince: start)
+            }
             script.then { [self] in
                 new.start()
                 restoreNodeos(of: new, snapshot: nil)
@@ -171,7 +162,13 @@ extension TwoRegionRun {
         }
         script.sleep(random.milliseconds(0...5000))
         script.then { [self] in restoreNodeos(of: old, snapshot: snapshot) }
-        failBack()
+        expectClosedSwitch()
+        guard disaster.strikesAgain else { return failBack() }
+        expectHealth()
+        script.then { [self] in
+            checkers.count("new regions lost after the old one's return")
+            play(.plain)
+        }
     }
 
     private func weaken(_ region: Region, by fault: TwoRegionPlan.StandbyFault) {
@@ -210,7 +207,7 @@ extension TwoRegionRun {
         script.sleep(length)
     }
 
-    private func force(from old: Region, activatedAt epoch: Epoch, lostSince: Time) {
+    private func force(from old: Region, after preflight: Preflight, activatedAt epoch: Epoch, lostSince: Time) {
         let (new, start) = (old.other, now)
         checkers.count("forced switches")
         let reachable = new.machines.filter { $0.peer != nil }.map(\.nodeos).filter(\.isRunning) + [chain.network]
@@ -224,7 +221,7 @@ extension TwoRegionRun {
         if waitsInVain { checkers.count("forced switches with a head that cannot be had") }
         let time = Self.forcedTime + Self.fetchTime * Time([mustFetch, waitsInVain].count { $0 })
         demand.excuse(during: lostSince..<start + time - milliseconds(1000), for: "disasters")
-        command(.forced, checker: "a forced switch succeeds")
+        carryOut(preflight, to: new, checker: "a forced switch succeeds")
         script.then { [self] in
             // Among other producers, the chain chooses between branches. `ChainAudience` sees a height that is signed again.
             guard chain.isSole, let base = new.state?.base.flatMap(chain.block) else { return }
@@ -236,7 +233,7 @@ extension TwoRegionRun {
     }
 
     /// nodeos never leaves an irreversible block, so one that has an orphaned one needs a snapshot.
-    private func restoreNodeos(of region: Region, snapshot: Block?) {
+    func restoreNodeos(of region: Region, snapshot: Block?) {
         for nodeos in region.machines.map(\.nodeos) {
             script.then { [self] in
                 guard nodeos.root.isGivenUp, !chain.network.has(nodeos.root) else { return }

@@ -45,12 +45,16 @@ final class Region {
     var leader: Machine? { group.leader.flatMap { run.machines[$0] } }
     /// As its leader has it.
     var state: RegionState? { group.leader.flatMap { group.hosts[$0].replica?.state.region } }
+    var reachesOtherAPIs: Bool { !isCutOff && !other.isCutOff }
     private var chain: Chain { run.chain }
 
     func begin() {
         run.begin()
         beacon.begin()
-        chain.repeatedly(every: milliseconds(100)) { [unowned self] in checkAbsence() }
+        chain.repeatedly(every: milliseconds(100)) { [unowned self] in
+            checkAbsence()
+            finishSwitch()
+        }
     }
 
     // MARK: - What an operator sees
@@ -83,7 +87,7 @@ final class Region {
     var hasClients: Bool { state?.activity == .active }
 
     /// A client that has lost its answer asks any region that it can reach.
-    var machinesForRepeats: [Machine?] { isCutOff || other.isCutOff ? run.machines : run.machines + other.run.machines }
+    var machinesForRepeats: [Machine?] { reachesOtherAPIs ? run.machines + other.run.machines : run.machines }
 
     // MARK: - Faults
 
@@ -91,12 +95,22 @@ final class Region {
         machines.flatMap(\.nodeos.ports).filter { $0.far != nil && $0.far?.nodeos.machine?.region !== self }
     }
 
-    func lose(by loss: TwoRegionPlan.Loss) {
-        isCutOff = true
-        for port in outerPorts {
+    func cut(_ links: [TwoRegionPlan.Link]) {
+        if links.contains(.apis) { isCutOff = true }
+        for port in outerPorts where links.contains(port.far?.nodeos.machine == nil ? .outside : .p2p) {
             port.close()
             port.cutUntil = .max
         }
+    }
+
+    /// Starts what is down, and restores all links.
+    func heal() {
+        start()
+        isCutOff = false
+    }
+
+    func lose(by loss: TwoRegionPlan.Loss) {
+        cut(TwoRegionPlan.Link.allCases)
         switch loss {
         case .partition: break
         case .freeze: hosts.forEach(group.stop)

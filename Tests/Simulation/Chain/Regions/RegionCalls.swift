@@ -7,19 +7,42 @@ import Raft
 import RegionRules
 import Simulation
 
-// Stands in for `RegionAPI`, `RegionService` and `ActivationWaiters`: carries out what the product's `RegionRules` decide.
+// Stands in for `RegionCalls`, `RegionService` and `ActivationWaiters`: carries out what the product's `RegionRules` decide.
 
 extension Region {
     /// Gives the call to the leader.
     /// - Parameter done: is not called if no leader answers.
     func receive(_ call: RegionCall, operation: String, then done: @escaping (RegionReply) -> Void) {
-        guard let host = group.leader, group.isRunning(host), let replica = group.hosts[host].replica else { return }
-        let peer = run.machines[host]?.peer
-        let evidence = peer.map { $0.nodeosGuard.chainEvidence($0.facts) }
-        let source = evidence.map(ChainSource.guarded) ?? .logs(hasExternalControl: false) { _ in nil }
-        let rules = RegionRules(region: name, replica, chain: source, at: group.now(on: host))
+        guard let host = group.leader, group.isRunning(host) else { return }
+        group.hosts[host].finisher.saw(call, at: group.now(on: host))
         let act = OperatorAct(
             operation: operation, who: "simulator", from: "here", reason: "", at: run.timeline.time.unixMilliseconds)
+        carryOut(call, act, on: host, then: done)
+    }
+
+    /// Call this at `SwitchFinisher.interval`.
+    func finishSwitch() {
+        guard let host = group.leader, group.isRunning(host), let rules = rules(on: host) else { return }
+        let step = group.hosts[host].finisher.next(rules, wallClock: run.timeline.time.unixMilliseconds) {
+            run.chain.block($0)?.bytes
+        }
+        if group.hosts[host].finisher.needsReports(at: group.now(on: host)) { beacon.ask(from: host) }
+        guard let (call, act) = step else { return }
+        group.note(host) { "takes the step \(act.operation)" }
+        carryOut(call, act, on: host) { _ in }
+    }
+
+    private func rules(on host: Int) -> RegionRules? {
+        let evidence = run.machines[host]?.peer.map { $0.nodeosGuard.chainEvidence($0.facts) }
+        let source = evidence.map(ChainSource.guarded) ?? .logs(hasExternalControl: false) { _ in nil }
+        return group.hosts[host].replica.map { RegionRules(region: name, $0, chain: source, at: group.now(on: host)) }
+    }
+
+    private func carryOut(
+        _ call: RegionCall, _ act: OperatorAct, on host: Int, then done: @escaping (RegionReply) -> Void
+    ) {
+        guard let rules = rules(on: host) else { return }
+        let peer = run.machines[host]?.peer
         let answer = { (answer: ChangeAnswer) in done(RegionReply(answer)) }
         do {
             switch try rules.decide(call, act) {
@@ -31,7 +54,7 @@ extension Region {
             case .search(let change, let hasEnded): peer?.activate(change, hasProducerEnded: hasEnded, then: answer)
             }
         } catch {
-            group.note(host) { "refuses \(operation): \(error)" }
+            group.note(host) { "refuses \(act.operation): \(error)" }
             done(RegionReply(error))
         }
     }

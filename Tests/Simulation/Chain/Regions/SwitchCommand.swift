@@ -2,6 +2,7 @@
 
 import API
 import Antelope
+import Checks
 import Failover
 import Guard
 import ProducerHA
@@ -26,15 +27,14 @@ final class SwitchCommand {
     private var requests = 0
     private(set) var ending: SwitchEnding?
 
-    /// Nil unless the regions that it needs have a leader.
-    init?(_ kind: SwitchKind, to new: Region, id: String, waitsForTurn: Bool) {
-        (old, self.new, self.waitsForTurn) = (new.other, new, waitsForTurn)
-        guard let target = new.group.regionFacts, let host = new.group.leader else { return nil }
-        let heard = new.group.hosts[host].replica?.regions.heard[old.name]?.report.epoch ?? .unset
-        guard let oldEpoch = kind == .forced ? heard : old.group.regionFacts?.epoch else { return nil }
-        let record = SwitchRecord(
-            id: id, kind: kind, from: old.name, to: new.name, fromExpects: oldEpoch, toExpects: target.epoch)
-        engine = RegionSwitch(record, known: heard, timeOfDay: new.run.timeline.time.unixMilliseconds)
+    /// It is killed when it has sent so many more requests.
+    private var lives: Int
+    var isKilled: Bool { lives == 0 }
+
+    /// - Parameter known: the highest epoch that its checks have seen.
+    init(_ record: SwitchRecord, to new: Region, known: Epoch, waitsForTurn: Bool, lives: Int) {
+        (old, self.new, self.waitsForTurn, self.lives) = (new.other, new, waitsForTurn, lives)
+        engine = RegionSwitch(record, known: known, timeOfDay: new.run.timeline.time.unixMilliseconds)
         read()
     }
 
@@ -43,6 +43,7 @@ final class SwitchCommand {
 
     /// A round of statuses, and one more request to the old region's leader for its report or its last block.
     private func read() {
+        guard !isKilled else { return }
         let delay = delay(to: .from)
         timeline.after(delay) { [self] in
             let from = readOldRegion()
@@ -55,7 +56,13 @@ final class SwitchCommand {
 
     private func decide(from: Reading, to: Reading) {
         let now = timeline.time / 1_000_000
-        switch engine.next(from: from, to: to, at: now) {
+        let directive = engine.next(from: from, to: to, at: now)
+        for beat in engine.heartbeats(at: now) {
+            (beat.to == .to ? new : old).receive(beat.call(packedBase: nil, givenUp: nil), operation: beat.operation) {
+                _ in
+            }
+        }
+        switch directive {
         case .wait(let until, _): timeline.after(milliseconds(max(1, until - now))) { [self] in read() }
         case .send(let request): send(request)
         case .ended(let ending):
@@ -66,6 +73,7 @@ final class SwitchCommand {
 
     private func send(_ request: SwitchRequest) {
         timeline.note { "the switch sends \(request.operation) to \(request.region)" }
+        lives -= 1
         let base = request.base.flatMap { BlockID(hex: $0.blockID) }.flatMap(new.run.chain.block)
         let (region, delay, number) = (request.to == .to ? new : old, delay(to: request.to), requests)
         let end = { [self] (reply: RegionReply) in
@@ -110,12 +118,5 @@ final class SwitchCommand {
 }
 
 extension Peer {
-    /// As the status shows it: without an id that is not proved to be public.
-    fileprivate var usableHead: BlockReference? {
-        let status = nodeosGuard.status
-        if case .diverged = status.condition { return nil }
-        guard status.isReachable, !nodeosGuard.isOrphaned(facts), let head = status.head else { return nil }
-        let isShown = nodeosGuard.mayShow(head, madeBy: status.headProducer, at: status.headTime, facts)
-        return BlockReference(blockNum: head.blockNumber, blockID: isShown ? head.hex : "")
-    }
+    fileprivate var usableHead: BlockReference? { nodeosDocument.usableHead }
 }

@@ -2,17 +2,14 @@
 
 import API
 import Antelope
-import Failover
 import Guard
+import Operations
 import Raft
 import Simulation
 
 // The episodes in which both regions are healthy: switchovers and drills.
 
 extension TwoRegionRun {
-    /// Longer than any switch may take by the limits of its engine.
-    private static let commandTime = milliseconds(3 * SwitchLimits.phaseMS)
-
     func play(_ switchover: TwoRegionPlan.Switchover) {
         if switchover.droppedBlocks > 0 { dropLastBlocks(before: switchover) }
         switchOver(.planned, isImmediate: switchover.isImmediate)
@@ -39,11 +36,13 @@ extension TwoRegionRun {
     }
 
     /// A planned switch to the standby region. Both regions must be healthy.
-    func switchOver(_ kind: SwitchKind, isImmediate: Bool) {
+    func switchOver(_ purpose: FailoverRequest.Purpose, isImmediate: Bool) {
         script.then { [self] in
             let start = now
             countSwitchover()
-            command(kind, waitsForTurn: !isImmediate, checker: "a switchover succeeds")
+            command(
+                FailoverRequest(purpose, region: active.other.name, isNow: isImmediate), to: active.other,
+                checker: "a switchover succeeds")
             script.then { [self] in
                 // Only a switch that interrupts a turn may cost a slot.
                 demand.excuse(chain.isSole || isImmediate ? 1 : 0, during: start..<now, for: "a switchover")
@@ -61,27 +60,6 @@ extension TwoRegionRun {
         if now - last.slot.time > TwoRegionPlan.returnGate { checkers.count("switchovers long after the own turn") }
         if plan.chain.producer(in: Turn(containing: BlockTimestamp(at: now).next)) == ChainPlan.ownProducer {
             checkers.count("switchovers in the own turn")
-        }
-    }
-
-    /// Switches to the standby region, and demands success.
-    func command(_ kind: SwitchKind, waitsForTurn: Bool = false, checker: String) {
-        script.then { [self] in
-            let new = active.other
-            timeline.note { "command: \(kind) switch to \(new.name)" }
-            guard let command = SwitchCommand(kind, to: new, id: newOperation(), waitsForTurn: waitsForTurn) else {
-                return checkers.check(false, checker, "a region has no leader at \(now.inSeconds) s")
-            }
-            let start = now
-            script.expect(checker, within: Self.commandTime) { command.ending == nil ? "it has not ended" : nil }
-            script.then { [self] in
-                active = new
-                if case .done? = command.ending { return }
-                checkers.check(
-                    false, checker,
-                    "the one to \(new.name) at \(start.inSeconds) s has ended as \(command.ending.map { "\($0)" } ?? "")"
-                )
-            }
         }
     }
 }

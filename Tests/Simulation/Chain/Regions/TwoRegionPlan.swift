@@ -4,8 +4,8 @@
 // that each step succeeds.
 //
 // Read in this order: TwoRegionPlan (what a seed decides), Region (one group with its machines, and what must hold of it),
-// Beacon and RegionCalls (what the daemon does between regions), SwitchCommand (`prodha failover`), Script, TwoRegionRun,
-// Switchovers and Outages (the episodes), SlotDemand (which slots must have a block).
+// Beacon and RegionCalls (what the daemon does between regions), Statuses, Commands and SwitchCommand (`prodha status` and
+// `prodha failover`), Script, TwoRegionRun, Switchovers, Outages and Mishaps (the episodes), SlotDemand (which slots must have a block).
 
 import Antelope
 import Raft
@@ -27,6 +27,40 @@ public struct TwoRegionPlan: Sendable {
         /// The active region is absent for a time, and nobody switches. It returns while it cannot hear the other one.
         case outage(Loss, isConfirmed: Bool)
         case disaster(Disaster)
+        case killedCommand(afterRequests: Int, Sequel)
+        case partialPartition([Link])
+        case mistake(Mistake)
+    }
+
+    /// What follows the death of a planned switch's command.
+    enum Sequel: String, CaseIterable, Sendable {
+        case nothing = "commands killed"
+        case apisCut = "commands killed before the APIs were cut"
+        /// The same just after the activation, and later the new region is lost.
+        case newRegionLost = "new regions lost while their switch was open"
+    }
+
+    /// The links of a region, which can fail separately.
+    enum Link: String, CaseIterable, Sendable {
+        case apis = "cuts of the APIs"
+        case p2p = "cuts of the p2p links between the regions"
+        case outside = "cuts from the outside node"
+    }
+
+    /// A switch is forced to a standby region that is only cut off.
+    struct Mistake: Sendable {
+        enum Ending: String, CaseIterable, Sendable {
+            case beforeHealing = "forced switches taken back during the partition"
+            case afterHealing = "forced switches taken back after the partition"
+            case afterLossOfNewRegion = "forced switches taken back after the new region's loss"
+        }
+
+        var deactivates: Bool
+        var ending: Ending
+        /// The operator takes the command from `status`, and not from the manual.
+        var followsAdvice: Bool
+        /// If both regions are standby, the manual's command is killed after so many requests.
+        var lives: Int
     }
 
     struct Switchover: Sendable {
@@ -84,6 +118,11 @@ public struct TwoRegionPlan: Sendable {
         var returnsUnheard: Bool
         /// Its nodeos are restored from a snapshot that was taken before the loss.
         var hasOldSnapshot: Bool
+        /// Instead of the failback, the new region is lost, too.
+        var strikesAgain = false
+
+        static let plain = Disaster(
+            loss: .power, lastBlocks: .everywhere, disturbances: [], returnsUnheard: false, hasOldSnapshot: false)
     }
 
     static let names = ["east", "west"]
@@ -166,17 +205,33 @@ public struct TwoRegionPlan: Sendable {
             return .switchover(switchover)
         }
         var story: [Episode] = []
-        let kind = Int.random(in: 0..<10, using: &random)
+        let kind = Int.random(in: 0..<15, using: &random)
         if kind < 3 || random.chance(1, in: 4) { story.append(switchover(mayDrop: true)) }
         switch kind {
         case 0...2: story.append(switchover(mayDrop: false))
         case 3, 4: story.append(.standbyOff(disturbances(1...3)))
         case 5: story.append(.outage(random.pick([.power, .freeze, .quorum]), isConfirmed: random.chance(1, in: 2)))
+        case 10, 11:
+            story.append(
+                .killedCommand(
+                    afterRequests: Int.random(in: 1...7, using: &random), random.pick([.nothing] + Sequel.allCases)))
+        case 12:
+            let links: [Link] = random.pick([
+                [.apis], [.apis, .p2p], [.apis, .outside], [.p2p], [.outside], [.p2p, .outside],
+            ])
+            story.append(.partialPartition(links))
+            if links != [.apis] { areNodeosLinked = true }
+        case 13, 14:
+            let mistake = Mistake(
+                deactivates: random.chance(2, in: 3), ending: random.pick(Mistake.Ending.allCases),
+                followsAdvice: random.chance(1, in: 2), lives: random.pick([1, 2, .max]))
+            story.append(.mistake(mistake))
         default:
             let disaster = Disaster(
                 loss: random.pick([.power, .partition] + Loss.allCases), lastBlocks: random.pick(LastBlocks.allCases),
                 standbyFault: random.pick([nil, nil] + StandbyFault.allCases), disturbances: disturbances(0...1),
-                returnsUnheard: random.chance(1, in: 2), hasOldSnapshot: random.chance(1, in: 2))
+                returnsUnheard: random.chance(1, in: 2), hasOldSnapshot: random.chance(1, in: 2),
+                strikesAgain: random.chance(1, in: 5))
             story.append(.disaster(disaster))
             if disaster.lastBlocks == .atOneStandbyNodeos { areNodeosLinked = true }
         }

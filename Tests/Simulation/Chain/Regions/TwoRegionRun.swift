@@ -85,6 +85,9 @@ final class TwoRegionRun {
                 case .standbyOff(let disturbances): playStandbyOff(disturbances)
                 case .outage(let loss, let isConfirmed): playOutage(loss, isConfirmed: isConfirmed)
                 case .disaster(let disaster): play(disaster)
+                case .killedCommand(let lives, let sequel): playKilledCommand(afterRequests: lives, then: sequel)
+                case .partialPartition(let links): playPartialPartition(of: links)
+                case .mistake(let mistake): play(mistake)
                 }
             }
             expectHealth()
@@ -170,6 +173,14 @@ extension TwoRegionPlan {
                     "switchovers in the own turn", "returns without an answer", "regions confirmed by an operator",
                     "forced switches that had to fetch blocks", "confirmed transactions given up",
                 ], 0.01
+        ),
+        (Sequel.allCases.map(\.rawValue) + Link.allCases.map(\.rawValue), 0.01),
+        (Mistake.Ending.allCases.map(\.rawValue), 0.01),
+        (
+            [
+                "switches that the peers rolled back", "switches that the peers completed", "remedies followed",
+                "new regions lost after the old one's return",
+            ], 0.01
         ),
     ]
 }

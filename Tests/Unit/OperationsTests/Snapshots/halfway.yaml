@@ -454,7 +454,7 @@ regions:
         severity: fault
         peer: null
         text: "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended"
-        remedy: "prodha failover --resume continues with an open switch, and --rollback undoes it"
+        remedy: "the peers end it within 10 s of its command if the regions hear each other; otherwise prodha failover --resume continues it, and --rollback undoes it"
         cause: null
         expected: false
     region_losses: []
@@ -907,7 +907,7 @@ regions:
         severity: fault
         peer: null
         text: "a planned switch from east to west by alice@ops-1 at 2026-09-21T14:13:20.000Z (disk swap) has not ended"
-        remedy: "prodha failover --resume continues with an open switch, and --rollback undoes it"
+        remedy: "the peers end it within 10 s of its command if the regions hear each other; otherwise prodha failover --resume continues it, and --rollback undoes it"
         cause: null
         expected: false
     region_losses: []

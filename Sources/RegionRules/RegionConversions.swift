@@ -9,15 +9,15 @@ import Raft
 
 extension RegionReport {
     /// Describes where the region continued.
-    var forkText: String { Self.forkText(name, from: inherited?.blockNumber, epoch: activatedEpoch) }
+    package var forkText: String { Self.forkText(name, from: inherited?.blockNumber, epoch: activatedEpoch) }
 
-    static func forkText(_ region: String, from fork: UInt32?, epoch: Epoch) -> String {
+    package static func forkText(_ region: String, from fork: UInt32?, epoch: Epoch) -> String {
         "\(region) continued\(fork.map { " from block \($0)" } ?? ""), epoch \(epoch)"
     }
 }
 
 extension LossDocument.Superseded {
-    init(_ superseded: RegionState.Superseded) {
+    package init(_ superseded: RegionState.Superseded) {
         self.init(
             by: superseded.by.name, epoch: superseded.by.activatedEpoch,
             base: superseded.by.inherited.map { BlockReference($0) }, head: superseded.head.map { BlockReference($0) },
@@ -27,19 +27,36 @@ extension LossDocument.Superseded {
 
 extension RegionReportDocument {
     /// Fills in only the members that a `RegionReport` has.
-    init(_ report: RegionReport, peer: PeerID?) {
+    package init(_ report: RegionReport, peer: PeerID?) {
         self.init(
             region: report.name, peer: peer?.value ?? -1, epoch: report.epoch, state: report.activity,
             paused: false, activatedEpoch: report.activatedEpoch, current: report.isCurrent, leaderID: -1, term: 0,
             head: report.head.map { BlockReference($0) }, inherited: report.inherited.map { BlockReference($0) })
         survivedAt = report.survivedAt.map(UTCInstant.init(unixMilliseconds:))
     }
+
+    /// What a peer tells the other regions; nil before its group has begun.
+    package init?(of replica: Replica, named name: String, at now: Instant) {
+        guard let report = replica.regionReport(named: name, at: now) else { return nil }
+        let own = replica.state.region
+        self.init(report, peer: replica.raft.id)
+        paused = own.isPaused
+        base = own.base.map { BlockReference($0) }
+        leaderID = replica.raft.leader?.value ?? -1
+        term = replica.raft.term
+        unconfirmed = replica.isRegionUnconfirmed ? true : nil
+        self.switch = own.openSwitch
+        // The route needs no token, so it must not reveal who began the switch, or why.
+        self.switch?.act.who = ""
+        self.switch?.act.from = ""
+        self.switch?.act.reason = ""
+    }
 }
 
 extension RegionReport {
     /// Returns nil for a document from a later version, or with a malformed block id.
     /// - Parameter own: the state of the region that receives the report.
-    init?(_ document: RegionReportDocument, heardBy own: RegionState, on head: BlockID?) {
+    package init?(_ document: RegionReportDocument, heardBy own: RegionState, on head: BlockID?) {
         guard RegionActivity.known.contains(document.state), document.schemaVersion == .current,
             document.region.utf8.count <= OperatorAct.longestName
         else { return nil }
