@@ -1,8 +1,10 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """Two regions with real nodeos and the unchanged files of `prodha setup`, on a chain with a node outside."""
 import contextlib
+import itertools
 import json
 import shutil
+import signal
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -38,6 +40,8 @@ SMALL_TRANSACTION_BYTES, SMALL_TRANSACTION_SECONDS = 8, 2
 OTHER_CLIENTS_SECONDS = 0.7
 # The exit code of a command that has changed nothing.
 REFUSED = 3
+# In the files of `prodha setup`.
+API_PORT = 9988
 # That of `prodha run`. On a shared computer, six busy peers would otherwise keep nodeos from making its blocks.
 NICENESS = -10
 
@@ -245,7 +249,38 @@ class Regions:
         require(f'the switch to the {target.region} exits with {code}', code == 0, text)
         return given
 
+    def kill_switch_at(self, step: str) -> None:
+        """Begins a planned switch, kills its command at that step, and returns when the peers have ended it."""
+        target, machine = self.standby, self.standby[3].machine
+        command = machine.spawn('prodha', 'failover', '--region', target.region, '--confirm', target.region, '--verbose')
+        lines = list(itertools.takewhile(lambda line: f'Z {step}: ' not in line, command.stdout or ()))
+        command.kill()
+        machine.finish(command, must=False)
+        require(f'the command is killed at the step {step}', command.returncode == -signal.SIGKILL, lines)
+
+        def look() -> tuple[list[str] | None, str]:
+            regions, facts = machine.regions()
+            is_closed = all(region['leader_id'] and not region['switch'] for region in regions.values())
+            return [name for name, region in regions.items() if region['active']] if is_closed else None, facts
+        active = eventually('the peers end the switch', look, PATIENCE, every=0.5)
+        require('one region is active', len(active) == 1, active)
+        if active == [target.region]:
+            self.active, self.standby = target, self.active
+
     # Failures and repairs
+
+    @contextlib.contextmanager
+    def without_apis(self) -> Iterator[None]:
+        """Blocks only the API port between the regions, as a wrong firewall rule does."""
+        def change(verb: str) -> None:
+            for here, there in itertools.permutations(self.groups):
+                for peer, other in itertools.product(here.peers, there.peers):
+                    peer.machine.run(f'ip rule {verb} to {other.machine.address} ipproto tcp sport {API_PORT} blackhole')
+        change('add')
+        try:
+            yield
+        finally:
+            change('del')
 
     @staticmethod
     def kill(*peers: Peer) -> None:
