@@ -1,10 +1,12 @@
 # The commands: `make demo` shows two regions at work, `make demo-sites` three sites, `make demo-nodeos` real nodeos; `make test` is for every change,
-# `make check AREA=Raft` for one module, `make test-all` has everything. All install the packages they need where they
+# `make check AREA=Raft` for one module, `make ci` has what else CI demands, and `make test-all` has everything. All install the packages they need where they
 # may (apt, and root or sudo), else they say which to install.
 
 # Ubuntu 22.04 and 24.04 and Debian 12 and 13 must all have a package under the name that is given here.
 PACKAGES := libreadline-dev librabbitmq-dev libsecp256k1-dev libsqlite3-dev libssl-dev libyaml-dev zlib1g-dev
-TEST_PACKAGES := curl faketime fish groff-base man-db mandoc openssl prometheus prometheus-alertmanager python3 python3-pip python3-venv rabbitmq-server strace systemd systemd-container zsh
+# What `make test` needs besides. None of them is a service.
+QUICK_PACKAGES := openssl python3 python3-pip
+TEST_PACKAGES := $(QUICK_PACKAGES) curl faketime fish groff-base man-db mandoc prometheus prometheus-alertmanager python3-venv rabbitmq-server strace systemd systemd-container zsh
 SWIFT ?= swift
 # How much of what is random: seeds of the simulator, rounds of the tests, seconds of fuzzing. More by hand:
 # make test-all SEEDS=20000 ROUNDS=10 SECONDS=600
@@ -15,6 +17,8 @@ CHAIN_SEEDS ?= 200
 BUG_SEEDS ?= 2000
 ROUNDS ?= 2
 SECONDS ?= 60
+# For how long in all `make ci` goes on with further parts.
+CI_SECONDS ?= 0
 DEMO ?= --duration 60
 RELEASE := --scratch-path .build-release -c release
 # Nothing looks up the program's symbols, and their table would take 3 MB of each peer's memory. Equal functions share their code.
@@ -26,8 +30,9 @@ SOAK := .build-soak/release/soak
 
 export PRODHA_ROUNDS = $(ROUNDS)
 export PRODHA_SYSTEM_TESTS = 1
+export PRODHA_LONG_PROOFS = 1
 
-.PHONY: demo demo-sites demo-nodeos test check test-all test-released test-runbooks test-rehearsal sanitize-thread sanitize-address simulate soak replay bugs bugs-units bugs-real fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
+.PHONY: demo demo-sites demo-nodeos test ci check test-all test-released test-runbooks test-rehearsal sanitize-thread sanitize-address simulate soak replay bugs bugs-units bugs-real fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
 
 demo: packages
 	$(SWIFT) build --product prodha
@@ -44,8 +49,13 @@ demo-nodeos: packages
 	nodeos=$(if $(NODEOS),"$(NODEOS)",$$(Tests/System/Nodeos/get-nodeos)) && .build/debug/prodha demo --nodeos "$$nodeos" $(DEMO)
 
 # Lint, build, and the tests that Tests/parts.txt calls quick.
-test: test-packages
+test: packages
+	@$(call install,$(QUICK_PACKAGES))
 	@SWIFT="$(SWIFT)" Tests/run quick
+
+# The section [ci] there: the optimized simulator, and the tests that need a broker, Prometheus, systemd or root.
+ci: test-packages
+	@SWIFT="$(SWIFT)" Tests/run rest $(CI_SECONDS)
 
 # Those of one module: make check AREA=Raft
 check:

@@ -34,7 +34,8 @@ PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
 QUICK_SECONDS = 0.2
 # Layers that the tests of other layers cover, too.
 TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Guard", "Gate", "Node", "ProducerHA", "RegionRules"],
-             "ProducerHA": ["ProducerHA", "RegionRules", "Leadership"], "RegionRules": ["RegionRules", "ProducerHA"],
+             "ProducerHA": ["ProducerHA", "RegionRules", "Leadership"],
+             "RegionRules": ["RegionRules", "ProducerHA", "Node"],
              "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks"],
              "Vocabulary": ["Operations", "Failover"], "ChainFiles": ["Setup"]}
 # Those that need a real nodeos.
@@ -191,7 +192,8 @@ def build(swift, tree, arguments, environment={}):
 
 def run(program, number, arguments, until=None, **more):
     """Its exit code and output. A line that matches `until` ends it."""
-    environment = dict(os.environ, PRODHA_BUG=str(number), PRODHA_SYSTEM_TESTS="1", SWIFT_BACKTRACE="enable=no", **more)
+    environment = dict(os.environ, PRODHA_BUG=str(number), PRODHA_SYSTEM_TESTS="1", PRODHA_LONG_PROOFS="1",
+                       SWIFT_BACKTRACE="enable=no", **more)
     lines = []
     with subprocess.Popen([program] + arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           errors="replace", env=environment, stdin=subprocess.DEVNULL) as process:

@@ -1,11 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ChainSimulation
+import LongProofs
 import Simulation
 import Testing
 
 /// Whole peers on a chain; how many seeds, and which, as for `RandomRuns`.
-@Suite(.serialized) struct ChainRuns {
+@Suite(.serialized, .longProof) struct ChainRuns {
     @Test(arguments: Moment.all) func aRareMomentCostsNoMoreThanAnyOther(_ moment: Moment) {
         #expect(moment.run(isSample: true) == nil)
     }

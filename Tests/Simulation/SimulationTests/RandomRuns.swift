@@ -1,10 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import LongProofs
 import Simulation
 import Testing
 
 /// PRODHA_SEEDS and PRODHA_FIRST_SEED say how many seeds are run, and which; PRODHA_TRACE=1 prints a run as it goes.
-@Suite(.serialized) struct RandomRuns {
+@Suite(.serialized, .longProof) struct RandomRuns {
     /// All promises, in bad times and after them. A run in which too little happened proves nothing, and fails.
     @Test func allPromisesHold() {
         let runner = Runner.fromEnvironment()

@@ -1,10 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import LongProofs
 import Simulation
 import Testing
 
 /// Two regions, and operators who switch between them; how many seeds, and which, as for `RandomRuns`.
-@Suite(.serialized) struct RegionRuns {
+@Suite(.serialized, .longProof) struct RegionRuns {
     @Test func allPromisesOfTwoRegionsHold() {
         let runner = Runner.fromEnvironment()
         let (report, violation) = runner.runRegions()

@@ -1,11 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import LongProofs
 import Testing
 
 @testable import Simulation
 
 /// PRODHA_SEEDS and PRODHA_FIRST_SEED say how many seeds are run, and which.
-@Suite struct SurvivorRuns {
+@Suite(.longProof) struct SurvivorRuns {
     @Test func oldMembersNeverProduceBesideASurvivorThatTheyCanHear() {
         let runner = Runner.fromEnvironment(seeds: 12)
         let (report, violation) = runner.runSurvivors()

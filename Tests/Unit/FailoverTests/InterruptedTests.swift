@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Failover
+import LongProofs
 import Testing
 import Vocabulary
 
@@ -17,7 +18,7 @@ private struct Interruption: CustomStringConvertible {
 }
 
 /// Switches whose only fault is that the command is killed.
-struct InterruptedTests {
+@Suite(.longProof) struct InterruptedTests {
     private static func engine(_ record: SwitchRecord, _ goal: Goal) -> RegionSwitch {
         RegionSwitch(record, goal: goal, timeOfDay: 0)
     }

@@ -2,6 +2,7 @@
 
 import Failover
 import Glibc
+import LongProofs
 import Testing
 import Vocabulary
 
@@ -211,7 +212,7 @@ struct RandomRun {
     }
 }
 
-struct RandomTests {
+@Suite(.longProof) struct RandomTests {
     static let mixtures: [Faults] = [
         [.network], [.crowd], [.network, .crowd], [.network, .crowd, .pauses], [.network, .crowd, .force],
         [.network, .crowd, .oldReadings],

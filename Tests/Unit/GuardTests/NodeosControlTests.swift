@@ -1,12 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import LongProofs
 import Raft
 import Testing
 
 @testable import Guard
 
-@Suite struct NodeosControlTests {
+@Suite(.longProof) struct NodeosControlTests {
     static let seeds = UInt64(300)
 
     /// Each run injects faults for 40 s, and must then recover within 20 s.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Foundation
+import LongProofs
 import ProducerHA
 import Raft
 import Testing
@@ -76,7 +77,7 @@ import Testing
 }
 
 /// Damaged files yield an error or data that was written, and nothing else.
-@Suite struct DamageTests {
+@Suite(.longProof) struct DamageTests {
     enum Damage: CaseIterable {
         case flippedBits, garbage, zeros, truncation, swappedPages
     }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import LongProofs
 import ProducerHA
 import Raft
 import SimulatedDisk
@@ -9,7 +10,7 @@ import Testing
 
 /// An interrupted copy or a file system repair can truncate a store's files at any byte. The store must then open with
 /// a state that it once had, or report the damage.
-@Suite struct CutShortTests {
+@Suite(.longProof) struct CutShortTests {
     private static let pages = 3
 
     /// The lengths to truncate a file to: every length within the last pages if `PRODHA_ROUNDS` is 5 or more, otherwise

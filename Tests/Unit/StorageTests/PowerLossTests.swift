@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import LongProofs
 import ProducerHA
 import Raft
 import SimulatedDisk
@@ -9,7 +10,7 @@ import Testing
 
 /// A store on a disk that loses power at any point, fills up and fails. Each run starts many processes in turn on one
 /// disk. A failure names its seed.
-@Suite struct PowerLossTests {
+@Suite(.longProof) struct PowerLossTests {
     /// The number of processes that run in turn on one disk. Each adds data, so each takes longer than the last.
     private static let livesOnADisk = 12
 

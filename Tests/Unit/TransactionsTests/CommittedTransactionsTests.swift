@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import LongProofs
 import NodeosFaults
 import Raft
 import Testing
@@ -82,7 +83,7 @@ import Testing
 }
 
 /// Invariants under random events. A failure names its seed.
-@Suite struct RandomTrackerTests {
+@Suite(.longProof) struct RandomTrackerTests {
     @Test(arguments: 0..<200) func everyClientIsAnsweredOnceAndCorrectly(_ seed: UInt64) {
         var random = SplitMix64(seed: seed)
         var bounds = TransactionTracker.Bounds()

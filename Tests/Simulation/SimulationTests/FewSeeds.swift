@@ -1,0 +1,17 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ChainSimulation
+import Simulation
+import Testing
+
+/// Shows in the debug build that each simulator runs, and finds the mistakes that break most seeds. `make ci` runs 200 of each.
+@Suite struct FewSeeds {
+    private let runner = Runner(firstSeed: 1, seeds: 2)
+
+    @Test func aGroupKeepsItsPromises() { #expect(runner.run().1 == nil) }
+    @Test func twoRegionsKeepTheirPromises() { #expect(runner.runRegions().1 == nil) }
+    @Test func aSurvivorKeepsItsPromises() { #expect(runner.runSurvivors().1 == nil) }
+    @Test func aGroupOnAChainKeepsItsPromises() { #expect(runner.runChains().1 == nil) }
+    @Test func twoRegionsOnAChainKeepTheirPromises() { #expect(runner.runChainsWithTwoRegions().1 == nil) }
+    @Test func noFaultOutlivesItsCause() { #expect(runner.runChainsWithLastingFaults().1 == nil) }
+}
