@@ -75,6 +75,7 @@ public enum Change: Hashable, Sendable {
     case region(RegionChange)
     case record(Record)
     case member(MemberRequest, OperatorAct)
+    case refusals(RefusedMessages)
 }
 
 /// The result of submitting a change.

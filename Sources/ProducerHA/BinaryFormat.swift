@@ -59,7 +59,7 @@ public struct BinaryEncoder {
 
 /// Reads what `BinaryEncoder` wrote. Every method throws if the bytes end early or the value is out of range.
 public struct BinaryDecoder {
-    fileprivate var rest: ArraySlice<UInt8>
+    var rest: ArraySlice<UInt8>
 
     mutating func byte() throws -> UInt8 { try require(rest.popFirst()) }
     mutating func number() throws -> UInt64 { try take(8).reversed().reduce(0) { $0 << 8 | UInt64($1) } }

@@ -82,6 +82,7 @@ public struct GroupState: Hashable, Sendable {
     public internal(set) var members: GroupMembers?
     /// The entry of the last membership change, or 0.
     public internal(set) var membersAt: LogIndex = 0
+    public internal(set) var refusedMessages = RefusedMessages()
 
     public static let refusedKept = 64
     public static let mostInMaintenance = 64
@@ -121,7 +122,7 @@ public struct GroupState: Hashable, Sendable {
 
     private mutating func change(by entry: Entry, decoded known: BlockRef?) -> Applied {
         switch entry.kind {
-        case .noop: return .accepted
+        case .noop: if let additions = RefusedMessages(encoded: entry.payload) { refusedMessages.add(additions) }
         case .block:
             guard let block = known ?? (try? BlockHeader(parsingPrefixOf: entry.payload)).map(BlockRef.init) else {
                 return .refused(.malformed)

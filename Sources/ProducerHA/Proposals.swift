@@ -128,6 +128,9 @@ extension Replica {
         case .record(let record):
             proposal = Proposal(kind: .operation, payload: record.encoded())
             isUnderWay = record.isAffected(byPending: next, over: state)
+        case .refusals(let additions):
+            proposal = Proposal(kind: .noop, payload: additions.encoded())
+            isUnderWay = false
         }
         // Whether this change fits is certain only once the other one is committed.
         if isUnderWay { return .busy }

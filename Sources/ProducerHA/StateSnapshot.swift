@@ -7,7 +7,18 @@ import Vocabulary
 // The binary form of the replicated state in snapshots. Version 2 added the chain id, version 3 operators and the
 // history, version 4 other regions, version 5 the members, version 6 the region's `Authorship`, and version 7 a
 // provisional block. A state is written in the lowest version from 4 on that holds it, so that older programs
-// can read it whenever possible.
+// can read it whenever possible. Version 8 has the `RefusedMessages`, followed by a whole snapshot of a lower version.
+
+extension Snapshot {
+    fileprivate static let versionWithRefusals: UInt8 = 8
+
+    /// The part that programs which know versions up to 7 can read, and the bytes before it. Those are empty below version 8.
+    public func splittingOffRefusals() -> (refusals: [UInt8], rest: Snapshot) {
+        var input = BinaryDecoder(rest: state[...])
+        guard (try? input.byte()) == Self.versionWithRefusals, (try? input.bytes()) != nil else { return ([], self) }
+        return (state.dropLast(input.rest.count), Snapshot(index: index, term: term, state: Array(input.rest)))
+    }
+}
 
 extension GroupState: BinaryCodable {
     private static let snapshotVersion: UInt8 = 7
@@ -23,13 +34,13 @@ extension GroupState: BinaryCodable {
 
     /// A snapshot for a peer that reads versions up to 6. Such a peer has a provisional block as its head, and so makes
     /// no rival of it.
-    public func snapshotWithoutProvisionalBlock() -> Snapshot { settled.snapshot() }
+    public func snapshotWithoutProvisionalBlock() -> Snapshot { settled.snapshot().splittingOffRefusals().rest }
 
     /// A snapshot for a peer that reads versions up to 5. It lacks only what that peer would not have kept either.
     public func snapshotWithoutAuthorship() -> Snapshot {
         var state = settled
         state.region.authorship = authorshipInHistory
-        return state.snapshot()
+        return state.snapshotWithoutProvisionalBlock()
     }
 
     private var lowestVersion: UInt8 {
@@ -39,6 +50,10 @@ extension GroupState: BinaryCodable {
     }
 
     public func encode(to out: inout BinaryEncoder) {
+        if !refusedMessages.isEmpty {
+            out.byte(Snapshot.versionWithRefusals)
+            out.bytes(refusedMessages.encoded())
+        }
         let version = lowestVersion
         out.byte(version)
         out.bytes(groupID?.bytes ?? [])
@@ -73,7 +88,12 @@ extension GroupState: BinaryCodable {
     }
 
     public init(from input: inout BinaryDecoder) throws {
-        let version = try input.byte()
+        var version = try input.byte()
+        if version == Snapshot.versionWithRefusals {
+            refusedMessages = try require(RefusedMessages(encoded: input.bytes()))
+            version = try input.byte()
+            try require(!refusedMessages.isEmpty && version >= 4)
+        }
         try require((1...Self.snapshotVersion).contains(version))
         let group = try input.bytes()
         groupID = GroupID(bytes: group)

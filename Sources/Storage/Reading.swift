@@ -62,7 +62,17 @@ extension Store {
 
     /// The newest snapshot; nil if there is none.
     public func snapshot() throws(StoreError) -> Snapshot? {
-        try database.firstRow("SELECT i, term, state_sum, sum, state FROM snapshot") { (row) throws(StoreError) in
+        guard let rest = try partOfSnapshot(in: "snapshot") else { return nil }
+        let hasTable = try database.firstRow("SELECT 1 FROM sqlite_schema WHERE name = 'refusals'") { _ in true }
+        // An older version replaces only the other part.
+        guard hasTable == true, let refusals = try partOfSnapshot(in: "refusals"),
+            (refusals.index, refusals.term) == (rest.index, rest.term)
+        else { return rest }
+        return Snapshot(index: rest.index, term: rest.term, state: refusals.state + rest.state)
+    }
+
+    private func partOfSnapshot(in table: String) throws(StoreError) -> Snapshot? {
+        try database.firstRow("SELECT i, term, state_sum, sum, state FROM \(table)") { (row) throws(StoreError) in
             let found = Snapshot(index: row.number(0), term: row.number(1), state: row.blob(4))
             guard row.signed(3) == row.checksum(0..<3), row.signed(2) == Checksum.of(found.state) else {
                 throw damaged("the snapshot is not what was written")

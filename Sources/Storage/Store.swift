@@ -47,6 +47,8 @@ public final class Store {
     /// The newest format that this program knows.
     let format: Int
     private let insert, truncate, drop, droppable, setPeer, setSnapshot: Statement
+    /// Nil until it is needed, because its table may not exist.
+    private var setRefusals: Statement?
     let selectOldestFirst, selectNewestFirst: Statement
     var peer: PeerRow
     /// The oldest entry in the table. Entries up to the base are no longer part of the log.
@@ -197,11 +199,22 @@ public final class Store {
         newest = first - 1
     }
 
+    /// The queue's refusals go into a table that older versions ignore, so that those can still read the snapshot.
     private func save(_ snapshot: Snapshot) throws(StoreError) {
-        let values: [Int64?] = [
-            Int64(bitPattern: snapshot.index), Int64(bitPattern: snapshot.term), Checksum.of(snapshot.state),
-        ]
-        try setSnapshot.run(values + [Checksum.of(values)], blob: snapshot.state)
+        func save(_ part: [UInt8], by statement: Statement) throws(StoreError) {
+            let values: [Int64?] = [
+                Int64(bitPattern: snapshot.index), Int64(bitPattern: snapshot.term), Checksum.of(part),
+            ]
+            try statement.run(values + [Checksum.of(values)], blob: part)
+        }
+        let (refusals, rest) = snapshot.splittingOffRefusals()
+        try save(rest.state, by: setSnapshot)
+        guard !refusals.isEmpty else { return }
+        try database.execute("CREATE TABLE IF NOT EXISTS refusals (\(Self.snapshotColumns))")
+        if setRefusals == nil {
+            setRefusals = try database.prepare("INSERT OR REPLACE INTO refusals VALUES (1, ?1, ?2, ?3, ?4, ?5)")
+        }
+        if let setRefusals { try save(refusals, by: setRefusals) }
     }
 
     /// Deletes some of the entries that are no longer part of the log.

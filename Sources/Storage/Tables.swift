@@ -11,6 +11,12 @@ extension Store {
     /// same tables.
     static let formatBeforeMemberChanges = 3
 
+    /// Those of the tables `snapshot` and `refusals`. The latter is created with its first row.
+    static let snapshotColumns = """
+        one INTEGER PRIMARY KEY CHECK (one = 1), i INTEGER NOT NULL, term INTEGER NOT NULL,
+        state_sum INTEGER NOT NULL, sum INTEGER NOT NULL, state BLOB NOT NULL
+        """
+
     /// A version that knows no changes of members would ignore them, and count quorums among the peers of its file.
     func lockOutOlderVersions() throws(StoreError) { try database.execute("PRAGMA user_version = \(format)") }
 
@@ -45,10 +51,7 @@ extension Store {
                     commit_index INTEGER NOT NULL, base_index INTEGER NOT NULL, base_term INTEGER NOT NULL,
                     flag INTEGER, edit_flag INTEGER, edit_epoch INTEGER, writes INTEGER NOT NULL, sum INTEGER NOT NULL
                 );
-                CREATE TABLE snapshot (
-                    one INTEGER PRIMARY KEY CHECK (one = 1), i INTEGER NOT NULL, term INTEGER NOT NULL,
-                    state_sum INTEGER NOT NULL, sum INTEGER NOT NULL, state BLOB NOT NULL
-                );
+                CREATE TABLE snapshot (\(snapshotColumns));
                 CREATE TABLE shape (id INTEGER NOT NULL, quorum INTEGER NOT NULL);
                 CREATE TABLE member (id INTEGER PRIMARY KEY);
                 """)

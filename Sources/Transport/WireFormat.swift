@@ -18,9 +18,9 @@ public struct WireFormat: Sendable {
 
     /// Versions 1 and 2 were never released. Version 4 says how long an earlier leader's lease may still run when
     /// leadership is handed over. Version 5 knows that members change: its greetings say since when, and pre-votes may
-    /// end with a `CommitHint`. Version 6 has the same messages, and its peers read snapshots of version 6.
+    /// end with a `CommitHint`. Versions 6 to 8 have the same messages, and their peers read snapshots of that version.
     public static let current = WireFormat(
-        versions: 3...7, write: { $2.write($0, version: $1) }, read: Message.init(type:body:version:))
+        versions: 3...8, write: { $2.write($0, version: $1) }, read: Message.init(type:body:version:))
 }
 
 extension Message {

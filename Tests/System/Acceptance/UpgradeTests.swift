@@ -29,7 +29,7 @@ extension Acceptance {
                         try #require(try await version(of: peer) == "\(old)+next")
                         // Its messages have the additional field only on links between two peers of the next version.
                         for other in cluster.others(than: peer) {
-                            let common = upgraded.contains(other.id) ? 8 : 7
+                            let common = upgraded.contains(other.id) ? 9 : 8
                             try await peer.says("linked to peer \(other.id) .*wire_version=\(common)")
                         }
                         upgraded.insert(peer.id)
@@ -57,7 +57,7 @@ extension Acceptance {
             }
         }
 
-        @Test(arguments: [("alone", 8), ("before", 2)])
+        @Test(arguments: [("alone", 9), ("before", 2)])
         func aWireFormatThatOnlyOneSideKnowsIsRefusedByBoth(claim: String, version: Int) async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
@@ -67,8 +67,8 @@ extension Acceptance {
                     try await stranger.start(
                         environment: ["PRODHA_CLAIM": claim], program: try Program.nextVersion())
                     let reason =
-                        "peer \(stranger.id) speaks wire version \(version) and peer .* 3 to 7: update the older one|"
-                        + "peer .* speaks wire version 3 to 7 and peer \(stranger.id) \(version): update the older one"
+                        "peer \(stranger.id) speaks wire version \(version) and peer .* 3 to 8: update the older one|"
+                        + "peer .* speaks wire version 3 to 8 and peer \(stranger.id) \(version): update the older one"
                     for peer in cluster.peers { try await peer.says(reason) }
                     try await load.advances(by: 20)
                     let links = try await stranger.status()["peers"]?.array ?? []

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import NIOCore
 import Raft
 import Testing
@@ -10,12 +11,15 @@ import Vocabulary
 @testable import ProducerHA
 @testable import ReplicaFixtures
 
-@Test(arguments: [(3, 4), (5, 4), (6, 6), (7, 6)] as [(UInt16, UInt8)])
+@Test(arguments: [(3, 4), (5, 4), (6, 6), (7, 6), (8, 8)] as [(UInt16, UInt8)])
 func aPeerGetsASnapshotThatItCanRead(wireVersion: UInt16, snapshotVersion: UInt8) throws {
     var state = GroupState()
     func apply(_ kind: EntryKind, _ payload: [UInt8]) throws {
         try #require(state.apply(Entry(index: state.index + 1, term: 1, kind: kind, payload: payload)) == .accepted)
     }
+    var refusals = RefusedMessages(capacity: 1)
+    refusals.add(.zero, errorCode: 1)
+    try apply(.noop, refusals.encoded())
     let files = OperatorAct(operation: "files-1", who: "configuration files", from: "", reason: "", at: 1)
     try apply(.region, RegionChange(expects: 0, epoch: 1, activity: .active, isPaused: false, act: files).encoded())
     for _ in 0..<History.kept {

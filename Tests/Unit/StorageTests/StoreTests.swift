@@ -13,6 +13,21 @@ import Testing
 
     private func reopened() throws -> Model { try Model(try place.open()) }
 
+    @Test func theQueuesRefusalsAreStoredWhereOlderVersionsDoNotLook() throws {
+        let rest: [UInt8] = [4, 2, 3]
+        let snapshot = Snapshot(index: 3, term: 1, state: [8, 1, 0, 0, 0, 0, 0, 0, 0, 9] + rest)
+        try place.open().write([
+            .persist(Persist(state(term: 1), entries(1...4))), .keep(snapshot, dropThrough: 0, droppedTerm: 0),
+            .persist(Persist(state(term: 1), entries(5...5))),
+        ])
+        let store = try place.open()
+        let seenByOlder = try store.database.firstRow("SELECT state FROM snapshot") { $0.blob(0) }
+        #expect(try store.snapshot() == snapshot && seenByOlder == rest)
+        let ofOlder = Snapshot(index: 4, term: 1, state: rest)
+        try store.write([.keep(ofOlder, dropThrough: 0, droppedTerm: 0)])
+        #expect(try store.snapshot() == ofOlder)
+    }
+
     @Test func writtenDataSurvivesReopening() throws {
         let snapshot = Snapshot(index: 3, term: 1, state: [1, 2, 3])
         let flag = FlagRecord(lastRead: false, state: .pending(isActive: true))

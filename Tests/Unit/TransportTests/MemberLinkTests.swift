@@ -101,7 +101,7 @@ import Vocabulary
         changed.membersAt = 9
         var old = settings(2)
         old.wire.versions = 3...4
-        #expect(changed.wireVersions == 5...7 && settings(1).wireVersions == 3...7)
+        #expect(changed.wireVersions == 5...8 && settings(1).wireVersions == 3...8)
         let head = try GreetingHead(
             of: Greeting(
                 to: PeerID(1), settings: old, softwareVersion: "", group: nil, emptyDisk: true, lastIndex: 0,
