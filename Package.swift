@@ -101,7 +101,7 @@ let layers: [Target] = [
     .target(
         name: "Queue",
         dependencies: [
-            "API", "Antelope", "Keys", "Raft", "Transactions", "Vocabulary",
+            "API", "Antelope", "Keys", "ProducerHA", "Raft", "Transactions", "Vocabulary",
             product("DequeModule", "swift-collections"),
         ]),
     .systemLibrary(name: "CRabbitMQ", providers: [.apt(["librabbitmq-dev"])]),
@@ -271,7 +271,7 @@ let tests: [Target] = [
         dependencies: ["API", "Antelope", "CZlib", "NodeosFaults", "ProducerHA", "Raft", "Repository", "Transactions"]),
     .testTarget(
         name: "QueueTests",
-        dependencies: ["Antelope", "Keys", "NodeosFaults", "Queue", "Raft", "Transactions", "Vocabulary"]),
+        dependencies: ["Antelope", "Keys", "NodeosFaults", "ProducerHA", "Queue", "Raft", "Transactions", "Vocabulary"]),
     .target(name: "NodeosFaults", dependencies: ["Antelope"], path: "Tests/Support/NodeosFaults"),
     .testTarget(
         name: "NodeTests",

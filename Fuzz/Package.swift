@@ -63,7 +63,7 @@ let package = Package(
             ]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
         layer("Transactions", ["API", "Antelope", "CZlib", "ProducerHA", "Raft"]),
-        layer("Queue", ["API", "Antelope", "Keys", "Raft", "Transactions", "Vocabulary"]),
+        layer("Queue", ["API", "Antelope", "Keys", "ProducerHA", "Raft", "Transactions", "Vocabulary"]),
         layer("API", ["Vocabulary"]),
         layer("Checks", ["API"]),
         layer("Failover", ["API", "Vocabulary"]),

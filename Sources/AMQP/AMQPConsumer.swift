@@ -43,10 +43,8 @@ public final class AMQPConsumer {
     /// Deliveries that are neither acknowledged nor rejected.
     private var outstanding: Set<UInt64> = []
     private var acknowledgements = HeldAcknowledgements()
-    /// Replies that wait until the acknowledgement of their message is written.
-    private var deferred: [(tag: UInt64, reply: BrokerLink.Publication)] = []
-    /// Replies that wait until the broker has read that acknowledgement, with one round trip each.
-    private var awaitingBroker: [BrokerLink.Publication] = []
+    /// The session was open, and has not been closed in an orderly way. A cluster that has lost the node still counts it.
+    public private(set) var mayBeCounted = false
     /// The time limit for connecting or closing.
     private var deadline: Scheduled<Void>?
     private var watchdog: Scheduled<Void>?
@@ -120,27 +118,19 @@ public final class AMQPConsumer {
     /// Writes the acknowledgements that need not wait any more, also while the session is closing.
     private func releaseAcknowledgements() {
         for tag in acknowledgements.release() where phase != .closed { submit(.acknowledge(tag), to: link) }
-        // Acknowledgements are released in order.
-        while phase != .closed, let next = deferred.first, !acknowledgements.holds(next.tag) {
-            awaitingBroker.append(deferred.removeFirst().reply)
-            submit(.roundTrip, to: link)
-        }
-        if awaitingBroker.count > settings.maxWaitingCalls {
-            end(.lost("the broker delivers messages, but answers no calls"))
-        }
-        if phase == .closing, acknowledgements.isEmpty, awaitingBroker.isEmpty { link.requestClose() }
+        if phase == .closing, acknowledgements.isEmpty { link.requestClose() }
     }
 
     private func handleConsumerEvent(_ event: BrokerThread.Event) {
         switch (event, phase) {
-        case (.closed(let reason), _): end(phase == .closing ? .asked : reason)
-        case (.roundTripEnded, .open), (.roundTripEnded, .closing):
-            guard !awaitingBroker.isEmpty else { return }
-            send(awaitingBroker.removeFirst())
-            releaseAcknowledgements()
-        case (_, .closing), (_, .closed), (.settled, _), (.roundTripEnded, _): break
+        case (.closed, .closing):
+            mayBeCounted = false
+            end(.asked)
+        case (.closed(let reason), _): end(reason)
+        case (_, .closing), (_, .closed), (.settled, _), (.returned, _): break
+        case (.counted(let count), _): handler?(.counted(count))
         case (.opened, _):
-            phase = .open
+            (phase, mayBeCounted) = (.open, true)
             deadline.take()?.cancel()
             handler?(.opened)
         case (.delivered(let delivery), _):
@@ -151,19 +141,14 @@ public final class AMQPConsumer {
 
     // MARK: - Publishing
 
-    /// Publishes a persistent message to a queue. If the queue does not exist, the broker drops it silently.
-    /// `.repliesLost` reports messages that will not arrive.
+    /// Publishes a persistent message to a queue. `.repliesLost` reports messages that will not arrive.
     ///
     /// At most one or two for each delivery: the session ends if more than three calls for each message of the prefetch
     /// wait to be written.
-    /// - Parameters:
-    ///   - convert: makes the message of `body`, on the publisher's thread.
-    ///   - tag: an acknowledged delivery. The message is published when the broker has read that
-    ///     acknowledgement, and never if the session ends before.
+    /// - Parameter convert: makes the message of `body`, on the publisher's thread.
     public func publish(
         to queue: String, correlationID: String?, contentType: String, body: [UInt8],
-        convertedBy convert: @escaping @Sendable ([UInt8]) -> [UInt8] = { $0 },
-        afterAcknowledgementOf tag: UInt64? = nil
+        convertedBy convert: @escaping @Sendable ([UInt8]) -> [UInt8] = { $0 }
     ) throws(PlainError) {
         eventLoop.preconditionInEventLoop()
         guard [queue, correlationID ?? "", contentType].allSatisfy({ $0.utf8.count <= Self.maxNameBytes }) else {
@@ -173,14 +158,8 @@ public final class AMQPConsumer {
             throw PlainError("the body has \(body.count) bytes, more than \(Self.maxBodyBytes)")
         }
         guard phase == .open else { return }
-        let reply = BrokerLink.Publication(
+        let publication = BrokerLink.Publication(
             queue: queue, correlationID: correlationID, contentType: contentType, body: { convert(body) })
-        guard let tag else { return send(reply) }
-        deferred.append((tag, reply))
-        releaseAcknowledgements()
-    }
-
-    private func send(_ publication: BrokerLink.Publication) {
         let publisher = publisher ?? startPublisher()
         acknowledgements.notePublication(to: publication.queue, at: .now())
         submit(.publish(publication), to: publisher)
@@ -202,7 +181,8 @@ public final class AMQPConsumer {
                 // The next publication starts a new connection.
                 publisher = nil
                 reportLostReplies(acknowledgements.settle(acknowledgements.published, isMultiple: true), "\(reason)")
-            case .opened, .delivered, .roundTripEnded: break
+            case .returned(let queue): reportLostReplies([queue], "there is no such queue; its client must declare it")
+            case .opened, .counted, .delivered: break
             }
         }
         return link
@@ -215,8 +195,8 @@ public final class AMQPConsumer {
 
     // MARK: - Ending
 
-    /// Writes pending calls, closes the connection, and reports `.closed(.asked)` within `closeTimeout`. Only `.repliesLost`
-    /// may precede it. A connection that is being established is closed at once.
+    /// Writes pending calls, closes the connection, and reports `.closed(.asked)` within `closeTimeout`. No other event
+    /// precedes it. A connection that is being established is closed at once.
     public func close() {
         eventLoop.preconditionInEventLoop()
         let wasOpen = phase == .open
@@ -242,11 +222,6 @@ public final class AMQPConsumer {
         if let publisher = publisher.take() {
             publisher.requestClose()
             eventLoop.scheduleTask(in: Self.closeTimeout) { publisher.shut() }
-        }
-        if !awaitingBroker.isEmpty {
-            handler?(
-                .repliesLost(
-                    awaitingBroker.map(\.queue), why: "the session ended after their messages were acknowledged"))
         }
         handler.take()?(.closed(reason))
     }

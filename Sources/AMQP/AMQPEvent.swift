@@ -6,6 +6,8 @@ import Queue
 public enum AMQPEvent: Hashable, Sendable {
     /// The broker delivers the queue's messages to this session only. Comes at most once, before any delivery.
     case opened
+    /// Precedes `opened` in a session with the purpose `count`.
+    case counted(QueueCount)
     case delivered(OrderedQueue.Delivery)
     /// The queues of replies that will not arrive, one element for each reply.
     case repliesLost([String], why: String)

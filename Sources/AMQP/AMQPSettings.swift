@@ -5,6 +5,15 @@ import NIOCore
 /// The settings of one session with the broker. The members of `QueueSettings` can be read as its own.
 @dynamicMemberLookup
 public struct AMQPSettings: Sendable {
+    /// Only the first takes messages.
+    public enum Purpose: Sendable {
+        case consume
+        /// The session opens if the queue exists, and the user may consume it and reply.
+        case checkRights
+        /// The session reports `.counted`.
+        case count
+    }
+
     private let configured: QueueSettings
     /// The name under which the broker's tools show the connection.
     let connectionName: String
@@ -12,8 +21,7 @@ public struct AMQPSettings: Sendable {
     var connectTimeout = TimeAmount.seconds(5)
     /// No other consumer may use the queue. Quorum queues ignore this, so the number of consumers is checked as well.
     public var isExclusive = true
-    /// The session only logs in and looks for the queue. It takes no message.
-    public var isProbe = false
+    public var purpose = Purpose.consume
     /// How many sessions have failed. Each makes the next one begin with another address, so that a machine which answers
     /// nothing costs one `connectTimeout`.
     public var failedSessions = 0

@@ -3,6 +3,7 @@ import CRabbitMQ
 import NIOCore
 import Names
 import POSIX
+import Queue
 
 /// A connection to a broker through librabbitmq. Used by one thread.
 ///
@@ -37,16 +38,19 @@ final class BrokerConnection {
 
     // MARK: - Opening
 
-    func open(_ addresses: [SocketAddress], as role: BrokerThread.Role) throws(AMQPCloseReason) {
+    /// - Returns: the count, if that is the session's purpose.
+    func open(_ addresses: [SocketAddress], as role: BrokerThread.Role) throws(AMQPCloseReason) -> QueueCount? {
         try connect(addresses)
         try logIn()
         do throws(AMQPCloseReason) {
             try expect("open a channel") { amqp_channel_open(state, Self.channel) }
-            switch role {
-            case .consumer where settings.isProbe: _ = try countConsumers()
-            case .consumer: try consume()
-            case .publisher: try expect("confirm what is published") { amqp_confirm_select(state, Self.channel) }
+            switch (role, settings.purpose) {
+            case (.consumer, .consume): try consume()
+            case (.consumer, .checkRights): try checkRights()
+            case (.consumer, .count): return try count()
+            case (.publisher, _): try expect("confirm what is published") { amqp_confirm_select(state, Self.channel) }
             }
+            return nil
         } catch {
             // Brokers log a warning if a connection just ends. If it is broken, this fails at once.
             close()
@@ -171,19 +175,49 @@ final class BrokerConnection {
         }
     }
 
-    private func countConsumers() throws(AMQPCloseReason) -> Int {
+    private func count() throws(AMQPCloseReason) -> QueueCount {
         let answer = try expect("look for queue \(settings.queue)") {
             // Passive: does not create the queue.
             withBytes(settings.queue) { amqp_queue_declare(state, Self.channel, $0, 1, 0, 0, 0, amqp_empty_table) }
         }
-        return Int(answer?.pointee.consumer_count ?? 0)
+        return QueueCount(
+            consumers: Int(answer?.pointee.consumer_count ?? 0), messages: Int(answer?.pointee.message_count ?? 0))
+    }
+
+    /// Looking for a queue needs other permissions than using it. So this makes the real calls, in forms that have no effect.
+    private func checkRights() throws(AMQPCloseReason) {
+        _ = try count()
+        // RabbitMQ checks the permission first (403), and then refuses a priority that is not a number (406).
+        let consumption = try call {
+            "x-priority".withCString { name in
+                var priority = crabbitmq_yes(name)
+                return withUnsafeMutablePointer(to: &priority) { entry in
+                    let arguments = amqp_table_t(num_entries: 1, entries: entry)
+                    return withBytes(settings.queue) {
+                        amqp_basic_consume(state, Self.channel, $0, amqp_empty_bytes, 0, 0, 1, arguments)
+                    }
+                }
+            }
+        }
+        guard case .channelClosed(406, _) = consumption.reply else {
+            return try demandSuccess(consumption.reply, to: "consume queue \(settings.queue)")
+        }
+        var agreement = amqp_channel_close_ok_t()
+        amqp_send_method(state, Self.channel, crabbitmq_channel_close_ok, &agreement)
+        try expect("open a channel") { amqp_channel_open(state, Self.channel) }
+        try expect("begin a transaction") { amqp_tx_select(state, Self.channel) }
+        amqp_basic_publish(state, Self.channel, amqp_empty_bytes, amqp_empty_bytes, 0, 0, nil, amqp_empty_bytes)
+        let publication = try call { amqp_tx_rollback(state, Self.channel) }
+        // A broker that is short of memory or disk does not answer a publisher, but its queue can be consumed.
+        if case .failed(AMQP_STATUS_TIMEOUT.rawValue) = publication.reply { return }
+        try demandSuccess(publication.reply, to: "publish replies")
     }
 
     private func consume() throws(AMQPCloseReason) {
         try expect("set the prefetch") { amqp_basic_qos(state, Self.channel, 0, UInt16(settings.queueSize), 0) }
         // Quorum queues permit several consumers in spite of the exclusive flag. An earlier consumer may have messages
         // that come first.
-        guard try countConsumers() == 0 else { throw .queueBusy("another consumer has queue \(settings.queue)") }
+        guard try count().consumers == 0 else { throw .queueBusy("another consumer has queue \(settings.queue)") }
         // Exclusive: the broker permits no other consumer until this connection's messages are back in the queue.
         do throws(AMQPCloseReason) {
             try expect("consume queue \(settings.queue)") {
@@ -196,20 +230,29 @@ final class BrokerConnection {
             // The queue has no consumer, but permits no exclusive one.
             throw .singleActive(text)
         }
-        guard try countConsumers() <= 1 else {
+        guard try count().consumers <= 1 else {
             throw .queueBusy("another consumer came to queue \(settings.queue) at the same time")
         }
     }
 
     /// Makes a synchronous call to the broker, and explains its failure.
     @discardableResult
-    private func expect<Answer>(_ task: String, _ call: () -> Answer) throws(AMQPCloseReason) -> Answer {
+    private func expect<Answer>(_ task: String, _ body: () -> Answer) throws(AMQPCloseReason) -> Answer {
+        let (answer, reply) = try call(body)
+        try demandSuccess(reply, to: task)
+        return answer
+    }
+
+    private func call<Answer>(_ body: () -> Answer) throws(AMQPCloseReason) -> (answer: Answer, reply: BrokerReply) {
         var time = try timeLeft()
         amqp_set_rpc_timeout(state, &time)
-        let answer = call()
-        let reply = BrokerReply(amqp_get_rpc_reply(state))
+        let answer = body()
+        return (answer, BrokerReply(amqp_get_rpc_reply(state)))
+    }
+
+    private func demandSuccess(_ reply: BrokerReply, to task: String) throws(AMQPCloseReason) {
         switch reply {
-        case .normal: return answer
+        case .normal: return
         case .channelClosed(404, _):
             throw .queueMissing(
                 "there is no queue \(settings.queue) in the virtual host \(settings.address.virtualHost): \(reply); it must "
@@ -249,13 +292,6 @@ final class BrokerConnection {
 
     func reject(_ tag: UInt64) throws(AMQPCloseReason) { try check(amqp_basic_reject(state, Self.channel, tag, 0)) }
 
-    /// AMQP does not confirm acknowledgements, but a broker handles a channel's methods in order. So this repeats the
-    /// prefetch, which changes nothing and is answered.
-    func beginRoundTrip() throws(AMQPCloseReason) {
-        var method = amqp_basic_qos_t(prefetch_size: 0, prefetch_count: UInt16(settings.queueSize), global: 0)
-        try check(amqp_send_method(state, Self.channel, crabbitmq_basic_qos, &method))
-    }
-
     func publish(_ publication: BrokerLink.Publication) throws(AMQPCloseReason) {
         var properties = amqp_basic_properties_t()
         properties._flags = amqp_flags_t(
@@ -263,13 +299,17 @@ final class BrokerConnection {
         // A durable queue keeps the message when the broker restarts.
         properties.delivery_mode = UInt8(AMQP_DELIVERY_PERSISTENT.rawValue)
         if publication.correlationID != nil { properties._flags |= amqp_flags_t(AMQP_BASIC_CORRELATION_ID_FLAG) }
+        // The broker confirms a message for a missing queue, and returns it only if it is mandatory. RabbitMQ 3 would also
+        // return every direct reply, although it delivers them.
+        let mandatory: amqp_boolean_t = publication.queue.utf8.starts(with: "amq.rabbitmq.reply-to.".utf8) ? 0 : 1
         let status = withBytes(publication.contentType) { contentType in
             withBytes(publication.correlationID ?? "") { correlationID in
                 properties.content_type = contentType
                 properties.correlation_id = correlationID
                 return withBytes(publication.queue) { queue in
                     publication.body().withUnsafeBytes {
-                        amqp_basic_publish(state, Self.channel, amqp_empty_bytes, queue, 0, 0, &properties, .init($0))
+                        amqp_basic_publish(
+                            state, Self.channel, amqp_empty_bytes, queue, mandatory, 0, &properties, .init($0))
                     }
                 }
             }

@@ -10,8 +10,6 @@ final class BrokerLink: Sendable {
         case acknowledge(UInt64)
         case reject(UInt64)
         case publish(Publication)
-        /// Asks for an answer that shows that the broker has handled all earlier calls.
-        case roundTrip
         case close
     }
 

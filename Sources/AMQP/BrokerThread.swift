@@ -17,11 +17,12 @@ struct BrokerThread: Sendable {
 
     enum Event: Sendable {
         case opened
+        case counted(QueueCount)
         case delivered(OrderedQueue.Delivery)
         /// The broker has stored or refused this publication, or all up to it.
         case settled(UInt64, isMultiple: Bool, isRefused: Bool)
-        /// The broker has answered the oldest `roundTrip`.
-        case roundTripEnded
+        /// The broker has no queue of this name for a publication. It settles that one as stored afterwards.
+        case returned(queue: String)
         case closed(AMQPCloseReason)
     }
 
@@ -58,7 +59,7 @@ struct BrokerThread: Sendable {
         }
         defer { connection.destroy() }
         do throws(AMQPCloseReason) {
-            try connection.open(addresses, as: role)
+            if let count = try connection.open(addresses, as: role) { report([.counted(count)]) }
             report([.opened])
             try serve(connection)
             connection.close()
@@ -91,7 +92,6 @@ struct BrokerThread: Sendable {
                 case .acknowledge(let tag): try connection.acknowledge(tag)
                 case .reject(let tag): try connection.reject(tag)
                 case .publish(let publication): try connection.publish(publication)
-                case .roundTrip: try connection.beginRoundTrip()
                 case .close: return
                 }
             }
@@ -118,10 +118,15 @@ struct BrokerThread: Sendable {
             guard let decoded = frame.payload.method.decoded else { break }
             let refusal = decoded.assumingMemoryBound(to: amqp_basic_nack_t.self).pointee
             return .settled(refusal.delivery_tag, isMultiple: refusal.multiple != 0, isRefused: true)
-        case (BrokerConnection.channel, crabbitmq_basic_qos_ok): return .roundTripEnded
+        case (BrokerConnection.channel, crabbitmq_basic_return):
+            guard let decoded = frame.payload.method.decoded else { break }
+            let name = decoded.assumingMemoryBound(to: amqp_basic_return_t.self).pointee.routing_key
+            return .returned(queue: String(decoding: name.buffer, as: UTF8.self))
         case (BrokerConnection.channel, crabbitmq_channel_close):
             throw .lost("the broker closed the channel: \(BrokerReply(closing: frame.payload.method))")
-        case (BrokerConnection.channel, _): return try assembly.add(frame).map { .delivered($0) }
+        // The publisher gets only the contents of returned replies.
+        case (BrokerConnection.channel, _) where role == .consumer:
+            return try assembly.add(frame).map { .delivered($0) }
         case (0, crabbitmq_connection_close):
             let reason = BrokerReply(closing: frame.payload.method)
             connection.agreeToClose()

@@ -50,8 +50,6 @@ struct HeldAcknowledgements {
         return unconfirmed.filter(matches).map(\.queue)
     }
 
-    func holds(_ tag: UInt64) -> Bool { held.contains { $0.tag == tag } }
-
     mutating func hold(_ tag: UInt64) { held.append((tag, published)) }
 
     /// Returns the acknowledgements that need not wait any more, in their order.

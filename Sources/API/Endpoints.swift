@@ -12,7 +12,7 @@ public enum Endpoints {
 
     static let reads: [any AnyEndpoint] = [
         status, group, members, history, log, events, region, loss, lostBlocks, transaction, configuration, daemonLog,
-        metrics,
+        metrics, regionRefusals,
     ]
 
     public static let status: ReadEndpoint<StatusDocument> = .read("/v1/prodha/status")
@@ -24,6 +24,8 @@ public enum Endpoints {
     public static let events = ReadEndpoint<EventsDocument>([.get], "/v1/prodha/events", needs: .reading)
     /// Peers of other regions poll this once a second, and have no token for this region.
     public static let region: ReadEndpoint<RegionReportDocument> = .read("/v1/prodha/region", needs: .nothing)
+    /// A region that takes over the queue must not execute these messages. It has no token, and gets only digests and codes.
+    public static let regionRefusals = ReadEndpoint<OtherContent>([.get], "/v1/prodha/region/refusals", needs: .nothing)
     public static let loss: ReadEndpoint<LossDocument> = .read("/v1/prodha/loss")
     public static let lostBlocks: ReadEndpoint<LostBlocksDocument> = .read("/v1/prodha/loss/blocks")
     public static let transaction: ReadEndpoint<TransactionDocument> = .read("/v1/prodha/transaction")

@@ -92,10 +92,12 @@ extension StatusDocument {
         public var broker = ""
         /// `received`, `executed` or `in_block`.
         public var ackMode = ""
+        /// The key `queue_size`. Absent at a peer of version 0.4.0 or earlier.
+        public var queueSize: Int?
         public var state = State.idle
-        /// Why it is not consumed; null unless failing, or stopped by an operator.
+        /// Why it is not consumed, if it is failing or an operator has stopped it. While consuming: why it may stand.
         @Nullable public var reason: String?
-        /// Only present in a standby region: why this peer could not log in to the broker and find the queue.
+        /// Only present in a standby region: why this peer could not consume the queue, or could not reply.
         public var brokerProblem: String?
         /// Messages that were delivered and are still in progress.
         public var waiting = 0

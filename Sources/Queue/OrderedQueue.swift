@@ -3,6 +3,7 @@
 import API
 import Antelope
 import DequeModule
+import ProducerHA
 import Raft
 import Transactions
 import Vocabulary
@@ -47,12 +48,19 @@ public struct OrderedQueue: Sendable {
         /// Without its body.
         let delivery: Delivery
         let message: Result<QueueMessage, QueueMessage.Malformed>
+        /// Identifies the message in `RefusedMessages`, so it must be the same in all versions. The transaction's id would let
+        /// a copy with a wrong signature bar the right one. Nil without `replyTo`, because nobody hears of a refusal then.
+        let digest: Checksum256?
 
         public init(_ delivery: Delivery) {
             var delivery = delivery
             let body = delivery.body.take()
             self.delivery = delivery
             message = Result { () throws(QueueMessage.Malformed) in try QueueMessage(body) }
+            digest = delivery.replyTo.map { queue in
+                let names = [queue, delivery.correlationID ?? ""].map { "\($0.utf8.count):\($0)" }
+                return .sha256(Array(names.joined().utf8) + (body ?? []))
+            }
         }
     }
 
@@ -66,7 +74,10 @@ public struct OrderedQueue: Sendable {
         case gap
         /// The `search` for this transaction has ended. `Facts.known` has its result.
         case searched(TransactionID)
-        /// The facts may have changed.
+        /// The result of the latest `record`, which may be an earlier session's. If it is not committed, it never will be
+        /// while this peer continues to lead.
+        case recorded(isCommitted: Bool)
+        /// The facts have changed, because the group has committed a block that is not irreversible yet.
         case tick
     }
 
@@ -76,6 +87,8 @@ public struct OrderedQueue: Sendable {
         public var known: (TransactionID) -> CommittedTransaction?
         /// Whether it is proved that no block so far contains this transaction.
         public var isInNoBlock: (UnpackedTransaction) -> Bool = { _ in false }
+        /// Looks up a message's digest in the committed `RefusedMessages`.
+        public var refusal: (Checksum256) -> UInt64? = { _ in nil }
         /// What nodeos executes now goes into a block of the group.
         public var mayExecute = true
         /// See `CostlyAttempts`.
@@ -92,8 +105,8 @@ public struct OrderedQueue: Sendable {
         /// Read the blocks before the known ones, back to the transaction's block or its reference block.
         case search(UnpackedTransaction)
         case publish(QueueReply)
-        /// Publish the reply only when the broker has received this message's acknowledgement.
-        case publishAfterAcknowledgement(QueueReply, tag: UInt64)
+        /// Propose these additions to the group's log, and report `recorded`.
+        case record(RefusedMessages)
         case acknowledge(UInt64)
         /// nodeos did not keep the transaction that it was given last.
         case notExecuted(TransactionID)
@@ -128,6 +141,7 @@ public struct OrderedQueue: Sendable {
     struct Item {
         /// Kept without its body.
         let delivery: Delivery
+        let digest: Checksum256?
         /// The request for nodeos. Empty once nodeos has executed it.
         var body: [UInt8]
         let since: Instant
@@ -172,6 +186,7 @@ public struct OrderedQueue: Sendable {
     public internal(set) var counters: StatusDocument.Queue
     public private(set) var isOver = false
     var items: Deque<Item> = []
+    var unrecorded = UnrecordedRefusals()
     /// The messages that were doubtful when the session ended.
     private(set) var leftInDoubt: [TransactionID] = []
     private var replyBytes = 0
@@ -189,20 +204,25 @@ public struct OrderedQueue: Sendable {
         self.counters = counters
     }
 
-    public var waiting: Int { items.count }
+    public var waiting: Int { items.count + unrecorded.all.count }
 
     public mutating func step(_ event: Event, at now: Instant, facts: Facts) -> [Action] {
+        if case .recorded(let isCommitted) = event { recordEnded(isCommitted, now) }
         guard !isOver else { return [] }
         switch event {
         case .delivered(let delivery): accept(delivery, now)
         case .outcome(let outcome): executionEnded(outcome, now, facts)
-        case .committed(let block): committed(block, now, facts)
+        case .committed(let block):
+            unrecorded.allowEntry()
+            committed(block, now, facts)
+        case .recorded: break
         case .searched(let id): searchEnded(for: id, now, facts)
         case .gap: end(why: "blocks are missing here")
-        case .tick: break
+        case .tick: unrecorded.allowEntry()
         }
         sendNext(now, facts)
         settleRefusals(now)
+        if let entry = unrecorded.propose(limit: limit) { actions.append(.record(entry)) }
         if mode != .inBlock { acknowledgeEarly() }
         defer { (actions, retriedAfterTag) = ([], nil) }
         return actions
@@ -212,7 +232,7 @@ public struct OrderedQueue: Sendable {
     public mutating func close() {
         guard !isOver else { return }
         isOver = true
-        counters.requeued += UInt64(items.count { !$0.isAcknowledged })
+        counters.requeued += UInt64((unrecorded.endSession() + Array(items)).count { !$0.isAcknowledged })
         leftInDoubt = items.filter(\.isDoubtful).map(\.id)
         items = []
     }
@@ -231,7 +251,8 @@ public struct OrderedQueue: Sendable {
             for twin in twins { items[twin].mayBeElsewhere = true }
             items.append(
                 Item(
-                    delivery: delivery, body: message.body, since: now, transaction: message.transaction,
+                    delivery: delivery, digest: parsed.digest, body: message.body, since: now,
+                    transaction: message.transaction,
                     mayBeElsewhere: delivery.isRedelivered || !twins.isEmpty,
                     mayAcknowledge: mode == .received, id: id))
         } catch {
@@ -263,6 +284,7 @@ public struct OrderedQueue: Sendable {
 
     private mutating func sendNext(_ now: Instant, _ facts: Facts) {
         guard !isOver, !items.contains(where: { $0.phase == .sending }) else { return }
+        guard !unrecorded.awaitsEarlierSession else { return }
         var start = 0
         for _ in 0..<Self.mostInOneStep {
             guard let index = items[start...].firstIndex(where: { $0.phase == .queued }) else { return }
@@ -271,6 +293,7 @@ public struct OrderedQueue: Sendable {
                 commit(index, place, now)
                 continue
             }
+            if repeatRefusal(index, now, facts) { continue }
             if facts.isTooCostly(items[index].id) {
                 actions.append(.setAside(items[index].id))
                 doubt(index, nil, now)
@@ -393,22 +416,17 @@ public struct OrderedQueue: Sendable {
                     .publish(QueueReply(queue: queue, correlationID: nil, body: QueueReply.block(place.block))))
             }
         }
-        finish(index, .committed, QueueReply.committed(place, reply), now)
+        finish(items.remove(at: index), .committed, QueueReply.committed(place, reply), now)
     }
 
     /// The reply is sent first: if this peer fails in between, it is sent twice instead of never.
-    /// - Parameter needsDeletion: the reply is true only if the message is never delivered again, so it is sent last.
-    mutating func finish(_ index: Int, _ ending: Ending, _ body: [UInt8], needsDeletion: Bool = false, _ now: Instant) {
-        let item = items[index]
-        let reply = item.delivery.replyTo.map {
-            QueueReply(queue: $0, correlationID: item.delivery.correlationID, body: body)
+    mutating func finish(_ item: Item, _ ending: Ending, _ body: [UInt8], _ now: Instant) {
+        if let queue = item.delivery.replyTo {
+            actions.append(.publish(QueueReply(queue: queue, correlationID: item.delivery.correlationID, body: body)))
         }
-        if let reply, !needsDeletion { actions.append(.publish(reply)) }
-        if item.isAcknowledged { earlyAcknowledgements -= 1 } else { acknowledge(index) }
-        if let reply, needsDeletion { actions.append(.publishAfterAcknowledgement(reply, tag: item.delivery.tag)) }
+        if item.isAcknowledged { earlyAcknowledgements -= 1 } else { actions.append(.acknowledge(item.delivery.tag)) }
         if case .executed(let reply?, _) = item.phase { replyBytes -= reply.body.count }
         if item.isDoubtful { doubtfulCount -= 1 }
-        items.remove(at: index)
         actions.append(.done(item.id, ending, after: now - item.since))
     }
 }

@@ -29,12 +29,14 @@ package struct QueueFeed {
 
     package mutating func open() {
         for id in queue.leftInDoubt { costly.note(id) }
-        queue = OrderedQueue(mode: queue.mode, limit: queue.limit, counters: queue.counters)
+        var next = OrderedQueue(mode: queue.mode, limit: queue.limit, counters: queue.counters)
+        next.unrecorded = queue.unrecorded
+        queue = next
     }
 
     package mutating func close() { queue.close() }
 
-    /// Blocks must be passed also while there is no session.
+    /// Blocks and `recorded` must be passed also while there is no session.
     package mutating func step(_ event: OrderedQueue.Event, at now: Instant, facts: OrderedQueue.Facts) -> [OrderedQueue
         .Action]
     {
@@ -47,7 +49,7 @@ package struct QueueFeed {
             case .done(let id, let ending, _):
                 costly.forget(id)
                 if ending != .committed { overtaking.finished(id) }
-            case .search, .publish, .publishAfterAcknowledgement, .acknowledge, .reject, .end: break
+            case .search, .publish, .record, .acknowledge, .reject, .end: break
             }
         }
         return actions

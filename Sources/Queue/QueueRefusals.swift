@@ -10,8 +10,16 @@ import Transactions
 /// 1. The earlier messages are in the blocks into which nodeos executed them. Otherwise nodeos undid one, and may have
 ///    refused this one only for that reason.
 /// 2. No nodeos holds the transaction from an earlier delivery, or it has expired and is in no block of its life.
-/// 3. The broker has deleted the message, so that no later leader executes it. That goes for nodeos's "expired", too,
-///    which rests on its own clock.
+/// 3. No later leader executes it. That goes for nodeos's "expired", too, which rests on its own clock.
+///
+/// An acknowledgement cannot ensure the third, because AMQP never confirms one. Say peer 1 refuses message 7, which needs an
+/// account that message 8 creates, and acknowledges both. A quorum queue drops the acknowledgements with the connection, and
+/// gives message 7 to peer 2, where it is valid. So the reply waits until the group's log has the refusal, and every leader
+/// looks there before it executes a message.
+///
+/// The log need only keep twice `limit` refusals. A broker applies a session's acknowledgements in order, and delivers returned
+/// messages before new ones. So while it has message 7, it deletes none that was acknowledged later, and delivers at most `limit`
+/// of them. At most `limit` more were acknowledged earlier by the mode `received`.
 extension OrderedQueue {
     /// How long a doubtful message waits for its expiration. RabbitMQ closes a channel that keeps a message for 30
     /// minutes (`consumer_timeout`).
@@ -62,10 +70,26 @@ extension OrderedQueue {
     }
 
     private mutating func settle(_ index: Int, _ reply: NodeosReply, _ now: Instant) {
-        guard items[index].mayBeElsewhere else {
-            return fail(index, reply, needsDeletion: true, now)
+        guard !items[index].mayBeElsewhere else { return doubt(index, reply, now) }
+        guard let digest = items[index].digest else { return fail(index, reply, now) }
+        unrecorded.add(items.remove(at: index), digest, reply)
+    }
+
+    mutating func recordEnded(_ isCommitted: Bool, _ now: Instant) {
+        for refusal in unrecorded.entryEnded(isCommitted: isCommitted) { fail(refusal.item, refusal.reply, now) }
+    }
+
+    /// - Returns: whether the message was refused before. It has left `items` then.
+    mutating func repeatRefusal(_ index: Int, _ now: Instant, _ facts: Facts) -> Bool {
+        guard let digest = items[index].digest else { return false }
+        if let code = facts.refusal(digest) {
+            fail(index, .refusedBefore(code: code), now)
+        } else if let reply = unrecorded.reply(to: digest) {
+            unrecorded.add(items.remove(at: index), digest, reply)
+        } else {
+            return false
         }
-        doubt(index, reply, now)
+        return true
     }
 
     mutating func doubt(_ index: Int, _ reply: NodeosReply?, _ now: Instant) {
@@ -100,14 +124,17 @@ extension OrderedQueue {
         fail(index, .expired(item.id, expiration: expiration, because: reason), now)
     }
 
-    mutating func fail(_ index: Int, _ reply: NodeosReply, needsDeletion: Bool = false, _ now: Instant) {
+    mutating func fail(_ index: Int, _ reply: NodeosReply, _ now: Instant) { fail(items.remove(at: index), reply, now) }
+
+    private mutating func fail(_ item: Item, _ reply: NodeosReply, _ now: Instant) {
         counters.failed += 1
-        finish(index, .failed, QueueReply.failed(items[index].id, reply), needsDeletion: needsDeletion, now)
+        finish(item, .failed, QueueReply.failed(item.id, reply), now)
     }
 
     mutating func giveUp(_ index: Int, _ refusal: NodeosReply?, _ now: Instant) {
         counters.failed += 1
-        finish(index, .unknown, QueueReply.unknown(items[index].id, refusal: refusal), now)
+        let item = items.remove(at: index)
+        finish(item, .unknown, QueueReply.unknown(item.id, refusal: refusal), now)
     }
 }
 

@@ -58,3 +58,15 @@ public struct QueueReply: Hashable, Sendable {
         return parts.map { String(digits[$0]) }.joined(separator: "-")
     }
 }
+
+extension NodeosReply {
+    /// A refusal in nodeos's form. The group's log has only the code of the first one.
+    static func refusedBefore(code: UInt64) -> NodeosReply {
+        let text = """
+            {"code":500,"message":"Internal Service Error","error":{"code":\(code),"name":"transaction_refused",\
+            "what":"Refused Transaction","details":[{"message":"nodeos has refused this message before, with this code; \
+            sign a new transaction","file":"prodha","line_number":0,"method":"transaction"}]}}
+            """
+        return NodeosReply(status: 500, body: Array(text.utf8))
+    }
+}

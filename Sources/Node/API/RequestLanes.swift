@@ -34,7 +34,7 @@ struct RequestLanes: Sendable {
     private static let pathsOfStore = Set([
         Endpoints.block.path, Endpoints.checkBlock.path, Endpoints.log.path, Endpoints.loss.path,
         Endpoints.lostBlocks.path, Endpoints.regionHead.path, Endpoints.regionOutline.path,
-        Endpoints.snapshots.path,
+        Endpoints.regionRefusals.path, Endpoints.snapshots.path,
     ])
 
     private let region: String

@@ -24,6 +24,7 @@ struct TransactionAPI: APISection {
     var routes: [ServedEndpoint] {
         [
             serve(Endpoints.transaction, by: transaction),
+            serve(Endpoints.regionRefusals, by: { _ in refusals() }),
             serve(Endpoints.startQueue, by: { _ in try holdQueue(false) }),
             serve(Endpoints.stopQueue, by: { _ in try holdQueue(true) }),
         ]
@@ -67,6 +68,11 @@ struct TransactionAPI: APISection {
         let own = transactions.tracker.lookUp(id)
         guard let relay, own.state != .committed, own.state != .expired else { return answer(.document(own)) }
         return relay.lookUp(request).map { $0.map { .other($0) } ?? .document(own) }
+    }
+
+    private func refusals() -> Answer<OtherContent> {
+        let bytes = group.replica.state.refusedMessages.encoded()
+        return answer(.other(Response(status: .ok, headers: ["content-type": "application/octet-stream"], body: bytes)))
     }
 
     /// Stops or starts consuming the queue. As in EOSIO-Taurus's `amqp_trx_api_plugin`, this affects only this peer.

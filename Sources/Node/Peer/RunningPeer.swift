@@ -64,7 +64,7 @@ final class RunningPeer {
             node, attachment: attachment, transfers: transfers, leaders: leaders)
         flags = FlagFollower(node, regions: regions, bootstrap: bootstrap, handOvers: handOvers)
         membership = Membership(node, live: live, attachment: attachment, transfers: transfers, bootstrap: bootstrap)
-        transactions = TransactionService(node, attachment: attachment, queue: configuration.amqp)
+        transactions = TransactionService(node, attachment: attachment, queue: configuration.amqp, beacon: beacon)
         slots = SlotCounter(node, attachment: attachment, leaders: leaders)
         problems = ProblemWatch(node, attachment: attachment)
         readiness = Readiness(node, live: live, attachment: attachment, reports: reports, head: head, origin: origin)

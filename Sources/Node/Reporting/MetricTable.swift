@@ -170,7 +170,7 @@ extension Scrape {
             Metric("prodha_queue_waiting", "Messages that were delivered and are not done.", \.waiting))
         all += group(
             \.peer.transactions,
-            Metric("prodha_queue_replies_lost_total", "Replies that the broker did not confirm.") { $0.lostReplies },
+            Metric("prodha_queue_replies_lost_total", "Replies without a queue or confirmation.") { $0.lostReplies },
             Metric("prodha_queue_seconds", "Time from a message's delivery to the commit of its block.") {
                 $0.queueCommitTime
             })

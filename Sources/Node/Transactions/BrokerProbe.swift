@@ -4,8 +4,8 @@ import AMQP
 import NIOCore
 import Raft
 
-/// Finds out in a standby region whether this peer could consume the queue: it logs in, and looks for the queue. Otherwise a
-/// firewall or a wrong password would show only after the switch. Runs on the node's event loop.
+/// Finds out in a standby region whether this peer could consume the queue: it logs in, and tries its rights. Otherwise a
+/// firewall, a wrong password or a missing permission would show only after the switch. Runs on the node's event loop.
 final class BrokerProbe {
     /// The broker logs each connection.
     private static let (usualPause, pauseAfterFailure) = (Duration.seconds(60), Duration.seconds(2))
@@ -21,7 +21,7 @@ final class BrokerProbe {
 
     init(_ settings: AMQPSettings, group: any Group) {
         (self.settings, self.group) = (settings, group)
-        self.settings.isProbe = true
+        self.settings.purpose = .checkRights
     }
 
     func follow(isWanted: Bool) {
@@ -50,7 +50,7 @@ final class BrokerProbe {
                 if failuresInARow >= 2 * settings.addresses.count { problem = reason.description }
             }
             timer.wake(by: Clock.now() + (reason == .asked ? Self.usualPause : Self.pauseAfterFailure))
-        case .delivered, .repliesLost: break
+        case .counted, .delivered, .repliesLost: break
         }
     }
 }

@@ -6,6 +6,7 @@ import Antelope
 import Configuration
 import Gate
 import NIOCore
+import ProducerHA
 import Queue
 import Raft
 import Transactions
@@ -20,12 +21,18 @@ final class QueueService {
         var isOpen = false
         /// This side has closed the session, and the broker has not confirmed that.
         var isClosing = false
+        /// Nil until the session is open.
+        var check: ConsumerCheck?
+        /// Set if the session is closed in order to move to the node that far down the list.
+        var distanceOfMove: Int?
     }
 
     /// Why the queue cannot be consumed, and since when.
     private struct Failure {
         var reason: AMQPCloseReason
         let since: Instant
+        /// Since when the same node has been tried.
+        var atNodeSince: Instant
         /// The error about a lasting failure has been logged.
         var isReported = false
     }
@@ -38,6 +45,10 @@ final class QueueService {
     private var brokerSettings: AMQPSettings
     private var session: Session?
     private let probe: BrokerProbe
+    /// Nil without other regions.
+    private let inherited: InheritedRefusals?
+    /// The node at which this peer has lost its latest session in this term, without an orderly end.
+    private var lostConsumer: (node: HostPort, term: Term)?
     var feed: QueueFeed
     var queue: OrderedQueue { feed.queue }
     /// Set while the queue should be consumed but is not.
@@ -64,7 +75,10 @@ final class QueueService {
     private(set) var given = RecentIDs<TransactionID>(limit: 32_768)
     private let events = EventQueue<OrderedQueue.Event>()
 
-    init(_ settings: QueueSettings, transactions: TransactionService, attachment: NodeosAttachment?) {
+    init(
+        _ settings: QueueSettings, transactions: TransactionService, attachment: NodeosAttachment?,
+        beacon: RegionBeacon?
+    ) {
         group = transactions.group
         self.attachment = attachment
         self.transactions = transactions
@@ -73,6 +87,7 @@ final class QueueService {
         brokerSettings = AMQPSettings(
             settings, connectionName: "prodha \(group.settings.region)/\(group.id)")
         probe = BrokerProbe(brokerSettings, group: group)
+        inherited = beacon.map(InheritedRefusals.init)
         feed = QueueFeed(
             mode: settings.ackMode, limit: settings.queueSize, hasSignatureGate: attachment?.signing != nil)
     }
@@ -84,8 +99,9 @@ final class QueueService {
         guard !isStopped else { return }
         let now = Clock.now()
         probe.follow(isWanted: group.replica.state.region.activity == .standby && !group.replica.regions.others.isEmpty)
+        inherited?.follow { [weak self] in self?.follow() }
         let mayConsume = !isHeld && group.visibleObstacle(with: attachment, at: now) == nil && !transactions.isLoading
-        if mayConsume, feed.allowsSession { return open(now) }
+        if mayConsume, inherited?.isAsking != true, feed.allowsSession { return open(now) }
         // Not consuming is intended now, so it is no failure.
         failure = nil
         close()
@@ -114,7 +130,13 @@ final class QueueService {
         feed.close()
         guard session?.isClosing == false else { return }
         session?.isClosing = true
+        session?.check?.stop()
         session?.consumer.close()
+    }
+
+    private func move(by distance: Int) {
+        session?.distanceOfMove = distance
+        close()
     }
 
     /// Returns unfinished messages, so that the next leader gets them at once. Completes when the broker has confirmed
@@ -136,9 +158,13 @@ final class QueueService {
         case .opened:
             session?.isOpen = true
             guard session?.isClosing == false else { return }
-            failure = nil
+            (failure, lostConsumer) = (nil, nil)
+            let check = ConsumerCheck(brokerSettings, group: group) { [weak self] in self?.move(by: $0) }
+            session?.check = check
             group.logger.notice("consumes the queue \(settings.queue) of \(brokerSettings.address)")
+        case .counted: break
         case .delivered(let delivery):
+            session?.check?.delivered()
             // The broker's prefetch limit bounds how many wait here.
             let consumer = session?.consumer
             group.workers.parser.inOrder { OrderedQueue.ParsedDelivery(delivery) }.assumeIsolated().whenSuccess {
@@ -167,6 +193,9 @@ final class QueueService {
     private func ended(_ reason: AMQPCloseReason) {
         let wasOpen = session?.isOpen ?? false
         let pause = pause(after: session)
+        let (node, distanceOfMove) = (brokerSettings.address.endpoint, session?.distanceOfMove)
+        if session?.consumer.mayBeCounted == true { lostConsumer = (node, group.replica.raft.term) }
+        session?.check?.stop()
         feed.close()
         session = nil
         stopped.take()?.succeed()
@@ -179,19 +208,45 @@ final class QueueService {
             return follow()
         }
         brokerSettings.isExclusive = true
-        if reason == .asked {
-            if wasOpen { group.logger.notice("stopped consuming the queue \(settings.queue)") }
-        } else {
-            // A busy queue is the same at every node of the broker.
-            if case .queueBusy = reason {} else { brokerSettings.failedSessions += 1 }
+        switch (reason, distanceOfMove) {
+        case (_, let distance?):
+            changeNode(by: distance, now)
+            let text = """
+                the broker's cluster no longer counts the consumer at \(node), so this peer moves to \
+                \(brokerSettings.address.endpoint); check the links between the broker's nodes
+                """
+            recordFailure(.lost(text), now)
+        case (.asked, _): if wasOpen { group.logger.notice("stopped consuming the queue \(settings.queue)") }
+        case (.queueBusy, _):
+            // The previous leader's session soon ends. But a node that is cut off can count it for as long as that lasts.
+            if let since = failure?.atNodeSince, now - since >= ConsumerWatch.interval { changeNode(by: 1, now) }
+            recordFailure(busyWithOwnConsumer ?? reason, now)
+        default:
+            changeNode(by: 1, now)
             recordFailure(reason, now)
         }
         follow()
     }
 
+    private func changeNode(by distance: Int, _ now: Instant) {
+        brokerSettings.failedSessions += distance
+        failure?.atNodeSince = now
+    }
+
+    /// The broker does not say whose consumer it counts.
+    private var busyWithOwnConsumer: AMQPCloseReason? {
+        guard let lostConsumer, lostConsumer.term == group.replica.raft.term else { return nil }
+        return .queueBusy(
+            """
+            the broker still counts a consumer of queue \(settings.queue), probably this peer's own lost one at \
+            \(lostConsumer.node); it drops that of a silent node after net_ticktime, usually 60 s. If this lasts, start or \
+            remove that node
+            """)
+    }
+
     /// Logs a problem when it begins, and again if it lasts.
     private func recordFailure(_ reason: AMQPCloseReason, _ now: Instant) {
-        var failure = failure ?? Failure(reason: reason, since: now)
+        var failure = failure ?? Failure(reason: reason, since: now, atNodeSince: now)
         let isNew = self.failure == nil
         let time = now - failure.since
         let isLasting = time >= settings.retryTimeout && !failure.isReported
@@ -219,7 +274,7 @@ final class QueueService {
     /// Blocks must be passed in the order of the chain.
     func handle(_ event: OrderedQueue.Event) {
         group.eventLoop.preconditionInEventLoop()
-        events.process(event) { [session] event in
+        events.process(event) { event in
             let actions = feed.step(event, at: Clock.now(), facts: facts)
             if let session { for action in actions { carryOut(action, session) } }
         }
@@ -235,6 +290,7 @@ final class QueueService {
         let service = transactions
         var facts = OrderedQueue.Facts { service.tracker.index[$0] }
         facts.isInNoBlock = { service.tracker.isInNoBlock($0) }
+        facts.refusal = { [group, inherited] in group.replica.state.refusedMessages[$0] ?? inherited?[$0] }
         facts.lastOwnSlot = group.replica.state.head?.block.slot
         facts.mayExecute = isOwnTurn
         return facts
@@ -274,7 +330,7 @@ final class QueueService {
                 self?.handle(.searched(transaction.id))
             }
         case .publish(let reply): publish(reply, session)
-        case .publishAfterAcknowledgement(let reply, let tag): publish(reply, session, afterAcknowledgementOf: tag)
+        case .record(let refusals): record(refusals)
         case .notExecuted: break
         case .setAside(let id):
             guard setAsides.isDue(Clock.now()) else { return }
@@ -296,13 +352,24 @@ final class QueueService {
         }
     }
 
-    private func publish(_ reply: QueueReply, _ session: Session, afterAcknowledgementOf tag: UInt64? = nil) {
+    /// Unlike `Group.change`, this has no timer: the entry could still be committed after it. The end of leadership bounds it.
+    private func record(_ refusals: RefusedMessages) {
+        let service = NIOLoopBound(self, eventLoop: group.eventLoop)
+        group.perform {
+            $0.change(.refusals(refusals), at: $1) { answer in
+                let isCommitted = if case .applied = answer { true } else { false }
+                service.value.handle(.recorded(isCommitted: isCommitted))
+            }
+        }
+    }
+
+    private func publish(_ reply: QueueReply, _ session: Session) {
         let isPacked = settings.replyFormat == .packed
         let type = isPacked ? "application/octet-stream" : "application/json"
         do throws(PlainError) {
             try session.consumer.publish(
                 to: reply.queue, correlationID: reply.correlationID, contentType: type, body: reply.body,
-                convertedBy: { isPacked ? QueueReply.packed($0) : $0 }, afterAcknowledgementOf: tag)
+                convertedBy: { isPacked ? QueueReply.packed($0) : $0 })
         } catch {
             group.logger.warning("cannot send a reply to \(reply.queue): \(error)")
         }
@@ -324,9 +391,11 @@ final class QueueService {
         document.broker = "\(brokerSettings.address)"
         document.brokerProblem = probe.problem
         document.ackMode = settings.ackMode.rawValue
+        document.queueSize = settings.queueSize
         document.state = state
         document.waiting = queue.waiting
         if isHeld { document.reason = "it is stopped at this peer: amqp_trx/start starts it" }
+        if state == .consuming { document.reason = session?.check?.doubt }
         if state == .failing { document.reason = failure?.reason.description }
         return document
     }

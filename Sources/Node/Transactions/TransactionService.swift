@@ -57,14 +57,15 @@ final class TransactionService {
     /// The first one is under way. The queue's size bounds them.
     var searches: [(transaction: UnpackedTransaction, done: () -> Void)] = []
 
-    init(_ group: any Group, attachment: NodeosAttachment?, queue settings: QueueSettings?) {
+    init(_ group: any Group, attachment: NodeosAttachment?, queue settings: QueueSettings?, beacon: RegionBeacon? = nil)
+    {
         self.group = group
         self.attachment = attachment
         answers = group.workers.queue.lane(
             Lane.Limits(share: TimeShare(oneIn: 3, burst: .milliseconds(100))))
         http = HTTPClient(
             eventLoop: group.workers.replyLoop, maxIdleConnectionsPerHost: TransactionTracker.Bounds().attempts)
-        queue = settings.map { QueueService($0, transactions: self, attachment: attachment) }
+        queue = settings.map { QueueService($0, transactions: self, attachment: attachment, beacon: beacon) }
     }
 
     func start() {

@@ -45,7 +45,7 @@ public struct ChainReport: Sendable {
                 "nodeosLags", "nodeosHangs", "nodeosRestarts", "peerKilled", "peerRestarts", "peerCutOff", "transfer",
                 "rollingRestart", "slowCommit", "turnByHand", "alarms", "others voted in", "transactions expired",
                 "finalizer actions", "failed signatures", "reloads of keys", "messages committed",
-                "messages returned to the queue",
+                "messages returned to the queue", "messages refused", "acknowledgements lost",
             ], 0.02
         ),
         (["former producers", "survivors", "regions that stood by", "runs with handicaps"], 0.005),

@@ -2,6 +2,7 @@
 
 import Antelope
 import Guard
+import ProducerHA
 import Queue
 import Raft
 import Simulation
@@ -18,6 +19,8 @@ final class Broker {
     /// The messages that are not acknowledged. The first `delivered` of them are with the consumer.
     var messages: [(transaction: Transaction, wasDelivered: Bool)] = []
     var delivered = 0
+    /// This session's acknowledgements. The last ones can be lost with it.
+    var acknowledged: [Transaction] = []
     weak var consumer: Peer?
 }
 
@@ -51,7 +54,11 @@ extension Peer {
         run.checkers.count("messages returned to the queue", broker.delivered)
         consumer?.feed.close()
         consumer?.session += 1
-        (broker.consumer, broker.delivered) = (nil, 0)
+        let lost = broker.acknowledged.suffix(run.chain.random.pick([0, 2, 16]))
+        run.checkers.count("acknowledgements lost", lost.count)
+        broker.messages += lost.map { ($0, true) }
+        broker.messages.sort { $0.transaction.number < $1.transaction.number }
+        (broker.consumer, broker.delivered, broker.acknowledged) = (nil, 0, [])
     }
 
     func signatureWasRefused() {
@@ -69,6 +76,7 @@ extension Peer {
             var delivery = OrderedQueue.Delivery(tag: UInt64(transaction.number), isRedelivered: wasDelivered)
             // A `packed_transaction_v0` without signatures, compression or context-free data.
             delivery.body = [0, 0, 0, 0] + .counted(transaction.packed)
+            delivery.replyTo = "replies"
             after(milliseconds(1)) { [session = consumer?.session] peer in
                 if peer.consumer?.session == session { peer.feedQueue(.delivered(.init(delivery))) }
             }
@@ -80,6 +88,7 @@ extension Peer {
         var facts = OrderedQueue.Facts { self.transactions.tracker.index[$0] }
         facts.isInNoBlock = { self.transactions.tracker.isInNoBlock($0) }
         facts.lastOwnSlot = machine.replica.state.head?.block.slot
+        facts.refusal = { self.machine.replica.state.refusedMessages[$0] }
         let now = now
         for action in consumer?.feed.step(event, at: now, facts: facts) ?? [] {
             switch action {
@@ -92,25 +101,38 @@ extension Peer {
                     after(0) { if $0.consumer?.session == session { $0.feedQueue(.outcome(outcome)) } }
                 }
             case .acknowledge(let tag), .reject(let tag, _):
+                broker.acknowledged += broker.published.filter { $0.number == tag }
                 broker.messages.removeAll { $0.transaction.number == tag }
                 broker.delivered -= 1
                 fetchMessages()
             case .search(let transaction):
                 after(0) { if $0.consumer?.session == session { $0.feedQueue(.searched(transaction.id)) } }
             case .end: endSession()
-            case .publish, .publishAfterAcknowledgement, .notExecuted, .setAside, .done: break
+            case .record(let refusals):
+                after(0) { peer in
+                    peer.run.group.propose(.refusals(refusals), on: peer.host) { [weak peer] answer in
+                        let isCommitted = if case .applied = answer { true } else { false }
+                        peer?.after(0) { $0.feedQueue(.recorded(isCommitted: isCommitted)) }
+                    }
+                }
+            case .done(let id, .failed, _):
+                guard let transaction = broker.published.last(where: { $0.id == id }) else { continue }
+                run.checkers.count("messages refused")
+                run.audience.hear(.inNoBlock, about: transaction)
+            case .publish, .notExecuted, .setAside, .done: break
             }
         }
     }
 }
 
 extension GuardedRun {
-    /// The transactions are valid, and outlive the run.
+    /// The transactions outlive the run. Some are marginal: nodeos may refuse one attempt, and accept the next.
     func publishMessages(until end: Time) {
         guard let broker, timeline.time < end else { return }
         timeline.after(chain.random.milliseconds(0...400)) { [self] in publishMessages(until: end) }
         let transaction = chain.makeTransaction(
-            expiration: UInt32(plan.duration.unixMilliseconds / 1000 + 60), isMarginal: false, reference: chain.first)
+            expiration: UInt32(plan.duration.unixMilliseconds / 1000 + 60), isMarginal: chain.random.chance(1, in: 4),
+            reference: chain.first)
         transaction.isQueued = true
         broker.published.append(transaction)
         broker.messages.append((transaction, false))
@@ -120,14 +142,17 @@ extension GuardedRun {
     /// Call this at the end of the run.
     func checkQueue() {
         guard let broker else { return }
-        let committed = chain.committedBlocks.flatMap(\.transactions).filter(\.isQueued)
+        let committed = chain.committedBlocks.flatMap(\.transactions).filter { $0.isQueued && !$0.isMarginal }
+        let valid = broker.published.filter { !$0.isMarginal }
+        // A marginal one may be kept until it expires.
+        let waiting = broker.messages.count { !$0.transaction.isMarginal }
         checkers.count("messages committed", committed.count)
-        for (found, due) in zip(committed, broker.published) {
+        for (found, due) in zip(committed, valid) {
             checkers.check(found === due, "the queue's order", "message \(found.number) has overtaken \(due.number)")
         }
         checkers.check(
-            committed.count == broker.published.count && broker.messages.isEmpty, "the queue is emptied",
-            "of \(broker.published.count) messages, \(committed.count) are committed, and \(broker.messages.count) wait"
+            committed.count == valid.count && waiting == 0, "the queue is emptied",
+            "of \(valid.count) messages, \(committed.count) are committed, and \(waiting) wait"
         )
     }
 }

@@ -45,30 +45,29 @@ extension BrokerTests {
             try await session.close()
         }
 
-        /// A refusal is true only if its message is never delivered again.
-        @Test(arguments: [true, false]) func aDeferredReplyWaitsUntilTheBrokerHasTheAcknowledgement(isCut: Bool)
-            async throws
-        {
+        /// The long reply returns in several frames. A direct reply has no queue, and is not judged.
+        @Test func aReplyToAMissingQueueIsReportedOnceAndTheOthersArrive() async throws {
             let broker = try await Broker.shared()
-            let (queue, replies) = (newQueue(), newQueue())
+            let (queue, missing, replies) = (newQueue(), newQueue(), newQueue())
             for name in [queue, replies] { try await broker.declare(name) }
-            try await broker.publish(numbers(0..<1), to: queue)
-            let relay = try Relay(to: broker.port)
-            let session = try TestSession(port: relay.port, queue: queue, heartbeat: 60)
+            try await broker.publish(numbers(0..<2), to: queue)
+            let session = try TestSession(port: broker.port, queue: queue, prefetch: 1)
             try await session.delivered(1)
-            if isCut { relay.holdAfter(method: [60, 80]) }
             try await session.onLoop { consumer in
+                for name in [missing, "amq.rabbitmq.reply-to.client", replies] {
+                    let body = [UInt8](repeating: 1, count: 300_000)
+                    try consumer.publish(to: name, correlationID: nil, contentType: "text/plain", body: body)
+                }
                 consumer.acknowledge(1)
-                try consumer.publish(
-                    to: replies, correlationID: nil, contentType: "text/plain", body: [1], afterAcknowledgementOf: 1)
             }
-            if !isCut { try await eventually("the reply arrives") { try await broker.depth(replies) == 1 } }
+            // The acknowledgement has waited for all three.
+            try await session.delivered(2)
+            let lost = session.events.flatMap { event -> [String] in
+                if case .repliesLost(let queues, _) = event { queues } else { [] }
+            }
+            #expect(lost == [missing])
+            #expect(try await broker.depth(replies) == 1)
             try await session.close()
-            let isReportedLost = session.events.contains {
-                if case .repliesLost([replies], _) = $0 { true } else { false }
-            }
-            #expect(isReportedLost == isCut)
-            #expect(try await broker.depth(replies) == (isCut ? 0 : 1))
         }
 
         @Test func noMoreAreDeliveredThanThePrefetchAllows() async throws {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import AMQP
+import Queue
 import Testing
 
 @testable import BrokerHarness
@@ -94,7 +95,7 @@ extension BrokerTests {
         @Test func aProbeFindsTheQueueAndTakesNoMessage() async throws {
             let (broker, queue) = (try await Broker.shared(), newQueue())
             var settings = AMQPSettings(host: "127.0.0.1", port: broker.port, queue: queue, prefetch: 10)
-            settings.isProbe = true
+            settings.purpose = .checkRights
             #expect(try await TestSession(settings).ended() != .asked)
             try await broker.declare(queue)
             try await broker.publish(numbers(0..<3), to: queue)
@@ -102,6 +103,34 @@ extension BrokerTests {
             try await probe.opened()
             #expect(try await broker.depth(queue) == 3 && probe.deliveries.isEmpty)
             try await probe.close()
+        }
+
+        @Test func aProbeNeedsTheRightsToConsumeAndToReply() async throws {
+            let broker = try await Broker.start()
+            try await broker.declare("trx", QueueArgument.documented(forVersion: broker.majorVersion()))
+            try await broker.publish(numbers(0..<3), to: "trx")
+            var settings = AMQPSettings(
+                host: "127.0.0.1", port: broker.port, queue: "trx", prefetch: 10, connectTimeout: .seconds(60))
+            settings.purpose = .checkRights
+            let (exchange, queue, nothing) = (#"^amq\.default$"#, "^trx$", "^$")
+            for (write, read, task) in [(exchange, nothing, "consume queue trx"), (nothing, queue, "publish replies")] {
+                try await broker.control("set_permissions", "guest", queue, write, read)
+                let reason = try await TestSession(settings).ended().description
+                #expect(reason.contains("does not allow user guest to \(task)"))
+            }
+            try await broker.control("set_permissions", "guest", nothing, exchange, queue)
+            let probe = TestSession(settings)
+            try await probe.opened()
+            try await probe.close()
+            settings.purpose = .count
+            let counter = TestSession(settings)
+            try await counter.opened()
+            #expect(counter.events.first == .counted(QueueCount(consumers: 0, messages: 3)))
+            try await counter.close()
+            let consumer = try TestSession(port: broker.port, queue: "trx")
+            try await consumer.delivered(3)
+            #expect(consumer.deliveries.allSatisfy { !$0.isRedelivered })
+            try await consumer.close()
         }
 
         /// A classic queue of this kind refuses an exclusive consumer, even if it has no other consumer.

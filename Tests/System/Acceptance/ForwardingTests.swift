@@ -46,7 +46,8 @@ extension Acceptance {
         private static let routes: [(need: Need, method: String, paths: [String])] = [
             (
                 .nothing, "GET",
-                ["/health/live", "/health/ready", "/health/leader"] + own("region region/head region/outline")
+                ["/health/live", "/health/ready", "/health/leader"]
+                    + own("region region/head region/outline region/refusals")
             ),
             (
                 .nothing, "POST",

@@ -40,7 +40,7 @@ import Testing
         #expect(
             Endpoints.all.filter { $0.permission == .nothing }.map(\.path).sorted() == [
                 "/health/leader", "/health/live", "/health/ready", "/v1/prodha/region", "/v1/prodha/region/head",
-                "/v1/prodha/region/outline",
+                "/v1/prodha/region/outline", "/v1/prodha/region/refusals",
             ])
     }
 }

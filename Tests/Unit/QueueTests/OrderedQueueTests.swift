@@ -75,9 +75,11 @@ import Vocabulary
         stage.step(.outcome(Sample.refused))
         #expect(stage.order == [] && stage.executed.last == samples[2].body)
         stage.step(.outcome(Sample.expired))
-        #expect(stage.order == ["ack 3", "reply r after 3"])
+        stage.endRecord()
+        #expect(stage.order == ["record 1", "reply r", "ack 3"])
         stage.step(.committed(try block(10, [samples[0]])))
-        #expect(stage.order.dropFirst(2) == ["reply r", "ack 1", "ack 2", "reply r after 2"])
+        stage.endRecord()
+        #expect(stage.order.dropFirst(3) == ["reply r", "ack 1", "record 1", "reply r", "ack 2"])
         #expect(
             stage.replies.last?.text == """
                 {"code":500,"error":{"code":3050003,"what":"x"},"transaction_id":"\(samples[1].id)"}
@@ -90,6 +92,7 @@ import Vocabulary
         stage.deliver(1, samples[0], replyTo: "r")
         let body = #"{"transaction_id":"\#(samples[0].id)","processed":{"except":{"code":1}}}"#
         stage.step(.outcome(.answered(NodeosReply(status: 202, body: Array(body.utf8)))))
+        stage.endRecord()
         #expect(stage.acknowledged == [1] && stage.replies.map(\.text) == [body])
     }
 

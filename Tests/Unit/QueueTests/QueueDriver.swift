@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import ProducerHA
 import Queue
 import Raft
 import Vocabulary
@@ -84,6 +85,9 @@ final class Stage {
     /// Acknowledgements and replies in their order: `ack 1`, `reply q`.
     private(set) var order: [String] = []
     private(set) var ended: String?
+    /// Entries that are on their way into the log.
+    private(set) var proposed: [RefusedMessages] = []
+    var refusals = RefusedMessages()
     var known: [TransactionID: CommittedTransaction] = [:]
     var (mayExecute, covers) = (true, false)
     var now = Instant(nanoseconds: 0)
@@ -95,6 +99,7 @@ final class Stage {
             for receipt in block.receipts { known[receipt.id] = .init(block: block.reference, receipt: receipt) }
         }
         var facts = OrderedQueue.Facts { self.known[$0] }
+        facts.refusal = { self.refusals[$0] }
         facts.mayExecute = mayExecute
         facts.isInNoBlock = { self.covers && self.known[$0.id] == nil }
         for action in queue.step(event, at: now, facts: facts) {
@@ -103,9 +108,9 @@ final class Stage {
             case .publish(let reply):
                 replies.append(reply)
                 order.append("reply \(reply.queue)")
-            case .publishAfterAcknowledgement(let reply, let tag):
-                replies.append(reply)
-                order.append("reply \(reply.queue) after \(tag)")
+            case .record(let entry):
+                proposed.append(entry)
+                order.append("record \(entry.count)")
             case .acknowledge(let tag):
                 acknowledged.append(tag)
                 order.append("ack \(tag)")
@@ -115,6 +120,12 @@ final class Stage {
             case .done, .notExecuted, .setAside: break
             }
         }
+    }
+
+    func endRecord(isCommitted: Bool = true) {
+        guard let entry = proposed.popLast() else { return }
+        if isCommitted { refusals.add(entry) }
+        step(.recorded(isCommitted: isCommitted))
     }
 
     func deliver(

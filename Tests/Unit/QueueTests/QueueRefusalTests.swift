@@ -2,6 +2,7 @@
 
 import Antelope
 import NodeosFaults
+import ProducerHA
 import Queue
 import Raft
 import Testing
@@ -135,8 +136,10 @@ private final class ReturningConsumers {
     private var (leader, slot, published) = (0, Sample.lateSlot - 50, UInt16(0))
     /// The messages that the broker has. Their numbers serve as tags.
     private var broker: [UInt16] = []
-    /// Acknowledgements on their way, with the replies that wait for them.
-    private var acknowledgements: [(tag: UInt64, reply: QueueReply?)] = []
+    /// Acknowledgements on their way.
+    private var acknowledgements: [UInt64] = []
+    private var refusals = RefusedMessages()
+    private var proposed: RefusedMessages?
     private var held: [Set<UInt16>] = [[], [], []]
     private var atNodeos: Sample?
     private(set) var committed: [TransactionID: CommittedTransaction] = [:]
@@ -153,12 +156,15 @@ private final class ReturningConsumers {
             published += 1
             broker.append(published)
             deliver(published, isRedelivered: false)
-        case 3...11: execute()
+        case 3...9: execute()
+        case 10...11:
+            guard let entry = proposed.take() else { return execute() }
+            refusals.add(entry)
+            handle(.recorded(isCommitted: true))
         case 12...15: try makeBlock()
         case 16...18 where !acknowledgements.isEmpty:
-            let (tag, reply) = acknowledgements.removeFirst()
+            let tag = acknowledgements.removeFirst()
             broker.removeAll { UInt64($0) == tag }
-            if let reply { note(reply) }
         case 19: newSession()
         default: break
         }
@@ -166,6 +172,7 @@ private final class ReturningConsumers {
     }
 
     private func newSession() {
+        if let entry = proposed.take(), chance(50) { refusals.add(entry) }
         leader = Int.random(in: 0..<3, using: &random)
         (queue, acknowledgements, atNodeos) = (OrderedQueue(mode: .inBlock, limit: 8), [], nil)
         for number in broker { deliver(number, isRedelivered: true) }
@@ -208,11 +215,12 @@ private final class ReturningConsumers {
     private func handle(_ event: OrderedQueue.Event) {
         var facts = OrderedQueue.Facts { self.committed[$0] }
         facts.isInNoBlock = { self.committed[$0.id] == nil }
+        facts.refusal = { self.refusals[$0] }
         for action in queue.step(event, at: Instant(nanoseconds: 0), facts: facts) {
             switch action {
             case .execute(_, let id): atNodeos = broker.map { Sample($0) }.first { $0.id == id }
-            case .acknowledge(let tag): acknowledgements.append((tag, nil))
-            case .publishAfterAcknowledgement(let reply, let tag): acknowledgements.append((tag, reply))
+            case .acknowledge(let tag): acknowledgements.append(tag)
+            case .record(let entry): proposed = entry
             case .publish(let reply): note(reply)
             case .search(let transaction): handle(.searched(transaction.id))
             case .reject, .end, .done, .notExecuted, .setAside: break
