@@ -6,7 +6,7 @@ import API
 
 extension Check {
     public static let ofGroup: [Check] =
-        [oneGroup, oneProcess] + surveyed + chain + redundancy + [regionLoss, replicationLag, snapshots]
+        [oneGroup, oneProcess] + surveyed + chain + redundancy + [regionLoss, replicationLag, snapshots, queueSize]
 
     /// Peers that lose their data begin a group of their own if they are a quorum and reach nobody who has it.
     private static let oneGroup = Check(

@@ -375,6 +375,11 @@ extension Check {
             alert: Alert("ProdhaQueueFailing", "critical")
         ) { facts in
             guard let queue = facts.status.transactions?.queue else { return .skipped("there is no queue") }
+            if queue.state == .consuming, let reason = queue.reason {
+                return .it("may get no messages from the queue \(queue.name): \(reason)").from([
+                    "queue \(queue.name)", reason,
+                ])
+            }
             return queue.state == .failing
                 ? .it("cannot consume the queue \(queue.name): \(queue.reason ?? "why is not known")").from([
                     "queue \(queue.name)", queue.reason ?? "",

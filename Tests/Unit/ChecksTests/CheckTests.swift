@@ -45,6 +45,15 @@ import Testing
         ("files", "reload", Group { $0.peers[0].evidence?.files?.changed = ["api.token_file"] }),
         ("files", "would not start", Group { $0.peers[0].evidence?.files?.problem = "no such file" }),
         (
+            "queue", "may get no messages",
+            Group { group in
+                var queue = StatusDocument.Queue()
+                (queue.state, queue.reason) = (.consuming, "no other node answers")
+                group.peers[0].transactions = .init()
+                group.peers[0].transactions?.queue = queue
+            }
+        ),
+        (
             "queue", "cannot consume",
             Group { group in
                 var queue = StatusDocument.Queue()
@@ -158,6 +167,16 @@ import Testing
             }
         ),
         ("nodeos_versions", "peer 1 has v5.0.3", Group { $0.chain.version = "v5.0.3" }),
+        (
+            "queue_size", "20 at peer 1; 1000 at peer 2",
+            Group { group in
+                for (index, size) in [20, 1000, nil].enumerated() {
+                    group.peers[index].transactions = .init()
+                    group.peers[index].transactions?.queue = .init()
+                    group.peers[index].transactions?.queue?.queueSize = size
+                }
+            }
+        ),
         ("nodeos_lists", "peers 2 and 3 have 5e8f", Group { $0.chain.blockLists = "77aa" }),
     ]
 

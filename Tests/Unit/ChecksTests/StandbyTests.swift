@@ -107,6 +107,14 @@ private struct TwoRegions {
         #expect(regions.doctor.contains("west, loss of region east: survives"), "\(regions.doctor)")
     }
 
+    @Test(arguments: [20, 1000]) func aQueueSizeThatDiffersBetweenRegionsIsAFinding(size: Int) {
+        let regions = TwoRegions {
+            $0.east.everywhere { $0.transactions?.queue?.queueSize = 1000 }
+            $0.west.everywhere { $0.transactions?.queue?.queueSize = size }
+        }
+        #expect(regions.status.contains("1000 in region east") == (size == 20), "\(regions.status)")
+    }
+
     @Test func aThirdPlaceWhoseVotesAreNotReportedProvesNothing() {
         let regions = TwoRegions {
             $0.west.everywhere { $0.evidence?.chain?.finalizerPolicy?.finalizers[6].voteLagBlocks = nil }
