@@ -223,11 +223,13 @@ extension StatusDocument {
     /// Twelve slots of the group's producer.
     public struct Turn: Codable, Hashable, Sendable {
         public var at: UTCInstant
-        /// Fewer than twelve if the peer started, or the region stopped, during the turn.
+        /// Fewer than twelve if the peer started during the turn, or could not judge all of it.
         public var slots: Int
         public var made: Int
         /// Null until nodeos has said which blocks the chain has.
         @Nullable public var kept: Int?
+        /// Only present if this peer's region was paused or standby in one of the slots.
+        public var outOfService: Bool?
 
         public init(at: UTCInstant, slots: Int, made: Int, kept: Int?) {
             self.at = at

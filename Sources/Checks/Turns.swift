@@ -16,6 +16,11 @@ extension [StatusDocument] {
     }
 }
 
+extension [StatusDocument.Turn] {
+    /// Turns from before an activation or the end of a pause say nothing about how the region produces now.
+    public var sinceServiceBegan: Self { Array(self[(lastIndex { $0.outOfService == true }.map { $0 + 1 } ?? 0)...]) }
+}
+
 extension StatusDocument.Turn {
     public var isWhole: Bool { slots == 12 }
 
@@ -30,7 +35,7 @@ extension Facts {
     private func withTurns(_ check: (_ last: StatusDocument.Turn, _ all: [StatusDocument.Turn]) -> String?)
         -> Check.Outcome
     {
-        let turns = all.lastTurns
+        let turns = all.lastTurns.sinceServiceBegan
         guard isInService, status.nodeos?.scheduled != false, let last = turns.last else {
             return .skipped("no turn was due")
         }

@@ -37,7 +37,11 @@ struct ChainSamples {
 
     /// Forgets the blocks that cannot be on one branch with this one.
     mutating func add(_ block: Block) {
-        if blocks.count >= Self.mostBlocks { blocks.removeLast() }
+        if blocks.count >= Self.mostBlocks {
+            // A search must keep the neighbours of its answer, or it would ask for the same two blocks in turn.
+            let isLateAnswer = block != head && blocks[blocks.count / 2].slot < block.slot
+            blocks.remove(at: isLateAnswer ? 0 : blocks.count - 1)
+        }
         blocks = blocks.filter { $0.mayPrecede(block) } + [block] + blocks.filter(block.mayPrecede)
         if let known = head, block != known, !block.mayPrecede(known) { head = nil }
     }

@@ -8,6 +8,11 @@ import Raft
 package enum MissedSlotCause: String, Hashable, Sendable, CaseIterable {
     case failover, transfer, production, dropped
     case noQuorum = "no_quorum"
+    case standby, paused
+
+    /// An operator has asked for the empty slots of a pause. They show in their turns, and raise no alert.
+    package var isCounted: Bool { self != .paused }
+    package static var counted: [Self] { allCases.filter(\.isCounted) }
 
     package var text: String {
         switch self {
@@ -16,6 +21,8 @@ package enum MissedSlotCause: String, Hashable, Sendable, CaseIterable {
         case .production: "the leader made no block"
         case .dropped: "the chain dropped the group's blocks"
         case .noQuorum: "no quorum of the peers answered"
+        case .standby: "this region was standby, and no other one made a block"
+        case .paused: "the region was paused"
         }
     }
 }

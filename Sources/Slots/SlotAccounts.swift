@@ -46,12 +46,19 @@ package struct SlotAccounts: Sendable {
 
     init(start: UInt32) { self.start = start }
 
-    mutating func set(_ slot: UInt32, to state: TurnRecord.Slot) {
+    /// False also for a slot whose turn is too old to be kept, because it may have been counted.
+    func lacksVerdict(on slot: UInt32) -> Bool {
+        guard slot > start, skipped[slot] == nil else { return false }
+        guard let turn = turns.last(where: { $0.start <= slot }) else { return turns.count < Self.keptTurns }
+        return slot >= turn.end || turn.slots[Int(slot - turn.start)] == .notJudged
+    }
+
+    mutating func set(_ slot: UInt32, to state: TurnRecord.Slot, isInService: Bool = true) {
         guard slot > start else { return }
         let known = turns.lastIndex { $0.start == TurnRecord.start(of: slot) }
         let index = known ?? turns.count { $0.start < slot }
         if known == nil { turns.insert(TurnRecord(containing: slot), at: index) }
-        if turns[index].set(slot, to: state), case .lost(let cause) = state {
+        if turns[index].set(slot, to: state, isInService: isInService), case .lost(let cause) = state {
             counts[cause, default: 0] += 1
             if turns[index].isLost { missedTurns += 1 }
         }
@@ -88,6 +95,17 @@ package struct SlotAccounts: Sendable {
             gaps[open].count += count
         } else {
             gaps = (gaps + [SlotGap(cause: cause, count: count, predatesStart: slot <= start)]).suffix(Self.keptGaps)
+        }
+    }
+
+    /// Lists one slot that was judged late, apart from the open gaps.
+    /// - Parameter previous: where the gap that it continues has ended so far.
+    mutating func list(endingAt place: SlotGap.Place, after previous: UInt32?, because cause: MissedSlotCause) {
+        if let previous, let known = gaps.lastIndex(where: { $0.cause == cause && $0.place?.slot == previous }) {
+            gaps[known].count += 1
+            gaps[known].place = place
+        } else if cause.isCounted {
+            gaps = (gaps + [SlotGap(cause: cause, count: 1, place: place)]).suffix(Self.keptGaps)
         }
     }
 

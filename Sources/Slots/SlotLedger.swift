@@ -10,6 +10,7 @@ import Raft
 /// A slot is missed on one of three proofs: the log has a later block; the log is up to date and the slot's time has
 /// passed; or nodeos's chain has passed the slot without a block. A peer that has none of them, because it has neither a
 /// quorum nor new blocks, may be the only one that is cut off. It shows such slots as unconfirmed, and counts them later.
+/// While the region is out of service, or the schedule is unknown, only the chain gives proof: see `DeferredSlots`.
 package struct SlotLedger: Sendable {
     /// How far this peer's log can be trusted to have all blocks of the producer.
     enum LogState {
@@ -32,10 +33,13 @@ package struct SlotLedger: Sendable {
         var isOtherRegionActive = false
         /// The log has entries that are not committed yet. One may be the block of a slot that seems empty.
         var hasOpenEntries = false
+        /// This region or another one has been activated at some time.
+        var hasProductionBegun = true
+        var hearsAllRegions = true
     }
 
     private enum Service {
-        /// A region that is paused or standby makes no blocks on purpose.
+        /// The region is paused or standby.
         case off
         case on
         /// After `survive` the region is standby until it is activated, and the outage goes on.
@@ -57,7 +61,12 @@ package struct SlotLedger: Sendable {
     /// The group's last block, if the chain has dropped it, and the slot in which that was found.
     private(set) var droppedHead: (id: BlockID, foundAt: UInt32)?
 
+    private(set) var deferred = DeferredSlots()
+
     private var service: Service
+    /// Why the service is off, if it is.
+    private var idleReason: DeferredSlots.Reason
+    private var lastMoment: Moment?
     private var duty: SlotDuty
     private var leadership: LeadershipChanges
     private var chain = ChainSamples()
@@ -88,11 +97,12 @@ package struct SlotLedger: Sendable {
         (present, lastNewsAt) = (start, start)
         (group, lastEntry) = (state.groupID, (state.index, state.term))
         service = state.region.isInService ? .on : .off
+        idleReason = state.region.activity.idleReason
         lastBlockSlot = state.head?.block.slot.slot ?? 0
         let head = state.headOfPresentService
         duty = SlotDuty(isSoleProducer: producers == .sole, lastBlock: head?.block.slot.slot)
         leadership = LeadershipChanges(after: head?.term)
-        if service == .on { next = (head?.block.slot.slot ?? max(start, lastBlockSlot)) &+ 1 }
+        if service == .on { begin(at: (head?.block.slot.slot ?? max(start, lastBlockSlot)) &+ 1) }
     }
 
     /// Lists the gaps that another ledger has found in the entries before this one's first.
@@ -126,6 +136,9 @@ package struct SlotLedger: Sendable {
         let continuesGroup = group.map { state.groupID?.supersedes($0) == true } ?? false
         (group, lastEntry) = (state.groupID, (state.index, state.term))
         lastBlockSlot = state.head?.block.slot.slot ?? 0
+        idleReason = state.region.activity.idleReason
+        // The entries that the snapshot replaces may have had blocks in those slots.
+        deferred.discard(.noSchedule)
         if continuesGroup, service != .off, state.region.activity != .active {
             service = .surviving
         } else {
@@ -135,6 +148,7 @@ package struct SlotLedger: Sendable {
 
     private mutating func committed(_ block: BlockRef, as state: TurnRecord.Slot, _ now: UInt32?) {
         let slot = block.slot.slot
+        if service != .off { begin(at: slot) }
         if duty.accepts(blockIn: slot) { miss(until: slot, horizon: slot, now: now) }
         if let rest = endAwaitingLog, rest.contains(slot) {
             for own in rest.lowerBound..<slot { accounts.miss(own, because: cause(of: own, slot), now: now) }
@@ -150,6 +164,7 @@ package struct SlotLedger: Sendable {
 
     private mutating func changed(_ change: RegionChange) {
         accounts.forgetSkipped()
+        idleReason = change.activity.idleReason
         if service == .surviving, change.activity == .activating { return }
         guard change.activity == .active, !change.isPaused else { return restart(.off) }
         guard service != .off, let first = next else { return restart(.on) }
@@ -166,8 +181,19 @@ package struct SlotLedger: Sendable {
     private mutating func restart(_ new: Service) {
         accounts.closeGaps(at: place(next ?? present, height: nil))
         leadership = LeadershipChanges(after: lastEntry.term)
+        if new == .off, service != .off || deferred.lastingReason != nil {
+            deferred.change(to: idleReason, at: max(next ?? present, accounts.start &+ 1))
+        }
         (next, endAwaitingLog) = (nil, nil)
         (service, lastNewsAt, chainEnd, unconfirmedEnd) = (new, present, nil, nil)
+    }
+
+    /// The log judges the slots from this one on, unless it has begun already.
+    private mutating func begin(at slot: UInt32) {
+        guard next == nil else { return }
+        let counted = max(slot, accounts.start &+ 1)
+        let first = deferred.change(to: duty.awaitsFirstSchedule ? .noSchedule : nil, at: counted)
+        next = first > counted ? first : slot
     }
 
     private func place(_ slot: UInt32, height: UInt32?) -> SlotGap.Place {
@@ -184,6 +210,7 @@ package struct SlotLedger: Sendable {
         let head = chain.head?.slot ?? 0
         let (byClock, byChain) = (Self.settled(at: present), Self.settled(at: min(head, present)))
         accounts.countSkipped(before: now.trustsClock ? byClock : byChain)
+        let lackedSchedule = duty.awaitsFirstSchedule
         if let round = now.round, duty.follow(round, head: head, at: present) {
             if now.log == .complete {
                 missEndOfLastTurn()
@@ -192,6 +219,8 @@ package struct SlotLedger: Sendable {
             }
             next = next.map { max($0, present) }
         }
+        if lackedSchedule, !duty.awaitsFirstSchedule { firstScheduleArrived() }
+        tickDeferred(now)
         resumeEndOfLastTurn(now.log)
         if service == .surviving, now.isOtherRegionActive { restart(.off) }
         let log = service == .surviving ? .withoutQuorum : now.log
@@ -201,7 +230,7 @@ package struct SlotLedger: Sendable {
             leadership.lastSlotWithoutQuorum = present
         }
         guard service != .off, log != .behind, present - lastNewsAt >= Self.patience else { return }
-        if now.trustsClock { next = next ?? max(present, lastBlockSlot &+ 1) }
+        if now.trustsClock { begin(at: max(present, lastBlockSlot &+ 1)) }
 
         if log == .complete, now.hasOpenEntries { return }
         guard log != .complete else { return miss(until: now.trustsClock ? byClock : byChain, horizon: present) }
@@ -281,9 +310,12 @@ package struct SlotLedger: Sendable {
     /// nodeos has reported its head.
     /// - Parameter isOwn: it is a block of the group's producer.
     mutating func saw(head: BlockID, slot: UInt32, isOwn: Bool) {
-        chain.forget(before: next ?? slot)
-        let (block, isPublic) = (ChainSamples.Block(number: head.blockNumber, slot: slot), !isOwn || head == lastBlock)
-        if duty.round.contains(false) { chain.forgetOtherBranch(before: block, isPublic: isPublic) }
+        chain.forget(before: min(next ?? slot, deferred.oldest?.next ?? .max))
+        // A standby gets only committed blocks, and nobody drops those of a sole producer.
+        let isFinal = service == .off && idleReason == .standby && !duty.isAmongOthers
+        let block = ChainSamples.Block(number: head.blockNumber, slot: slot)
+        let isPublic = !isOwn || head == lastBlock || isFinal
+        if duty.isAmongOthers { chain.forgetOtherBranch(before: block, isPublic: isPublic) }
         chain.saw(head: block, isPublic: isPublic)
     }
 
@@ -297,8 +329,7 @@ package struct SlotLedger: Sendable {
             switch duty.contains(slot) ? chain.finding(at: slot) : .empty(until: slot + 1) {
             case .empty(let block): miss(until: min(block, end), horizon: present)
             case .filled:
-                let isTurnOpen = duty.round.contains(false) && chain.head?.slot ?? 0 < TurnRecord.end(of: slot)
-                if isTurnOpen, !trustsOwnTurn { return }
+                if isTurnOpen(at: slot), !trustsOwnTurn { return }
                 accounts.set(slot, to: .kept)
                 accounts.closeGaps(at: place(slot, height: nil))
                 next = slot + 1
@@ -307,8 +338,14 @@ package struct SlotLedger: Sendable {
         }
     }
 
+    private func isTurnOpen(at slot: UInt32) -> Bool {
+        duty.isAmongOthers && chain.head?.slot ?? 0 < TurnRecord.end(of: slot)
+    }
+
     /// The height of a block whose slot the ledger needs to know. Report it with `found`.
-    var wantedHeight: UInt32? {
+    var wantedHeight: UInt32? { heightForNext ?? heightForDeferred }
+
+    private var heightForNext: UInt32? {
         if let openEnd { return openEnd.height }
         guard let next, let chainEnd, max(next, accounts.start) < chainEnd, duty.contains(next),
             case .ask(let height) = chain.finding(at: next)
@@ -322,7 +359,7 @@ package struct SlotLedger: Sendable {
             for own in slots where own < slot ?? 0 { accounts.miss(own, because: cause(of: own, present)) }
             return
         }
-        guard height == wantedHeight, let chainEnd else { return }
+        guard height == heightForNext, let chainEnd else { return foundForDeferred(height: height, slot: slot) }
         if let slot { chain.add(.init(number: height, slot: slot)) } else { next = next.map(TurnRecord.end) }
         judgeByChain(until: chainEnd)
     }
@@ -351,6 +388,132 @@ package struct SlotLedger: Sendable {
         }
         return false
     }
+}
+
+// MARK: - Deferred slots
+
+extension SlotLedger {
+    private mutating func firstScheduleArrived() {
+        // After a change of the schedule it is unknown whose those slots were.
+        if !duty.fitsLastBlock { deferred.discard(.noSchedule) }
+        if deferred.lastingReason == .noSchedule { deferred.change(to: nil, at: present) }
+    }
+
+    private mutating func tickDeferred(_ now: Moment) {
+        lastMoment = now
+        // A new chain has no turns before its first activation, after which the first block takes a moment.
+        let areTurnsDue = now.hasProductionBegun || duty.isAmongOthers
+        if service == .off, deferred.lastingReason == nil, now.log != .behind, areTurnsDue {
+            deferred.change(to: idleReason, at: present &+ Self.patience)
+        }
+        judgeDeferred(until: settledInChain)
+    }
+
+    private var settledInChain: UInt32 { Self.settled(at: min(chain.head?.slot ?? 0, present)) }
+
+    /// The oldest deferred slots before `end`, as far as they are in one turn. Nil if none can be judged yet.
+    private func dueSlots(before end: UInt32) -> Range<UInt32>? {
+        guard let span = deferred.oldest, !duty.round.isEmpty else { return nil }
+        // The log comes first, because it knows dropped blocks and causes.
+        let logEnd = span.reason == .noSchedule ? next : nil
+        let limit = min(end, span.end ?? .max, logEnd ?? .max, TurnRecord.end(of: span.next))
+        return span.next < limit ? span.next..<limit : nil
+    }
+
+    private mutating func judgeDeferred(until end: UInt32) {
+        skipDeferred(before: end - min(end, Self.longestGap))
+        for _ in 0..<Self.mostChainSteps {
+            guard let slots = dueSlots(before: end) else { return }
+            for slot in slots {
+                guard isOpenAndOwn(slot) else {
+                    skipDeferred(before: slot + 1)
+                    continue
+                }
+                switch chain.finding(at: slot) {
+                case .empty: settleDeferred(slot, isFilled: false)
+                case .filled where !isTurnOpen(at: slot): settleDeferred(slot, isFilled: true)
+                case .filled, .ask, .unknown: return
+                }
+            }
+        }
+    }
+
+    private func isOpenAndOwn(_ slot: UInt32) -> Bool {
+        duty.presumablyContains(slot) && accounts.lacksVerdict(on: slot)
+    }
+
+    private mutating func skipDeferred(before slot: UInt32) {
+        deferred.advance(to: slot, gapEnd: deferred.oldest?.gapEnd)
+    }
+
+    private mutating func settleDeferred(_ slot: UInt32, isFilled: Bool) {
+        guard let span = deferred.oldest else { return }
+        let (cause, isInService) = (span.reason.cause, span.reason == .noSchedule)
+        if !isFilled {
+            accounts.set(slot, to: .lost(cause), isInService: isInService)
+            accounts.list(endingAt: place(slot + 1, height: nil), after: span.gapEnd, because: cause)
+        } else if !isInService {
+            // In service, a block that the log lacks may be another producer's, under an earlier schedule.
+            accounts.set(slot, to: .kept, isInService: false)
+        }
+        deferred.advance(to: slot + 1, gapEnd: isFilled ? nil : slot + 1)
+    }
+
+    /// Ends the judgement of these slots, which `dueSlots` has returned, without the chain.
+    private mutating func closeDeferred(_ slots: Range<UInt32>, areEmpty: Bool) {
+        for slot in slots {
+            if areEmpty, isOpenAndOwn(slot) {
+                settleDeferred(slot, isFilled: false)
+            } else {
+                skipDeferred(before: slot + 1)
+            }
+        }
+    }
+
+    private var heightForDeferred: UInt32? {
+        guard let slot = dueSlots(before: settledInChain)?.first, isOpenAndOwn(slot),
+            case .ask(let height) = chain.finding(at: slot)
+        else { return nil }
+        return height
+    }
+
+    private mutating func foundForDeferred(height: UInt32, slot: UInt32?) {
+        guard height == heightForDeferred, let slots = dueSlots(before: settledInChain) else { return }
+        if let slot {
+            chain.add(.init(number: height, slot: slot))
+        } else {
+            // nodeos has no block log, but the complete log of a region in service would have the blocks.
+            closeDeferred(slots, areEmpty: deferred.oldest?.reason == .noSchedule && lastMoment?.log == .complete)
+        }
+        judgeDeferred(until: settledInChain)
+    }
+
+    /// A sole producer's chain stands still while no region produces, and so proves nothing. This is the ledger with the
+    /// last turns as they will be if no block turns up.
+    func withStandstill(turns: Int) -> SlotLedger {
+        var ledger = self
+        let end = Self.settled(at: present)
+        guard service == .off, !duty.isAmongOthers, let head = chain.head?.slot, head < end, let now = lastMoment,
+            now.trustsClock, !(now.isOtherRegionActive && now.hearsAllRegions)
+        else { return ledger }
+        ledger.judgeDeferred(until: head + 1)
+        let first = TurnRecord.start(of: end - min(end, UInt32(turns) * TurnRecord.length))
+        while let slots = ledger.dueSlots(before: end), slots.lowerBound > head {
+            if slots.lowerBound < first {
+                ledger.skipDeferred(before: first)
+            } else {
+                ledger.closeDeferred(slots, areEmpty: true)
+            }
+        }
+        return ledger
+    }
+
+    /// The first slot that the log has yet to judge.
+    var firstOpenSlot: UInt32 { service == .off ? .max : next ?? .max }
+}
+
+extension RegionActivity {
+    fileprivate var idleReason: DeferredSlots.Reason { self == .active ? .paused : .standby }
 }
 
 extension RegionState {

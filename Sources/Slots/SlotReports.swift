@@ -15,33 +15,47 @@ extension SlotLedger {
     private static let droppedHeadSlots = 1200
 
     package var countsByName: [String: UInt64] {
-        Dictionary(uniqueKeysWithValues: MissedSlotCause.allCases.map { ($0.rawValue, accounts.counts[$0] ?? 0) })
+        Dictionary(uniqueKeysWithValues: MissedSlotCause.counted.map { ($0.rawValue, accounts.counts[$0] ?? 0) })
     }
 
     package var unconfirmedSlots: Int {
         Int(withUnconfirmed.accounts.counts.values.reduce(0, +) - accounts.counts.values.reduce(0, +))
     }
 
-    /// The turns that have ended, oldest first. One that has lost nothing so far appears when nodeos has verified it, or
-    /// has had the time for that.
+    /// The turns that have ended, oldest first, as far as this region was in service. Other regions announce their own.
     var endedTurns: [(turn: SettledTurn, isSettled: Bool)] {
-        let shown = withUnconfirmed
-        let firstOpen = min(shown.next ?? .max, accounts.skipped.keys.min() ?? .max)
-        return shown.accounts.turns.filter { $0.end <= firstOpen }.compactMap { record in
-            var turn = record.summary
-            if record.end > next ?? .max { turn.kept = nil }
-            let isRecent = present - min(present, record.end) < Self.verifyingSlots
-            if isRecent, !record.unverified.isEmpty { return turn.isShort ? (turn, false) : nil }
-            // Only the group's first announcement is sent, so a peer that knows more gets the time to make it.
-            let staysUnknown = !isRecent && record.unverified.isEmpty && record.slots.contains(.unverifiable)
-            return (turn, turn.isShort || turn.kept != nil || staysUnknown)
-        }
+        withUnconfirmed.endedRecords.compactMap(\.partInService).compactMap(report)
     }
 
+    private var endedRecords: [TurnRecord] {
+        let firstOpen = min(firstOpenSlot, accounts.skipped.keys.min() ?? .max)
+        return accounts.turns.filter { $0.end <= firstOpen && !deferred.holds(partOf: $0, for: .noSchedule) }
+    }
+
+    /// A turn that has lost nothing so far appears when nodeos has verified it, or has had the time for that.
+    private func report(_ record: TurnRecord) -> (turn: SettledTurn, isSettled: Bool)? {
+        var turn = record.summary
+        if record.end > firstOpenSlot { turn.kept = nil }
+        let isRecent = present - min(present, record.end) < Self.verifyingSlots
+        if isRecent, !record.unverified.isEmpty { return turn.isShort ? (turn, false) : nil }
+        // Only the group's first announcement is sent, so a peer that knows more gets the time to make it.
+        let staysUnknown = !isRecent && record.unverified.isEmpty && record.slots.contains(.unverifiable)
+        return (turn, turn.isShort || turn.kept != nil || staysUnknown)
+    }
+
+    /// The producer's last turns in the chain, whichever region was active, or none.
     package var lastTurns: [StatusDocument.Turn] {
-        endedTurns.suffix(Self.shownTurns).map(\.turn).map {
-            .init(at: $0.at, slots: $0.slots, made: $0.made, kept: $0.kept)
+        let shown = withUnconfirmed.withStandstill(turns: Self.shownTurns)
+        let turns = shown.endedRecords.compactMap { record -> StatusDocument.Turn? in
+            guard !shown.deferred.holds(partOf: record, for: .standby, .paused), let turn = report(record)?.turn else {
+                return nil
+            }
+            var document = StatusDocument.Turn(at: turn.at, slots: turn.slots, made: turn.made, kept: turn.kept)
+            if !record.outOfService.isEmpty { document.outOfService = true }
+            if turn.isShort, record.outOfService.contains(where: accounts.lacksVerdict) { document.kept = nil }
+            return document
         }
+        return turns.suffix(Self.shownTurns)
     }
 
     package static func text(ofDropped id: BlockID) -> String {

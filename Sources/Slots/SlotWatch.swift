@@ -2,7 +2,7 @@
 
 // What has become of each slot of the group's producer, without I/O, clock or threads.
 //
-// Read in this order: SlotWatch, SlotLedger, SlotAccounts, SlotReports.
+// Read in this order: SlotWatch, SlotLedger, DeferredSlots, SlotAccounts, SlotReports.
 
 import Antelope
 import Guard
@@ -89,12 +89,16 @@ package struct SlotWatch {
             catchingUp = facts.slot..<UInt32(clamping: Int(facts.slot) + Int(SlotLedger.patience))
         }
         let log = Self.logState(of: replica, facts, isOtherRegionActive: isOtherRegionActive)
+        let activations =
+            [replica.state.region.activatedEpoch] + replica.regions.heard.values.map(\.report.activatedEpoch)
         ledger.tick(
             .init(
                 slot: facts.slot, log: catchingUp.contains(facts.slot) ? .behind : log,
                 round: schedule?.producers.map(producers.contains),
                 trustsClock: isClockRight && !isLagging, isOtherRegionActive: isOtherRegionActive,
-                hasOpenEntries: replica.raft.lastIndex > replica.state.index))
+                hasOpenEntries: replica.raft.lastIndex > replica.state.index,
+                hasProductionBegun: activations.contains { $0 != .unset },
+                hearsAllRegions: replica.regionsHeard(at: facts.now) == replica.regions.others.count))
         return announcements.due(in: ledger)
     }
 

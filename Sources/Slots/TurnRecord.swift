@@ -40,18 +40,29 @@ package struct TurnRecord: Sendable {
     package private(set) var slots = [Slot](repeating: .notJudged, count: Int(length))
     /// A block can be committed after its slot was counted as lost, and then be dropped. It counts once.
     package private(set) var counted: [UInt32: MissedSlotCause] = [:]
+    /// The judged slots in which the region was paused or standby.
+    private(set) var outOfService: Set<UInt32> = []
 
     init(containing slot: UInt32) { start = Self.start(of: slot) }
 
     var end: UInt32 { Self.end(of: start) }
     /// The chain has no block of it.
-    var isLost: Bool { causes.count == slots.count }
+    var isLost: Bool { causes.count(where: \.isCounted) == slots.count }
+
+    /// The part for which this region was responsible; nil if there is none.
+    var partInService: TurnRecord? {
+        guard outOfService.count < slots.count else { return nil }
+        var part = self
+        for slot in outOfService { part.slots[Int(slot - start)] = .notJudged }
+        return part.slots.contains { $0 != .notJudged } ? part : nil
+    }
 
     /// - Returns: whether the slot is lost, for the first time.
-    mutating func set(_ slot: UInt32, to state: Slot) -> Bool {
+    mutating func set(_ slot: UInt32, to state: Slot, isInService: Bool) -> Bool {
+        if isInService { outOfService.remove(slot) } else { outOfService.insert(slot) }
         // Only proof that the chain has a late block undoes a loss.
         slots[Int(slot - start)] = state == .unverifiable ? counted[slot].map(Slot.lost) ?? state : state
-        guard case .lost(let cause) = state else { return false }
+        guard case .lost(let cause) = state, cause.isCounted else { return false }
         return counted.updateValue(cause, forKey: slot) == nil
     }
 

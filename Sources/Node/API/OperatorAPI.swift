@@ -27,7 +27,7 @@ struct OperatorAPI: APISection {
 
     private var history: HistoryDocument {
         HistoryDocument(
-            group.replica, region: group.settings.region, departures: leaders.departures, missed: slots.ledger,
+            group.replica, region: group.settings.region, departures: leaders.departures, missed: slots.informedLedger,
             at: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()))
     }
 

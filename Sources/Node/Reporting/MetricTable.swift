@@ -51,10 +51,10 @@ extension Scrape {
             Metric("prodha_missed_slots_total", "Slots of this group without a block in the chain.", \.missedSlots),
             Metric(
                 "prodha_missed_turns_total", "Whole turns without a block in the chain.",
-                \.missedSlots.accounts.missedTurns),
+                \.missedSlots?.accounts.missedTurns),
             Metric(
                 "prodha_unconfirmed_slots", "Slots without a block here that other peers may have filled.",
-                \.missedSlots.unconfirmedSlots),
+                \.missedSlots?.unconfirmedSlots),
             Metric("prodha_links_up", "Established links to other peers.") { $0.links.keys.count(where: $0.isLinked) },
             Metric("prodha_links_configured", "Other peers of the group.") {
                 $0.replica.raft.members.others(than: $0.id).count

@@ -54,7 +54,7 @@ extension PeerSnapshot {
                         blockNum: $0.block.number, blockID: $0.block.id.hex,
                         committedAt: headAppliedAt.map { UTCInstant(unixMilliseconds: $0) })
                 }, control: nodeos != nil ? .nodeos : configuration.hasExternalControl ? .external : .nobody,
-                missedSlots: missedSlots.countsByName, turnEndsInMS: nodeos?.turnEndsIn.map { Milliseconds($0) },
+                missedSlots: missedSlots?.countsByName, turnEndsInMS: nodeos?.turnEndsIn.map { Milliseconds($0) },
                 keptLosses: keptLosses.isEmpty ? nil : keptLosses),
             maintenance: maintenanceDocuments, regions: otherRegions, nodeos: nodeos?.document,
             transactions: transactions.document
@@ -116,12 +116,12 @@ extension Replica {
 }
 
 extension HistoryDocument {
-    init(_ replica: Replica, region: String, departures: Departures, missed: SlotLedger, at now: UTCInstant) {
+    init(_ replica: Replica, region: String, departures: Departures, missed: SlotLedger?, at now: UTCInstant) {
         var entries = HistoryEntry.entries(of: replica.state.history)
         departures.explainLeaders(in: &entries)
         self.init(
             region: region, entries: entries,
-            missedSlots: missed.historyEntries(replica, handedOver: departures.handedOver, at: now))
+            missedSlots: missed?.historyEntries(replica, handedOver: departures.handedOver, at: now))
     }
 }
 

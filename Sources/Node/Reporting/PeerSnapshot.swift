@@ -55,7 +55,7 @@ struct PeerSnapshot {
     let obstacle: CanProduceReason?
     /// In milliseconds since 1970.
     let headAppliedAt: Int64?
-    let missedSlots: SlotLedger
+    let missedSlots: SlotLedger?
     let membersInFile: GroupMembers
     let otherRegions: [StatusDocument.OtherRegion]
     let keptLosses: [Epoch]
@@ -83,7 +83,7 @@ extension RunningPeer {
             links: node.links?.links ?? [:], clockLead: ClockLead.of(node.otherClocks),
             lastContact: reports.lastContact,
             obstacle: visibleObstacle(at: now),
-            headAppliedAt: head.appliedAt, missedSlots: slots.ledger, membersInFile: problems.membersInFile,
+            headAppliedAt: head.appliedAt, missedSlots: slots.informedLedger, membersInFile: problems.membersInFile,
             otherRegions: regions.documents(at: now), keptLosses: losses.savedEpochs,
             nodeos: attachment.map(snapshot(of:)),
             transactions: .init(

@@ -21,6 +21,10 @@ final class SlotCounter {
 
     var ledger: SlotLedger { watch.ledger }
 
+    /// Nil on a peer that cannot know which slots are the group's: it has no nodeos, and the chain has other producers. Only
+    /// the log says that, because a witness's file names no producers.
+    var informedLedger: SlotLedger? { attachment != nil || group.replica.state.producers == .sole ? ledger : nil }
+
     init(_ group: any Group, attachment: NodeosAttachment?, leaders: LeaderHistory) {
         self.group = group
         self.attachment = attachment
@@ -81,7 +85,7 @@ final class SlotCounter {
 
 extension SlotLedger: MetricValue {
     func samples(_ name: String, _ labels: String) -> String {
-        MissedSlotCause.allCases.map { "\(name){\(labels),cause=\"\($0.rawValue)\"} \(accounts.counts[$0] ?? 0)\n" }
+        MissedSlotCause.counted.map { "\(name){\(labels),cause=\"\($0.rawValue)\"} \(accounts.counts[$0] ?? 0)\n" }
             .joined()
     }
 }

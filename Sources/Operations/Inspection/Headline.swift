@@ -146,9 +146,10 @@ extension RegionView {
         }
         if isSeenProducing { return "\(label) is producing" }
         let hasFault = peers.contains { $0.isLeader && results(of: $0).obstacle != nil }
+        let turns = lastTurns.sinceServiceBegan
         // Between two turns no block is due.
-        if nextTurnIn != nil, !hasFault, quiet.map({ $0 <= Margin.quiet }) == true, lastTurns.last?.made != 0 {
-            return "\(label) \(lastTurns.isEmpty ? "waits for its turn" : "is producing")"
+        if nextTurnIn != nil, !hasFault, quiet.map({ $0 <= Margin.quiet }) == true, turns.last?.made != 0 {
+            return "\(label) \(turns.isEmpty ? "waits for its turn" : "is producing")"
         }
         return answers.allSatisfy { $0.status.production.head == nil }
             ? "\(label) may produce and has no block yet"

@@ -25,7 +25,11 @@ extension Inspector {
         let view = clusterView()
         return try view.regions(named: regionName).map { region in
             for peer in region.respondents {
-                guard let history = history(of: peer) else { continue }
+                guard var history = history(of: peer) else { continue }
+                // A witness among other producers lists no missed slots.
+                for other in region.respondents where history.missedSlots == nil && other.status?.nodeos != nil {
+                    history.missedSlots = self.history(of: other)?.missedSlots
+                }
                 let note =
                     peer.isLeader
                     ? nil : "as \(peer.name) has it, which does not lead: what is newest may be missing"

@@ -15,8 +15,8 @@ extension RegionView {
 
     var lastTurns: [StatusDocument.Turn] { respondents.compactMap(\.status).lastTurns }
 
-    /// How long ago the last known turn began, if a later one must have ended by now: the region is paused or standby, the
-    /// producer is voted out, or no peer can tell.
+    /// How long ago the last known turn began, if a later one must have ended by now: the producer is voted out, or
+    /// no peer can tell.
     private var ageOfOutdatedTurns: Double? {
         guard let last = lastTurns.last, let now = answers.map(\.at).max(),
             let round = (chainWitness ?? answers.map(\.status).first { $0.nodeos != nil })?.evidence?.chain?.roundMS

@@ -98,7 +98,7 @@ extension GuardedRun {
                 let verdict: TurnRecord.Slot =
                     if case .committed = state, let cause = record.counted[number] { .lost(cause) } else { state }
                 let slot = BlockTimestamp(slot: number)
-                if case .lost(let cause) = verdict {
+                if case .lost(let cause) = verdict, cause.isCounted {
                     lost += 1
                     checkers.count(cause == .dropped ? "verdicts of dropped" : "verdicts of missed")
                 }

@@ -23,6 +23,12 @@ import Testing
         #expect(findings(Group.turns(kept: 8, 8, 0)) == ["last_turn"])
     }
 
+    @Test func turnsFromBeforeAnActivationAreNoFinding() {
+        var (empty, short) = (Group.turns(kept: 12, 12, 0), Group.turns(kept: 8, 8, 8))
+        (empty[2].outOfService, short[1].outOfService) = (true, true)
+        #expect(findings(empty).isEmpty && findings(short).isEmpty)
+    }
+
     @Test func anOutageThatEndsWithinATurnIsNoRepetition() {
         #expect(findings(Group.turns(kept: 0, 0, 10)).isEmpty)
         #expect(findings(Group.turns(kept: 0, 10, 10)) == ["short_turns"])

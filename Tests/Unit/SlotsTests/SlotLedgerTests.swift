@@ -19,6 +19,7 @@ import Testing
         var round: [Bool]?
         var term: Term = 1
         var chain: [UInt32] = []
+        var hasBlockLog = true
         var asked: [UInt32] = []
         var announced: [SettledTurn] = []
         private var announcements = TurnAnnouncements()
@@ -79,7 +80,7 @@ import Testing
                 ledger.tick(.init(slot: slot, log: log, round: round))
                 while let height = ledger.wantedHeight, asked.count < 1000 {
                     asked.append(height)
-                    ledger.found(height: height, slot: chain[Int(height) - 1])
+                    ledger.found(height: height, slot: hasBlockLog ? chain[Int(height) - 1] : nil)
                 }
                 announced += announcements.due(in: ledger)
             }
@@ -152,7 +153,7 @@ import Testing
         #expect(rig.gaps == ["5 production"], "two at the end and three at the beginning")
     }
 
-    @Test(arguments: [true, false]) func aRegionThatStopsOnPurposeMissesNothing(isPaused: Bool) throws {
+    @Test(arguments: [true, false]) func theLogProvesNoLossWhileTheRegionIsOutOfService(isPaused: Bool) throws {
         var rig = Rig(round: nil)
         try rig.commit(1...5)
         rig.changeRegion(to: isPaused ? .active : .standby, isPaused: isPaused)
@@ -315,6 +316,87 @@ import Testing
         rig.ledger.restored(rig.state)
         try rig.commit([500])
         #expect(rig.gaps.isEmpty)
+    }
+
+    // MARK: - Out of service
+
+    @Test(arguments: 1...24 as ClosedRange<UInt64>, [nil, [false, true, false]])
+    func exactlyTheEmptySlotsAreCountedAcrossSwitches(seed: UInt64, round: [Bool]?) throws {
+        var random = SplitMix64(seed: seed)
+        var rig = Rig(round: round)
+        func isOwn(_ slot: UInt32) -> Bool { round == nil || slot / 12 % 3 == 1 }
+        let (away, back) = (UInt32.random(in: 12...60, using: &random), UInt32.random(in: 100...200, using: &random))
+        let some: [UInt32] = (2..<228).filter { _ in random.next() % 24 < seed }
+        rig.chain = [1] + some + Array(228...250)
+        let own = rig.chain.filter(isOwn)
+        try rig.commit(own.filter { $0 < away })
+        rig.changeRegion(to: .standby)
+        // With the last step, nodeos answers only after the activation.
+        rig.wait(until: back, .partial, step: [1, 2, 7, 1000][Int(seed % 4)])
+        rig.changeRegion(to: .active)
+        try rig.commit(own.filter { $0 > back })
+        rig.wait(until: 250, step: Int(250 - rig.ledger.present))
+        let empty = (1...250).count(where: isOwn) - own.count
+        #expect(rig.counts.values.reduce(0, +) == UInt64(empty))
+        #expect(rig.ledger.accounts.gaps.map(\.count).reduce(0, +) == empty)
+        let last: [UInt32] = round == nil ? [17, 18, 19] : [13, 16, 19]
+        #expect(rig.ledger.lastTurns.map(\.made) == last.map { turn in own.count { $0 / 12 == turn } })
+    }
+
+    @Test(arguments: [false, true]) func turnsOutOfServiceAreShownAndCountUnlessPaused(isPaused: Bool) throws {
+        var rig = Rig()
+        rig.chain = (1...140).filter { $0 / 12 % 3 != 1 || $0 < 55 || $0 >= 120 }
+        try rig.commit(12...23)
+        rig.changeRegion(to: isPaused ? .active : .standby, isPaused: isPaused)
+        rig.wait(until: 110)
+        rig.changeRegion(to: .active)
+        try rig.commit(120...131)
+        rig.wait(until: 140)
+        #expect(rig.turns == [[7, 7], [0, 0], [12, 12]])
+        #expect(rig.ledger.lastTurns.map(\.outOfService) == [true, true, nil])
+        #expect(rig.counts == (isPaused ? [:] : [.standby: 17]) && rig.gaps == (isPaused ? [] : ["17 standby"]))
+        #expect(rig.ledger.accounts.missedTurns == (isPaused ? 0 : 1))
+        #expect(rig.announced.map(\.made) == [12, 12], "each region announces only its own turns")
+    }
+
+    @Test func aSoleProducersStandstillIsShownAtOnceAndCountedWhenTheChainMoves() throws {
+        var rig = Rig(round: nil)
+        rig.chain = Array(1...30) + Array(1000...1010)
+        rig.changeRegion(to: .standby)
+        rig.wait(until: 54, .partial)
+        #expect(rig.turns == [[12, 12], [7, nil], [0, nil]] && rig.counts.isEmpty)
+        rig.wait(until: 999, .partial, step: 945)
+        #expect(rig.turns == [[0, nil], [0, nil], [0, nil]])
+        rig.changeRegion(to: .active)
+        try rig.commit(1000...1010)
+        rig.wait(until: 1010)
+        #expect(rig.counts == [.standby: 969] && rig.ledger.accounts.missedTurns == 80 && rig.asked.isEmpty)
+    }
+
+    @Test(arguments: [false, true]) func aNewChainMissesNothingBeforeItsFirstActivation(hasBegun: Bool) {
+        var ledger = SlotLedger(start: 10, producers: .sole, state: GroupState())
+        for (number, slot) in [(1, 10), (2, 100)] as [(UInt32, UInt32)] {
+            ledger.saw(head: Rig.id(number), slot: slot, isOwn: true)
+            ledger.tick(.init(slot: slot, log: .complete, hasProductionBegun: hasBegun))
+        }
+        #expect(ledger.accounts.counts.isEmpty != hasBegun)
+    }
+
+    // MARK: - Before nodeos answers
+
+    @Test(arguments: [true, false], [true, false])
+    func turnsBeforeNodeosReturnsAreCountedUnlessTheScheduleHasChanged(hasBlockLog: Bool, isSame: Bool) throws {
+        var rig = Rig(round: [], start: 30)
+        try rig.commit(isSame ? 12...23 : 1...11)
+        rig.wait(until: 100)
+        #expect(rig.counts.isEmpty)
+        (rig.round, rig.hasBlockLog) = ([false, true, false], hasBlockLog)
+        rig.chain = (1...140).filter { $0 / 12 % 3 != 1 || $0 < 30 || $0 >= 120 }
+        rig.wait(until: 119)
+        try rig.commit(120...131)
+        rig.wait(until: 140)
+        #expect(rig.ledger.accounts.missedTurns == (isSame ? 2 : 0) && rig.gaps == (isSame ? ["24 production"] : []))
+        #expect(rig.announced.map(\.made) == (isSame ? [0, 0, 12] : [12]))
     }
 
     // MARK: - Forks
