@@ -141,7 +141,7 @@ let layers: [Target] = [
             "POSIX", "Vocabulary",
             product("Crypto", "swift-crypto"), product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
-        ]),
+        ], resources: [.embedInCode("../../Config/alerts.yaml")]),
     .target(
         name: "Lab",
         dependencies: [

@@ -1,10 +1,11 @@
 # Prometheus alerting rules for prodha. Each peer is a target, of a job whose name has "prodha" in it, as in prometheus.yaml beside
-# this file; `region` and `peer` are labels of the metrics themselves. Each chain has a job of its own, so every aggregation and
-# every join keeps the label `job`.
+# this file; `region`, `peer` and `unit` are labels of the metrics themselves, which `honor_labels` keeps. Each chain has a job of
+# its own, so every aggregation and every join keeps the label `job`.
 # Scrapes are not taken at one instant, so nothing here fires on a single one: not for two peers that may produce right
 # after a change of leader either.
 groups:
   - name: prodha
+    interval: 15s
     rules:
       # One chain may also be spread over several jobs, such as one for each region. These are the peers of the jobs that have fewer
       # targets than their chain has peers. Each region adds its links and one peer; a region that is not seen counts as one peer.
@@ -115,11 +116,15 @@ groups:
           summary: "{{ $labels.job }}: region {{ $labels.region }} may produce and has committed no block for three minutes"
           action: "look at the nodeos of the peer that leads"
       # A counter sees a turn that was missed between two scrapes, and also while the group had no quorum.
+      # A standby counts by the chain, and cannot know that the active region was paused on purpose.
       - alert: ProdhaTurnMissed
         expr: max by (job, region) (increase(prodha_missed_turns_total[10m])) > 0
+              unless (max by (job, region) (prodha_region_active) == 0
+                and on (job) max by (job) (max_over_time(prodha_region_paused[11m])) == 1
+                and on (job) max by (job) (prodha_region_active) == 1)
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }}: region {{ $labels.region }} has missed a whole turn in the last ten minutes"
+          summary: "{{ $labels.job }}: region {{ $labels.region }} has seen a whole turn without a block in the last ten minutes"
           action: "prodha doctor says what is wrong now, and prodha history what happened"
       - alert: ProdhaKeyUsedElsewhere
         expr: max by (job, region) (increase(prodha_nodeos_signed_elsewhere_total[10m])) > 0
@@ -143,6 +148,7 @@ groups:
 
   # One rule for each check that the peers make; see Documentation/reference/checks.md. They are generated from the table of checks.
   - name: prodha-checks
+    interval: 15s
     rules:
 # begin of the checks
       - alert: ProdhaTwoGroups
@@ -160,7 +166,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: region {{ $labels.region }}: runs twice"
           description: "prodha doctor has the finding. Expected: no copy of a peer runs beside it."
-          action: "on the copy: systemctl disable --now prodha@{{ $labels.peer }}; stop the copy's nodeos, too"
+          action: "on the copy: systemctl disable --now UNIT; stop the copy's nodeos, too (prodha doctor names the unit)"
       - alert: ProdhaNothingProduces
         expr: max by (job, region) (prodha_check_failed{check="region_active"} and on (job, region, peer) prodha_is_leader == 1) == 1
         for: 1m
@@ -264,7 +270,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: shutting down"
           description: "prodha doctor has the finding. Expected: the peer is not shutting down."
-          action: "on its machine: systemctl start prodha@{{ $labels.peer }}"
+          action: "on its machine: systemctl start {{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
       - alert: ProdhaGroupSuperseded
         expr: prodha_check_failed{check="group_current"} == 1
         for: 1m
@@ -304,7 +310,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: file says false"
           description: "prodha doctor has the finding. Expected: the peer's file lets it produce."
-          action: "on its machine, write is_active_raft_cluster: true into its file, then: systemctl reload prodha@{{ $labels.peer }}"
+          action: "on its machine, write is_active_raft_cluster: true into its file, then: systemctl reload {{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
       - alert: ProdhaMaintenance
         expr: prodha_check_failed{check="maintenance"} == 1
         for: 12h
@@ -328,7 +334,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: link down"
           description: "prodha doctor has the finding. Expected: the peer has a link to every peer that runs."
-          action: "repair the network between them; the reason is in: journalctl -u prodha@{{ $labels.peer }}"
+          action: "repair the network between them; the reason is in: journalctl -u {{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
       - alert: ProdhaPeerBehind
         expr: prodha_check_failed{check="log"} == 1
         for: 1m
@@ -344,7 +350,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos down"
           description: "prodha doctor has the finding. Expected: nodeos answers."
-          action: "on its machine, start nodeos; if it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory); if it runs, correct nodeos.http in its file, then: systemctl restart prodha@{{ $labels.peer }}. If nodeos does not start, its log says why: for example a full disk or a full state database. After a crash or a power failure its database is dirty; then run: prodha reinit"
+          action: "on its machine, start nodeos; if it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory); if it runs, correct nodeos.http in its file, then: systemctl restart {{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}. If nodeos does not start, its log says why: for example a full disk or a full state database. After a crash or a power failure its database is dirty; then run: prodha reinit"
       - alert: ProdhaNodeosWrong
         expr: prodha_check_failed{check="nodeos_fits"} == 1
         for: 1m
@@ -376,7 +382,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: p2p port closed"
           description: "prodha doctor has the finding. Expected: the gate reaches nodeos's p2p port."
-          action: "on its machine, write nodeos's p2p-listen-endpoint into nodeos.p2p.node in its file, then: systemctl restart prodha@{{ $labels.peer }}"
+          action: "on its machine, write nodeos's p2p-listen-endpoint into nodeos.p2p.node in its file, then: systemctl restart {{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
       - alert: ProdhaNoP2PLinks
         expr: prodha_check_failed{check="p2p_links"} == 1
         for: 1m
@@ -384,7 +390,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: no p2p link"
           description: "prodha doctor has the finding. Expected: nodeos has p2p links that need no other peer."
-          action: "on its machine, list nodes outside the group in nodeos.p2p.peers in its file, then: systemctl reload prodha@{{ $labels.peer }}"
+          action: "on its machine, list nodes outside the group in nodeos.p2p.peers in its file, then: systemctl reload {{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
       - alert: ProdhaP2PPeerDown
         expr: prodha_check_failed{check="p2p_peers"} == 1
         for: 10m
@@ -392,7 +398,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: p2p peer down"
           description: "prodha doctor has the finding. Expected: all of nodeos.p2p.peers are linked."
-          action: "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: on its machine, take it out of nodeos.p2p.peers in its file, then: systemctl reload prodha@{{ $labels.peer }}. If the local nodeos closes the link, give it max-clients = 0"
+          action: "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: on its machine, take it out of nodeos.p2p.peers in its file, then: systemctl reload {{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}. If the local nodeos closes the link, give it max-clients = 0"
       - alert: ProdhaNodeForked
         expr: prodha_check_failed{check="p2p_fork"} == 1
         for: 1m
@@ -416,7 +422,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: cannot sign"
           description: "prodha doctor has the finding. Expected: every key of the signer makes a test signature."
-          action: "on its machine: cleos wallet unlock -n WALLET; if keosd does not answer, start it first; or correct nodeos.signer in its file, then: systemctl reload prodha@{{ $labels.peer }}"
+          action: "on its machine: cleos wallet unlock -n WALLET; if keosd does not answer, start it first; or correct nodeos.signer in its file, then: systemctl reload {{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
       - alert: ProdhaWrongKey
         expr: prodha_check_failed{check="producer_key"} == 1
         for: 30s
@@ -424,7 +430,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: wrong key"
           description: "prodha doctor has the finding. Expected: the signer's keys satisfy the producer's block signing authority, as scheduled and as registered."
-          action: "on its machine, put the private key into a file, and run: prodha key add KEY_FILE --config its file (with --force if no peer has the key). By hand: add that key to nodeos.signer.keys in its file (public_key and key_file), then: systemctl reload prodha@{{ $labels.peer }}; if nodeos has no signature-provider for it, copy its KEOSD line with that key, and restart nodeos"
+          action: "on its machine, put the private key into a file, and run: prodha key add KEY_FILE --config its file (with --force if no peer has the key). By hand: add that key to nodeos.signer.keys in its file (public_key and key_file), then: systemctl reload {{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}; if nodeos has no signature-provider for it, copy its KEOSD line with that key, and restart nodeos"
       - alert: ProdhaFinalizerKey
         expr: prodha_check_failed{check="finalizer_key"} == 1
         for: 1m
@@ -496,7 +502,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: files differ"
           description: "prodha doctor has the finding. Expected: what runs is what the files say."
-          action: "prodha validate, then systemctl reload prodha@{{ $labels.peer }}, or restart where the finding says so"
+          action: "prodha validate, then systemctl reload {{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}, or restart where the finding says so"
       - alert: ProdhaQueueFailing
         expr: prodha_check_failed{check="queue"} == 1
         for: 1m

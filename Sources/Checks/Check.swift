@@ -92,7 +92,10 @@ public struct Check: Hashable, Sendable {
     public static var all: [Check] { ofGroup + ofPeer }
 
     /// The remedy for no peer in particular, for alerts and the manual.
-    public func remedy(peer: String) -> String { Whereabouts(peer: peer).fill(remedyTemplate) }
+    /// - Parameter unit: is not quoted, so it may be a template of Prometheus.
+    public func remedy(peer: String, unit: String) -> String {
+        Whereabouts(peer: peer).fill(remedyTemplate.replacing("{service}", with: unit))
+    }
 
     public static func == (a: Self, b: Self) -> Bool { a.name == b.name }
     public func hash(into hasher: inout Hasher) { hasher.combine(name) }

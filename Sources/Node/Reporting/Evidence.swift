@@ -111,7 +111,9 @@ struct CheckGauges: MetricValue {
     let facts: Facts
 
     func samples(_ name: String, _ labels: String) -> String {
-        (facts.groupResults + facts.peerResults).filter { $0.check.alert != nil }.map { result in
+        // The alerts' remedies name the unit, which the peer's id does not show if the group has a name.
+        let labels = labels + (facts.status.evidence.map { ",unit=\"\($0.service)\"" } ?? "")
+        return (facts.groupResults + facts.peerResults).filter { $0.check.alert != nil }.map { result in
             let value = result.raisesAlert ? 1 : 0
             return
                 "\(name){\(labels),check=\"\(result.check.name)\",level=\"\(result.check.severity.rawValue)\"} \(value)\n"

@@ -11,13 +11,21 @@ struct PrometheusFiles {
     static let token = "prodha-reader.token"
     static let peersToken = "reader.token"
     private static let authority = "prodha-ca.pem"
-    private static let rules = "/usr/share/doc/prodha/examples/alerts.yaml"
+    private static let rules = "prodha-alerts.yaml"
+
+    /// `Config/alerts.yaml`, with the paths that the manual has in the package.
+    private static var rulesText: String {
+        ["guides", "reference"].reduce(String(decoding: PackageResources.alerts_yaml, as: UTF8.self)) {
+            $0.replacing("Documentation/\($1)/", with: "/usr/share/doc/prodha/")
+        }
+    }
 
     let plan: GroupPlan
 
-    /// Writes the scrape configuration anew. Paths in it are relative, so the files can be copied anywhere together.
+    /// Writes the scrape configuration and the rules anew. Paths are relative, so the files can be copied anywhere together.
     func write(to folder: CertificateAuthority) throws(CommandError) {
         if plan.isAPIOpen { try NewFile.update(folder.file(Self.authority), try folder.read("ca.pem")) }
+        try NewFile.update(folder.file(Self.rules), Array(Self.rulesText.utf8))
         // Without a token, Prometheus can ask only the region of the machine that it runs on.
         let scraped = plan.hasReaderToken ? [plan.regions] : plan.regions.map { [$0] }
         for (index, regions) in scraped.enumerated() {
@@ -36,8 +44,8 @@ struct PrometheusFiles {
     func hint(in folder: String) -> String {
         plan.hasReaderToken
             ? "Clients call https://\(GroupPlan.api(plan.machines[0])) or any other peer, with \(Self.authority) and \(Self.token) "
-                + "from \(folder). Prometheus needs prometheus.yaml, too."
-            : "\(folder)/prometheus.yaml is for a Prometheus on one of the group's machines."
+                + "from \(folder). Prometheus needs prometheus.yaml and \(Self.rules), too."
+            : "\(folder)/prometheus.yaml and \(Self.rules) are for a Prometheus on one of the group's machines."
     }
 
     private func configuration(of machines: [GroupPlan.Machine]) -> String {
@@ -50,8 +58,11 @@ struct PrometheusFiles {
                 "# That machine's peer passes the requests on to the others.",
             ]
         lines += [
+            "# Keep \(Self.rules) beside this file. Without it, Prometheus starts all the same, and never alerts.",
             "rule_files: [\(Self.rules)]", "", "scrape_configs:",
             "  - job_name: \(quoted(plan.name.map { "prodha-\($0)" } ?? "prodha"))", "    scrape_interval: 15s",
+            "    # The rules need the peers' own labels, also if you give the targets one such as `region`.",
+            "    honor_labels: true",
         ]
         if plan.isAPIOpen { lines += ["    scheme: https", "    tls_config: {ca_file: \(Self.authority)}"] }
         if plan.hasReaderToken { lines.append("    authorization: {credentials_file: \(Self.token)}") }

@@ -146,3 +146,27 @@ tests:
             exp_annotations:
               summary: "b: no peer of region west, which was active, answers, and no other region is active"
               action: "prodha status from a machine of another region; if the region is lost, see 'The active region is lost' in Documentation/guides/disaster-recovery.md"
+
+  - name: a standby sees the empty turns of a pause
+    interval: 15s
+    input_series:
+      - {series: 'prodha_region_active{region="east",peer="1",job="prodha"}', values: '1x40'}
+      - {series: 'prodha_region_paused{region="east",peer="1",job="prodha"}', values: '0x4 1x4 0x30'}
+      - {series: 'prodha_region_active{region="west",peer="1",job="prodha"}', values: '0x40'}
+      - {series: 'prodha_missed_turns_total{region="west",peer="1",job="prodha"}', values: '0x10 2x30'}
+    promql_expr_test:
+      - expr: count by (region) (ALERTS{alertname="ProdhaTurnMissed"})
+        eval_time: 8m
+        exp_samples: []
+
+  - name: a standby sees the empty turns of a region that is lost after a pause
+    interval: 15s
+    input_series:
+      - {series: 'prodha_region_active{region="east",peer="1",job="prodha"}', values: '1x8 stale'}
+      - {series: 'prodha_region_paused{region="east",peer="1",job="prodha"}', values: '0x2 1x2 0x2 stale'}
+      - {series: 'prodha_region_active{region="west",peer="1",job="prodha"}', values: '0x40'}
+      - {series: 'prodha_missed_turns_total{region="west",peer="1",job="prodha"}', values: '0x10 2x30'}
+    promql_expr_test:
+      - expr: count by (region) (ALERTS{alertname="ProdhaTurnMissed"})
+        eval_time: 8m
+        exp_samples: [{labels: '{region="west"}', value: 1}]

@@ -27,6 +27,10 @@ import Testing
             // Only the leader has all the facts about the group.
             let ofGroup = "max by (job, region) (\(series) and on (job, region, peer) prodha_is_leader == 1)"
             let who = isOfPeer ? "peer {{ $labels.region }}/{{ $labels.peer }}" : "region {{ $labels.region }}"
+            // Older peers export no unit, and a check of the group does not say which peer it means.
+            let ofPeer = "{{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+            let remedy = check.remedy(peer: isOfPeer ? "{{ $labels.peer }}" : "ID", unit: isOfPeer ? ofPeer : "UNIT")
+            let action = remedy + (remedy.contains("UNIT") ? " (prodha doctor names the unit)" : "")
             return """
                       - alert: \(alert.name)
                         expr: \(isOfPeer ? series : ofGroup) == 1
@@ -35,7 +39,7 @@ import Testing
                         annotations:
                           summary: "{{ $labels.job }}: \(who): \(check.label)"
                           description: "prodha doctor has the finding. Expected: \(check.promise)."
-                          action: "\(check.remedy(peer: "{{ $labels.peer }}"))"
+                          action: "\(action)"
 
                 """
         }
@@ -48,7 +52,7 @@ import Testing
         let rows = (scope == "peer" ? Check.ofPeer : Check.ofGroup).map { check in
             let alert = check.alert.map { "`\($0.name)`" } ?? ""
             return
-                "| `\(check.name)` | \(check.severity.rawValue) | \(check.promise) | \(check.remedy(peer: "ID")) | \(alert) |\n"
+                "| `\(check.name)` | \(check.severity.rawValue) | \(check.promise) | \(check.remedy(peer: "ID", unit: "prodha@ID")) | \(alert) |\n"
         }
         try expect(
             "| check | severity | passes if | remedy | alert |\n|---|---|---|---|---|\n" + rows.joined(),
