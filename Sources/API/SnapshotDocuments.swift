@@ -55,6 +55,8 @@ public struct SnapshotsDocument: Document {
     /// The newest first.
     public var snapshots: [KeptSnapshot]
     @Nullable public var creation: Creation?
+    /// Whether `prodha snapshot` is making one on the peer's machine. Absent up to version 0.4.0.
+    public var claimed: Bool?
 
     public init(folder: String, chainID: String?, snapshots: [KeptSnapshot], creation: Creation?) {
         self.folder = folder

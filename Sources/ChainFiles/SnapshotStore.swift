@@ -100,6 +100,26 @@ public struct SnapshotStore: Sendable {
         return old
     }
 
+    /// Announces that this machine's nodeos writes a snapshot, until the caller closes the descriptor or ends in any way.
+    /// Nil if another process has done so.
+    public func claim() throws(ChainFileError) -> Int32? {
+        guard mkdir(folder, 0o750) == 0 || errno == EEXIST else { throw .cannot("write", folder) }
+        let descriptor = open(claimPath, O_RDWR | O_CREAT | O_CLOEXEC, 0o640)
+        guard descriptor >= 0 else { throw .cannot("write", claimPath) }
+        if lockFile(descriptor) { return descriptor }
+        close(descriptor)
+        return nil
+    }
+
+    public var isClaimed: Bool {
+        let descriptor = open(claimPath, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        return flock(descriptor, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK
+    }
+
+    private var claimPath: String { "\(folder)/.claim" }
+
     /// The daemon and `prodha snapshot` both write here.
     private func lock() throws(ChainFileError) -> Int32 {
         guard mkdir(folder, 0o750) == 0 || errno == EEXIST else { throw .cannot("write", folder) }

@@ -11,7 +11,8 @@ struct SnapshotCommand: ClientCommand {
         discussion: """
             The peer keeps the snapshot in its data directory, and serves it to `prodha reinit` on any machine. Run it as \
             root. nodeos does nothing else while it writes, so the command refuses on the leader, and wherever the group \
-            would lose blocks or votes. The timer prodha-snapshot@ID.timer runs it every six hours.
+            would lose blocks or votes. It waits, for up to three hours, while another nodeos of the region writes one. \
+            The timer prodha-snapshot@ID.timer runs it every six hours.
 
             Examples:
               prodha snapshot --keep 5
@@ -27,7 +28,7 @@ struct SnapshotCommand: ClientCommand {
     @Option(help: ArgumentHelp("How many of the newest snapshots this peer keeps.", valueName: "count"))
     var keep = KeptSnapshots.usualCount
 
-    @Flag(help: "Make it even if that costs blocks or votes.")
+    @Flag(help: "Make it at once, even if that costs blocks or votes.")
     var force = false
 
     @OptionGroup var own: OwnPeerOptions

@@ -36,7 +36,10 @@ struct SnapshotAPI: APISection {
     private func list() -> Answer<SnapshotsDocument> {
         let (chain, creation) = (group.replica.state.chainID?.description, maker.creation)
         return Workers.snapshotLoop.submit { [store] in
-            .document(.init(folder: store.folder, chainID: chain, snapshots: store.snapshots, creation: creation))
+            var list = SnapshotsDocument(
+                folder: store.folder, chainID: chain, snapshots: store.snapshots, creation: creation)
+            list.claimed = store.isClaimed
+            return .document(list)
         }.hop(to: group.eventLoop)
     }
 

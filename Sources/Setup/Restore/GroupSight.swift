@@ -87,6 +87,14 @@ struct GroupSight {
         return spares.lazy.compactMap { spare in spare.nodeosFault.map { "\(spare.peer.name): \($0)" } }.first
     }
 
+    /// A peer of this region whose nodeos is writing a snapshot. This machine's claim does not count.
+    func snapshotWriter(_ inspector: Inspector) -> Member? {
+        members.filter { $0.region.name == own.region.name && $0.status.nodeos != nil }.first { member in
+            let list = try? inspector.snapshots(of: member.peer.target)
+            return list?.creation?.running == true || list?.claimed == true && member.id != own.id
+        }
+    }
+
     func isAuthority(_ member: Member) -> Bool { member.region.name == authority }
 
     /// The highest block of the continued chain that a peer or another nodeos has.

@@ -13,6 +13,10 @@ public struct KeptSnapshots {
     public static let usualCount = 3
     /// The peer may add two for other machines.
     public static let counts = 1...SnapshotStore.capacity - 2
+    /// For other snapshots to end. It is over before the timer's next run.
+    private static let longestWait = Duration.seconds(3 * 3600)
+    /// In milliseconds. It is random, so that two commands which have yielded to each other do not meet again.
+    private static let backOff = 1000...10_000
 
     private struct Row {
         var region: String?
@@ -55,18 +59,18 @@ public struct KeptSnapshots {
     ) throws(CommandError) -> Self {
         let configuration = try PeerFiles.load(file, selfID: selfID).0
         let own = try GroupSight(inspector, peer: configuration.selfID).own
-        guard let maker = own.maker, let chain = own.status.nodeos?.chainID.flatMap({ Checksum256(hex: $0) }) else {
-            throw .refused(own.nodeosFault ?? "the chain has stopped, so a snapshot would not become irreversible")
-        }
-        if let cost = RestorePlan.cost(of: maker), !isForced {
-            throw .refused("\(cost). Run this on another machine, or give --force")
-        }
+        let chain = try Self.chain(of: own, isForced: isForced)
         let list = try inspector.snapshots(of: own.peer.target)
         let store = SnapshotStore(folder: list.folder)
         let threshold = configuration.nodeos.diskThreshold ?? Margin.diskThreshold
         guard let account = Account(owning: list.folder.parentFolder) else {
             throw .cannotWrite("cannot find \(list.folder.parentFolder); run this as root, on the peer's machine")
         }
+        let claim: Int32? =
+            isForced
+            ? try account.perform(store.claim)
+            : try awaitClaim(on: store, as: account, peer: own.id, inspector, progress: progress)
+        defer { if let claim { close(claim) } }
         try account.perform { try store.requireRoom(for: list.snapshots.first?.bytes ?? 0, threshold: threshold) }
         progress("nodeos writes a snapshot, and waits until its block is irreversible")
         let written = try RunningNodeos.createSnapshot(configuration.nodeos)
@@ -88,6 +92,42 @@ public struct KeptSnapshots {
         result.lines = ["made a snapshot of block \(kept.blockNum) in \(store.folder)"]
         result.lines += result.deleted.map { "deleted the snapshot of block \($0.blockNum)" }
         return result
+    }
+
+    /// Refuses unless this nodeos may make a snapshot now.
+    private static func chain(of own: GroupSight.Member, isForced: Bool) throws(CommandError) -> Checksum256 {
+        guard let maker = own.maker, let chain = own.status.nodeos?.chainID.flatMap({ Checksum256(hex: $0) }) else {
+            throw .refused(own.nodeosFault ?? "the chain has stopped, so a snapshot would not become irreversible")
+        }
+        if let cost = RestorePlan.cost(of: maker), !isForced {
+            throw .refused("\(cost). Run this on another machine, or give --force")
+        }
+        return chain
+    }
+
+    /// Waits until no other snapshot is being made in the region, which could leave it without a successor. Each command
+    /// claims first and looks then, so if peers 2 and 3 begin at once, at least one of them sees the other.
+    private static func awaitClaim(
+        on store: SnapshotStore, as account: Account, peer: Int, _ inspector: Inspector, progress: (String) -> Void
+    ) throws(CommandError) -> Int32 {
+        let deadline = ContinuousClock.now + longestWait
+        while true {
+            let sight = try GroupSight(inspector, peer: peer)
+            // This peer may have become the leader meanwhile.
+            _ = try chain(of: sight.own, isForced: false)
+            let claim = try account.perform(store.claim)
+            let writer = sight.snapshotWriter(inspector)
+            if let claim {
+                if writer == nil { return claim }
+                close(claim)
+            }
+            let obstacle = "the nodeos of \((writer ?? sight.own).peer.name) is writing a snapshot"
+            guard ContinuousClock.now < deadline, !Invocation.current.isStopped else {
+                throw .refused("\(obstacle). Repeat this after its end, or give --force")
+            }
+            progress("waiting, because \(obstacle)")
+            Pause.until(.now + .milliseconds(Int.random(in: backOff)))
+        }
     }
 
     private mutating func add(_ snapshots: [KeptSnapshot], in store: SnapshotStore, region: String?, peer: Int?) {
