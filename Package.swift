@@ -360,7 +360,7 @@ let tests: [Target] = [
         name: "SetupTests",
         dependencies: [
             "API", "Antelope", "ChainFiles", "Checks", "Configuration", "Keys", "NodeosAPI", "Operations", "POSIX",
-            "Setup", "Vocabulary",
+            "Repository", "Setup", "Vocabulary",
             product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"),
         ]),

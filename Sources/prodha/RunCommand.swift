@@ -5,6 +5,7 @@ import Configuration
 import Glibc
 import Node
 import Operations
+import Setup
 
 struct RunCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -82,7 +83,10 @@ struct RunCommand: ParsableCommand {
         let result = ConfigurationLoader.load(
             file: file, overrides: overrides,
             environment: Invocation.current.environment, tlsCheck: TLSFilesCheck.checkForRunning)
-        for finding in result.diagnostics { Invocation.current.sink.writeError(line: "\(finding)") }
+        let ofUnit = ServiceSandbox.ofThisProcess?.finding(in: file, overrides: overrides)
+        for finding in result.diagnostics + [ofUnit].compactMap(\.self) {
+            Invocation.current.sink.writeError(line: "\(finding)")
+        }
         return result.configuration
     }
 }

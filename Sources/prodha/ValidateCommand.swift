@@ -7,6 +7,7 @@ import Console
 import FoundationEssentials
 import Node
 import Operations
+import Setup
 
 struct ValidateCommand: Command, SessionCommand {
     static let configuration = CommandConfiguration(
@@ -82,7 +83,7 @@ struct ValidateCommand: Command, SessionCommand {
         let environment = Invocation.current.environment
         let results = files.map(load)
         let found = try zip(files, results).map { file, result in
-            let own = findings(in: file, result)
+            let own = findings(in: file, result) + findingsOfTheUnit(in: file, result)
             return own.contains { $0.severity == .error } ? own : own + (try findingsOfTheServiceUser(in: file))
         }
         let across = CrossCheck.findings(results, areForTheirPeers: selfID == nil)
@@ -112,6 +113,15 @@ struct ValidateCommand: Command, SessionCommand {
     private func findings(in file: String, _ result: LoadResult) -> [Diagnostic] {
         let refusals = result.configuration.map(Daemon.refusals) ?? []
         return result.diagnostics + refusals.map { Diagnostic(file: file, error: $0) }
+    }
+
+    private func findingsOfTheUnit(in file: String, _ result: LoadResult) -> [Diagnostic] {
+        let path = URL(filePath: file).standardizedFileURL.path
+        guard user.map({ $0 == ServiceUser.usualName }) ?? path.hasPrefix(UsualFile.folder + "/"),
+            let id = result.configuration?.selfID
+        else { return [] }
+        let sandbox = ServiceSandbox.installed(as: UsualFile.service(of: path, peer: id))
+        return [sandbox?.finding(in: file, overrides: .init(selfID: selfID))].compactMap(\.self)
     }
 
     private func findingsOfTheServiceUser(in file: String) throws -> [Diagnostic] {

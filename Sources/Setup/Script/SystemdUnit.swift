@@ -124,7 +124,7 @@ struct SystemdUnit {
         name == "NetworkNamespacePath" || name == "PrivateNetwork" && isTrue(value)
     }
 
-    private static func isTrue(_ value: String) -> Bool {
+    static func isTrue(_ value: String) -> Bool {
         ["1", "yes", "y", "true", "t", "on"].contains(value.lowercased())
     }
 }

@@ -1,0 +1,176 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ChainFiles
+import Checks
+import Configuration
+import FoundationEssentials
+import Glibc
+import Vocabulary
+
+/// What a peer's systemd unit keeps it from doing although its configuration is valid, and the drop-in that allows it.
+public struct ServiceSandbox {
+    /// Something that the unit forbids, and the lines for `[Service]` that allow it.
+    struct Obstacle: Hashable {
+        var text: String
+        var lines: [String]
+        /// A folder that must be there when the service starts.
+        var folder: String?
+    }
+
+    /// In systemd's order of precedence.
+    private static let unitFolders = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].map {
+        "\($0)/systemd/system"
+    }
+    private static let homeFolders = ["/home", "/root", "/run/user"]
+    private static let temporaryFolders = ["/tmp", "/var/tmp"]
+    private static let privilegedPorts = 1..<1024
+    /// As in the kernel.
+    private static let mostLinks = 40
+
+    let name: String
+    let unit: SystemdUnit
+
+    /// The unit that this process runs in, if that is a peer's.
+    public static var ofThisProcess: Self? {
+        let parts = ((try? InputFile(reading: "/proc/self/cgroup"))?.text ?? "").split { $0 == "/" || $0.isNewline }
+        let unit = parts.first { $0.hasPrefix("prodha@") && $0.hasSuffix(".service") }
+        return unit.flatMap { installed(as: String($0.dropLast(".service".count))) }
+    }
+
+    /// Nil if this machine has no such unit. It reads the files, because the peer may not be able to ask systemd.
+    public static func installed(as name: String) -> Self? {
+        let names = ["\(name).service", "prodha@.service"]
+        let files = names.flatMap { name in unitFolders.map { "\($0)/\(name)" } }
+        guard let fragment = files.first(where: { access($0, F_OK) == 0 }) else { return nil }
+        var dropIns: [String: String] = [:]
+        for folder in unitFolders.flatMap({ folder in names.map { "\(folder)/\($0).d" } }).reversed() {
+            for file in fileNames(in: folder) where file.hasSuffix(".conf") { dropIns[file] = "\(folder)/\(file)" }
+        }
+        let paths = [fragment] + dropIns.sorted { $0.key < $1.key }.map(\.value)
+        let text = paths.compactMap { try? InputFile(reading: $0).text }.joined(separator: "\n")
+        return SystemdUnit(InputFile(name: names[0], text: text)).map { Self(name: name, unit: $0) }
+    }
+
+    /// A warning, because the peer may be started in another way. Nil if the unit allows all, or if the file has errors.
+    public func finding(in file: String, overrides: ConfigurationLoader.Overrides) -> Diagnostic? {
+        // A pipe can be read only once.
+        var status = stat()
+        guard stat(file, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
+        // A tool does not open the files that the unit may hide.
+        let environment = ["STATE_DIRECTORY": stateFolders.joined(separator: ":")]
+        let result = ConfigurationLoader.load(
+            file: file, overrides: overrides, environment: environment, purpose: .tool)
+        let found = result.configuration.map { obstacles(to: $0, from: FileManager.default.currentDirectoryPath) } ?? []
+        guard !found.isEmpty else { return nil }
+        let folders = found.compactMap(\.folder).uniqued()
+        let mounts = folders.isEmpty ? [] : ["[Unit]"] + folders.map { "RequiresMountsFor=\(Self.written($0))" }
+        let lines = mounts + ["[Service]"] + found.flatMap(\.lines).uniqued()
+        let print = lines.reduce(#"printf '%s\n'"# as ShellCommand) { "\($0) \($1)" }
+        let dropIns = "/etc/systemd/system/\(name).service.d"
+        let first = folders.isEmpty ? "" : "make \(enumeration(folders)) writable for the service's user, and "
+        var finding = Diagnostic(
+            file: file, error: "the unit \(name) \(enumeration(found.map(\.text).uniqued()))",
+            suggestion: "before the peer's next start, \(first)add this drop-in: "
+                + shell(
+                    "(umask 022 && mkdir -p \(dropIns) && \(print) >> \(dropIns)/sandbox.conf) && systemctl daemon-reload"
+                ))
+        finding.severity = .warning
+        return finding
+    }
+
+    /// - Parameter folder: where the operator means relative paths to begin.
+    func obstacles(to configuration: Configuration, from folder: String) -> [Obstacle] {
+        let data = configuration.dataDirectory
+        let socket = configuration.apiUnixSocket.map { [(key: "api.unix_socket", path: $0.path.parentFolder)] } ?? []
+        // The kept snapshots may be a link to another disk.
+        let written = [(key: "data_dir", path: data), (key: "data_dir", path: "\(data)/snapshots")] + socket
+        let all = configuration.readPaths + written
+        let start = unit["WorkingDirectory"].isEmpty ? folder : unit.workingFolder ?? folder
+        var found: [Obstacle] = []
+        for (key, path) in all {
+            if !path.hasPrefix("/"), start != unit.workingFolder {
+                let line = "WorkingDirectory=\(start.replacing("%", with: "%%"))"
+                found.append(Obstacle(text: "starts in another folder than the relative path of \(key)", lines: [line]))
+            }
+            let places = [path.resolved(in: start) ?? path, Self.target(of: path, from: start)]
+            found += places.compactMap { hiding($0, of: key) }
+        }
+        var writable =
+            stateFolders + words("RuntimeDirectory").map { "/run/\($0)" } + paths("ReadWritePaths", "BindPaths")
+        writable = writable.map { Self.target(of: $0, from: "/") }
+        for (key, path) in written where unit["ProtectSystem"].last?.value == "strict" {
+            let target = Self.target(of: path, from: start)
+            guard !writable.contains(where: target.isWithin) else { continue }
+            writable.append(target)
+            let text = "may not write to \(target) (\(key))"
+            // systemd makes such a folder again after a boot, and gives it to the service's user.
+            if target.hasPrefix("/run/"), access(target, F_OK) != 0 {
+                let line = "RuntimeDirectory=\(Self.written(String(target.trimmingPrefix("/run/"))))"
+                found.append(Obstacle(text: text, lines: [line]))
+            } else {
+                found.append(Obstacle(text: text, lines: ["ReadWritePaths=\(Self.written(target))"], folder: target))
+            }
+        }
+        let capability = "CAP_NET_BIND_SERVICE"
+        let lacking = ["CapabilityBoundingSet", "AmbientCapabilities"].filter { !words($0).contains(capability) }
+        for port in configuration.listeningPorts where Self.privilegedPorts.contains(port) && !lacking.isEmpty {
+            found.append(Obstacle(text: "may not listen on port \(port)", lines: lacking.map { "\($0)=\(capability)" }))
+        }
+        return found.uniqued()
+    }
+
+    /// The text leaves out the path, which may be a misplaced secret.
+    private func hiding(_ path: String, of key: String) -> Obstacle? {
+        let isBound = paths("BindPaths", "BindReadOnlyPaths").contains(where: path.isWithin)
+        let home = unit["ProtectHome"].last?.value ?? ""
+        if let folder = Self.homeFolders.first(where: path.isWithin),
+            SystemdUnit.isTrue(home) || home == "tmpfs" && !isBound
+        {
+            return Obstacle(text: "hides \(folder) (\(key))", lines: ["ProtectHome=read-only"])
+        }
+        guard let folder = Self.temporaryFolders.first(where: path.isWithin), !isBound,
+            SystemdUnit.isTrue(unit["PrivateTmp"].last?.value ?? "")
+        else { return nil }
+        return Obstacle(text: "has a private \(folder) (\(key))", lines: ["PrivateTmp=no"])
+    }
+
+    private var stateFolders: [String] { words("StateDirectory").map { "/var/lib/\($0)" } }
+
+    /// The entries of a list, which may be in double quotes.
+    private func words(_ setting: String) -> [String] {
+        let words = unit[setting].flatMap { setting in
+            setting.value.split(separator: "\"", omittingEmptySubsequences: false).enumerated().flatMap { index, part in
+                index.isMultiple(of: 2) ? part.split(whereSeparator: \.isWhitespace) : [part]
+            }
+        }
+        return words.map(String.init).map { $0.contains("%") ? unit.expanded($0) ?? $0.replacing("%%", with: "%") : $0 }
+    }
+
+    /// The places inside the sandbox. An entry is `[-+]PATH`, or `[-]SOURCE:PATH[:OPTIONS]`.
+    private func paths(_ settings: String...) -> [String] {
+        settings.flatMap(words).compactMap {
+            $0.drop { "-+".contains($0) }.split(separator: ":").prefix(2).last.map(String.init)
+        }
+    }
+
+    private static func written(_ path: String) -> String {
+        (path.contains(" ") ? "\"\(path)\"" : path).replacing("%", with: "%%")
+    }
+
+    /// Follows symbolic links. Unlike `realpath`, it also does if their target is missing or hidden.
+    private static func target(of path: String, from folder: String) -> String {
+        var (known, links) = (path.hasPrefix("/") ? "/" : folder, 0)
+        var rest = path.split(separator: "/")[...]
+        while let part = rest.popFirst() {
+            let next = String(part).resolved(in: known) ?? known
+            guard links < mostLinks, let link = try? FileManager.default.destinationOfSymbolicLink(atPath: next) else {
+                known = next
+                continue
+            }
+            if link.hasPrefix("/") { known = "/" }
+            rest.insert(contentsOf: link.split(separator: "/"), at: rest.startIndex)
+            links += 1
+        }
+        return known
+    }
+}
