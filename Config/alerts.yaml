@@ -494,7 +494,15 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: certificate"
           description: "prodha doctor has the finding. Expected: the certificates and their authorities are valid for 14 more days."
-          action: "make new ones with prodha certificate, install them on its machine, then: systemctl reload prodha@{{ $labels.peer }}"
+          action: "make new ones with prodha certificate, install them on its machine, then: systemctl reload {{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+      - alert: ProdhaAutomaticReboot
+        expr: prodha_check_failed{check="reboots"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: reboots itself"
+          description: "prodha doctor has the finding. Expected: unattended-upgrades does not reboot the machine."
+          action: "on its machine, set Unattended-Upgrade::Automatic-Reboot to false in /etc/apt, and reboot one machine at a time yourself"
       - alert: ProdhaFilesDiffer
         expr: prodha_check_failed{check="files"} == 1
         for: 10m

@@ -38,6 +38,8 @@ extension StatusDocument {
         @Nullable public var stay: Stay?
         /// Why prodha itself has made the region standby, with the way out. Absent if an operator has.
         public var standbyReason: String?
+        /// The file that lets unattended-upgrades reboot the machine. Absent if none does.
+        public var automaticReboot: String?
 
         public init(service: String) { self.service = service }
     }

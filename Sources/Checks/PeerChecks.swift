@@ -368,6 +368,18 @@ extension Check {
             let remedy = due.allSatisfy { $1.use == "broker" } ? ofBroker : nil
             return expiring.isEmpty ? .passed : .its(expiring.joined(separator: "; its "), remedy: remedy).from(days)
         },
+        Check(
+            "reboots", .warning, label: "reboots itself", promise: "unattended-upgrades does not reboot the machine",
+            remedy:
+                "on {host}, set Unattended-Upgrade::Automatic-Reboot to false in /etc/apt, and reboot one machine at a time yourself",
+            alert: Alert("ProdhaAutomaticReboot", after: "10m")
+        ) { facts in
+            facts.withEvidence { evidence in
+                guard let file = evidence.automaticReboot else { return .passed }
+                return .its(
+                    "machine reboots by itself after updates, perhaps together with the others: \(file) says so")
+            }
+        },
         files,
         Check(
             "queue", .warning, label: "queue fails", promise: "the message queue can be consumed",

@@ -34,6 +34,9 @@ struct FileProbe: Sendable {
     private(set) var disk: StatusDocument.Disk?
     private(set) var nodeosDisks: [StatusDocument.Disk] = []
     private(set) var snapshots: StatusDocument.Snapshots?
+    /// See `AptSettings.automaticReboot`.
+    private(set) var automaticReboot: String?
+    private var stampsOfApt: [[Int]] = []
     /// The contents of the files when the peer read them, by key.
     private var loaded: [String: Checksum256] = [:]
     private var last: (input: Input, stamps: [String: [Int]])?
@@ -48,6 +51,10 @@ struct FileProbe: Sendable {
         if input.running.nodeos.http != nil {
             let kept = SnapshotStore(dataDirectory: input.running.dataDirectory).snapshots
             snapshots = .init(count: kept.count, newest: kept.first?.blockTime)
+        }
+        let ofApt = AptSettings.filesOfUnattendedUpgrades
+        if case let stamps = ofApt.map(Self.stamp), stamps != stampsOfApt {
+            (automaticReboot, stampsOfApt) = (AptSettings(reading: ofApt).automaticReboot, stamps)
         }
         if let last, last.input == input, last.stamps.allSatisfy({ Self.stamp($0.key) == $0.value }) { return }
         let named = input.running.namedFiles

@@ -39,6 +39,7 @@ extension PeerSnapshot {
         evidence.authorities = probes.files.authorities
         evidence.files = probes.files.files
         evidence.snapshots = probes.files.snapshots
+        evidence.automaticReboot = probes.files.automaticReboot
         evidence.chain = nodeos?.evidence
         evidence.stay = nodeos?.stay
         evidence.standbyReason = replica.state.reasonOfAutomaticStandby

@@ -77,6 +77,7 @@ import Testing
             "state_space", "200 MiB of 1024 MiB",
             Group { $0.chain.stateDatabase = .init(freeBytes: 200 << 20, totalBytes: 1 << 30) }
         ),
+        ("reboots", "/etc/apt/apt.conf", Group { $0.peers[0].evidence?.automaticReboot = "/etc/apt/apt.conf" }),
         ("nodeos_tried", "v2.1.0", Group { $0.chain.version = "v2.1.0" }),
         ("nodeos_head", "5 blocks behind", Group { $0.chain.lagBlocks = 5 }),
         (
