@@ -10,6 +10,8 @@ FISHDIR ?= $(PREFIX)/share/fish/vendor_completions.d
 UNITDIR ?= $(PREFIX)/lib/systemd/system
 SYSUSERSDIR ?= $(PREFIX)/lib/sysusers.d
 TMPFILESDIR ?= $(PREFIX)/lib/tmpfiles.d
+# needrestart reads only /etc/needrestart/conf.d. The package puts the file there, and the archive links to it.
+NEEDRESTART ?= $(PREFIX)/share/prodha/needrestart.conf
 # Where the text of the licence goes; Debian has it elsewhere and wants no second copy.
 LICENSEDIR ?= $(DOCDIR)
 # The program to install.
@@ -17,7 +19,7 @@ PROGRAM ?= .build-static/prodha
 
 UNITS := $(wildcard Config/*.service Config/*.timer)
 WEBHOOK := Packaging/notify-webhook
-SYSTEM := $(UNITS) Config/prodha.sysusers Config/prodha.tmpfiles
+SYSTEM := $(UNITS) Config/prodha.sysusers Config/prodha.tmpfiles Config/prodha.needrestart
 
 # The pages directly in Documentation only lead from former paths to these.
 PAGES := README.md $(wildcard Documentation/*/*.md)
@@ -40,6 +42,7 @@ INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha $(WEBHOOK):$(PREFIX)/share/prodha/$(
     $(if $(LICENSEDIR),LICENSE:$(LICENSEDIR)/LICENSE) \
     $(foreach file,$(wildcard $(dir $(PROGRAM))third-party-notices),$(file):$(DOCDIR)/third-party-notices) \
     $(foreach file,$(UNITS),$(file):$(UNITDIR)/$(notdir $(file))) \
+    Config/prodha.needrestart:$(NEEDRESTART) \
     Config/prodha.sysusers:$(SYSUSERSDIR)/prodha.conf \
     Config/prodha.tmpfiles:$(TMPFILESDIR)/prodha.conf
 

@@ -35,6 +35,7 @@ struct InstallTests {
         case _ where file.hasSuffix(".service") || file.hasSuffix(".timer"): return "usr/lib/systemd/system/\(name)"
         case "Config/prodha.sysusers": return "usr/lib/sysusers.d/prodha.conf"
         case "Config/prodha.tmpfiles": return "usr/lib/tmpfiles.d/prodha.conf"
+        case "Config/prodha.needrestart": return "usr/share/prodha/needrestart.conf"
         case "LICENSE", "README.md": return "usr/share/doc/prodha/\(name)"
         case "Documentation/README.md": return "usr/share/doc/prodha/index.md"
         case "Completions/_prodha": return "usr/share/zsh/site-functions/_prodha"
