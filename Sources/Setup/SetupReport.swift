@@ -12,7 +12,7 @@ public struct SetupReport: Sendable {
     var machines: [GroupPlan.Machine] = []
     var summary: [String] = []
     var findings: [Diagnostic] = []
-    var notes: [SetupNote] = []
+    public internal(set) var notes: [SetupNote] = []
     var steps: [SetupStep] = []
 
     /// Without findings and notes, which the operator sees before anything is written.

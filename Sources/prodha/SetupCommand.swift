@@ -232,6 +232,9 @@ struct SetupCommand: Command {
 
     func execute() throws {
         let report = try changes.isEmpty && !changesServices ? makeFolder() : change()
+        if install != nil, output != .json {
+            for note in report.notes { Invocation.current.sink.writeError(line: "\(note)") }
+        }
         try Invocation.current.print(
             output == .json ? report.document.json() + "\n" : report.text, isJSON: output == .json)
     }

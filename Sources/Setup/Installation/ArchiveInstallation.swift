@@ -34,12 +34,42 @@ public enum ArchiveInstallation {
         let due = entries.filter { !isInPlace($0) }
         for entry in due where !isDryRun { try put(entry) }
         let name = archive.machine.name
-        return SetupReport(
+        var report = SetupReport(
             isChanged: !due.isEmpty, isDryRun: isDryRun, directory: folder,
             summary: [
                 due.isEmpty
                     ? "\(folder) has the files of \(name) already" : "installed the files of \(name) in \(folder)"
             ])
+        guard archive.hasNodeos else { return report }
+        let service = archive.service?.nodeos ?? NodeosService()
+        // It does not count as a change, after which an operator's automation restarts nodeos.
+        if !isDryRun, let entry = exemption(of: service, in: "\(root.parentFolder)/needrestart/conf.d") {
+            try put(entry)
+        }
+        // Otherwise the operator would learn this at the first crash.
+        let nodeos = InputFile(name: service.configFile ?? "", text: "")
+        do {
+            _ = try NodeosLaunch.ofStoppedNodeos(
+                PeerFiles(configuration: archive.configuration, folder: folder, nodeos: nodeos, service: service))
+        } catch {
+            let text = "after a crash, prodha reinit and its timer would fail with: \(error)"
+            report.notes.append(SetupNote(.warning, at: SourcePlace(file: path), text))
+        }
+        return report
+    }
+
+    /// Keeps needrestart from restarting nodeos's unit. The package's own file knows a unit only by a nodeos among its
+    /// processes, which a unit that starts a container lacks. needrestart restarts no user's unit.
+    private static func exemption(of service: NodeosService, in folder: String) -> Tar.Entry? {
+        guard case .unit(let name?, nil) = service.manager, access(folder, W_OK) == 0,
+            name.allSatisfy({ $0.isLetter || $0.isNumber || ":-_.@".contains($0) })
+        else { return nil }
+        let lines = [
+            "# Written by prodha setup: only the operator restarts a member's nodeos.",
+            "$nrconf{override_rc}{'^' . quotemeta('\(name).service') . '$'} = 0;",
+        ]
+        return Tar.Entry(
+            name: "\(folder)/prodha-\(name).conf", bytes: Array(lines.joinedLines.utf8), access: .everybody)
     }
 
     private static func mode(of entry: Tar.Entry) -> mode_t { (mode_t(entry.access.mode, radix: 8) ?? 0o600) & 0o755 }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Operations
 import Vocabulary
 
 /// Where a machine's nodeos has its file, who runs it, and how it is restarted. What is nil is not known: the commands
@@ -79,14 +80,25 @@ struct NodeosService: Hashable, Sendable, Codable {
         }
     }
 
-    /// The unit or the script, as it is now on this machine.
-    var definition: InputFile? {
-        guard case .unit(let name?, let owner) = manager else {
-            return script.flatMap { try? InputFile(reading: $0.path) }
+    /// The user whose own service manager runs nodeos.
+    var unitOwner: String? { if case .unit(_, let owner) = manager { owner } else { nil } }
+
+    /// The unit with its drop-ins, or the script, as it is now on this machine.
+    func definition() throws(CommandError) -> InputFile {
+        if let script { return try InputFile(reading: script.path) }
+        guard case .unit(let name?, let owner) = manager else { throw .usage("setup has recorded none") }
+        // systemd refuses `cat` for a user's unit.
+        let show: ShellCommand = "\(Self.systemctl(of: owner)) show -p FragmentPath -p DropInPaths \(name)"
+        let answer = MachineShell.output(of: "\(show) 2>&1 || true") ?? ""
+        let properties = SystemdUnit.settings(in: answer)
+        guard let fragment = properties.first(where: { $0.name == "FragmentPath" })?.value else {
+            throw .usage("`\(show)` has failed: \(answer.prefix { !$0.isNewline })")
         }
-        return MachineShell.output(of: "\(Self.systemctl(of: owner)) cat \(name) 2> /dev/null").map {
-            InputFile(name: "/etc/systemd/system/\(name).service", text: $0)
-        }
+        guard !fragment.isEmpty else { throw .usage("systemd knows no unit \(name)") }
+        let dropIns = properties.first { $0.name == "DropInPaths" }?.value.split(separator: " ").map(String.init) ?? []
+        let texts = try ([fragment] + dropIns).map(InputFile.init(reading:)).map(\.text)
+        // The file of a template lacks the instance.
+        return InputFile(name: "\(fragment.parentFolder)/\(name).service", text: texts.joined(separator: "\n"))
     }
 
     /// What the operator must know or do before the commands.

@@ -14,7 +14,9 @@ struct PeerFiles {
     let nodeos: InputFile
     /// Nil if the operator has named another nodeos than the recorded or usual one.
     let service: NodeosService?
+}
 
+extension PeerFiles {
     init(group path: String, selfID: Int?, nodeos nodeosPath: String?) throws(CommandError) {
         (configuration, folder) = try Self.load(path, selfID: selfID)
         let known = try ServiceRecord.read(in: folder)?.nodeos ?? NodeosService()

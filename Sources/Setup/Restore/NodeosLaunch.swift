@@ -37,10 +37,17 @@ struct NodeosLaunch: Hashable, Codable {
             return try Self(program: program, line, from: process.workingFolder, files, account: user)
         }
         if let earlier { return earlier }
-        guard let file = files.service?.definition else {
-            throw .usage("nodeos does not run, and no unit or script shows how it is started; \(remedy)")
-        }
-        return try Self(StartScript(file, at: file.path, read: file.neighbour), files, account: nil)
+        return try ofStoppedNodeos(files)
+    }
+
+    static func ofStoppedNodeos(_ files: PeerFiles) throws(CommandError) -> Self {
+        let unknown = "no unit or script shows how a stopped nodeos is started"
+        guard let service = files.service else { throw .usage("\(unknown); \(remedy)") }
+        let file: InputFile
+        do { file = try service.definition() } catch { throw .usage("\(unknown) (\(error)); \(remedy)") }
+        // A user can edit their own unit, so its program runs as that user, whatever `User=` says.
+        let owner = service.unitOwner.flatMap(Account.init(named:))
+        return try Self(StartScript(file, at: file.path, read: file.neighbour), files, account: owner)
     }
 
     init(_ script: StartScript, _ files: PeerFiles, account: Account?) throws(CommandError) {
