@@ -39,6 +39,7 @@ public struct Daemon {
     ) -> Int32 {
         let logger = makeLogger(configuration)
         umask(0o027)
+        preventCoreDumps()
         raiseOpenFileLimit()
         raisePriority()
         let signals = blockSignals()
@@ -224,6 +225,23 @@ public struct Daemon {
         var logger = Logger(label: "prodha") { _ in LineLogHandler(level: level, secrets: secrets) }
         logger[metadataKey: "peer"] = "\(configuration.regionName)/\(configuration.selfID)"
         return logger
+    }
+
+    /// Memory holds keys and tokens. The kernel ignores a limit of 0 if it pipes dumps to a program such as apport, but takes
+    /// 1 as an order to write none. Where that limit cannot be set or does not count, the filter leaves all memory out.
+    ///
+    /// `PR_SET_DUMPABLE` would also hide this process's entries in /proc from `prodha reload`, which runs as the same user.
+    private static func preventCoreDumps() {
+        let core = __rlimit_resource_t(RLIMIT_CORE.rawValue)
+        var limit = rlimit()
+        if getrlimit(core, &limit) == 0 {
+            limit.rlim_cur = min(1, limit.rlim_max)
+            _ = setrlimit(core, &limit)
+        }
+        let filter = open("/proc/self/coredump_filter", O_WRONLY | O_CLOEXEC)
+        guard filter >= 0 else { return }
+        _ = write(filter, "0", 1)
+        close(filter)
     }
 
     private static func raiseOpenFileLimit() {
