@@ -103,7 +103,7 @@ import Testing
             name: "n.service", text: "User=\(geteuid())\nExecStart=nodeos --config-dir \(scratch.path)")
         try SetupFolder("\(scratch.path)/f").create(Outcome("") { $0.scripts = [unit] }.setup)
         try scratch.write("config.ini", producer)
-        let script = "case $1 in is-*) grep -qs enable $0.log ;; *) echo $* >> $0.log; test -e $0.works ;; esac"
+        let script = "case $1 in is-*|show) grep -qs enable $0.log ;; *) echo $* >> $0.log; test -e $0.works ;; esac"
         try scratch.write("systemctl", "#!/bin/sh\n\(script)\n")
         var (start, invocation) = (try MachineStart("\(scratch.path)/f/east-2.tar"), Invocation.current)
         (start.root, invocation.environment) = (scratch.path, ["PATH": "\(scratch.path):/usr/bin:/bin"])
