@@ -257,12 +257,14 @@ extension Machine {
 }
 
 /// Runs `test` on a guarded chain whose peers take transactions from a broker.
+/// - Parameter kind: by default, the quorum queue of the manual.
 func withQueue(
-    _ settings: JSON = [:], kind: [String: QueueArgument] = [:], environment: (Peer) -> [String: String] = { _ in [:] },
+    _ settings: JSON = [:], kind: [String: QueueArgument]? = nil,
+    environment: (Peer) -> [String: String] = { _ in [:] },
     prepare: (GuardedChain) async throws -> Void = { _ in }, _ test: (GuardedChain, Broker) async throws -> Void
 ) async throws {
     let broker = try await Broker.start()
-    try await broker.declare(QueuePromises.queue, kind)
+    try await broker.declare(QueuePromises.queue, kind ?? QueueArgument.documented(forVersion: broker.majorVersion()))
     for queue in [QueuePromises.replies, QueuePromises.blocks] { try await broker.declare(queue) }
     func prepareAll(_ chain: GuardedChain) async throws {
         for machine in chain.machines { try machine.consume(broker.address(), settings) }
@@ -275,7 +277,7 @@ func withQueue(
 
 /// Like `withQueue`, with a flow of transactions whose outcomes are checked afterwards.
 func withQueuePromises(
-    _ kind: [String: QueueArgument] = [:], prepare: (GuardedChain) async throws -> Void = { _ in },
+    _ kind: [String: QueueArgument]? = nil, prepare: (GuardedChain) async throws -> Void = { _ in },
     _ test: (GuardedChain, Broker) async throws -> Void
 ) async throws {
     try await withQueue(kind: kind, prepare: prepare) { chain, broker in

@@ -3,7 +3,11 @@
 import base64
 import contextlib
 import json
+import os
 import shutil
+import socket
+import threading
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -12,10 +16,10 @@ from .machine import Machine
 from .results import Unavailable
 from .waiting import until
 
-SERVER = Path('/usr/lib/rabbitmq/bin/rabbitmq-server')
+SERVER = Path(os.environ.get('PRODHA_RABBITMQ', '/usr/lib/rabbitmq/bin')) / 'rabbitmq-server'
 USER, PASSWORD = 'bp', 'for tests only'
 QUEUE, REPLIES = 'trx', 'replies'
-MANAGEMENT_PORT = 15672
+AMQP_PORT, MANAGEMENT_PORT = 5672, 15672
 START_SECONDS = 240
 
 
@@ -27,31 +31,51 @@ class Broker(Daemon):
         self.folder = machine.folder / 'broker'
         self.folder.mkdir()
         self.password_file = self.folder / 'password'
+        self.password_file.touch(0o600)
         self.password_file.write_text(PASSWORD + '\n')
+        # The one that peers are given.
+        self.port = AMQP_PORT
         # One that the broker starts would never end.
         self.epmd = Daemon(machine, 'epmd')
 
-    def setup_options(self) -> list[str]:
-        return ['--queue', f'amqp://{USER}@{self.machine.address}', '--queue-password', str(self.password_file)]
+    @property
+    def address(self) -> str:
+        return f'amqp://{USER}@{self.machine.address}:{self.port}'
 
-    def start(self) -> None:
+    def setup_options(self) -> list[str]:
+        return ['--queue', self.address, '--queue-password', str(self.password_file)]
+
+    def start(self, cluster: Sequence['Broker'] = ()) -> None:
+        """`cluster` has all nodes, in the order of their starts. The last one declares the queues, so that each has a replica."""
         if not SERVER.exists() or not shutil.which('epmd'):
             raise Unavailable('needs rabbitmq-server')
-        (self.folder / 'rabbitmq.conf').write_text(f'default_user = {USER}\ndefault_pass = {PASSWORD}\n')
+        settings = f'default_user = {USER}\ndefault_pass = {PASSWORD}\n'
+        if cluster:
+            settings += 'cluster_formation.peer_discovery_backend = classic_config\n' + ''.join(
+                f'cluster_formation.classic_config.nodes.{number} = broker@{node.machine.address}\n'
+                for number, node in enumerate(cluster[:cluster.index(self) + 1], 1))
+        (self.folder / '.erlang.cookie').touch(0o600)
+        (self.folder / '.erlang.cookie').write_text('fortestsonly')
+        (self.folder / 'rabbitmq.conf').write_text(settings)
         (self.folder / 'plugins').write_text('[rabbitmq_management].\n')
         (self.folder / 'env.conf').touch()
         files = {'CONFIG_FILE': 'rabbitmq.conf', 'ENABLED_PLUGINS_FILE': 'plugins', 'CONF_ENV_FILE': 'env.conf', 'MNESIA_BASE': 'data',
                  'LOG_BASE': 'log'}
         self.epmd.launch('epmd')
         # Erlang's schedulers would otherwise spin while they wait.
-        self.launch(SERVER, '-noinput', '-start_epmd', 'false', HOME=str(self.folder), RABBITMQ_NODENAME='broker@localhost',
+        self.launch(SERVER, '-noinput', '-start_epmd', 'false', HOME=str(self.folder), RABBITMQ_USE_LONGNAME='true',
+                    RABBITMQ_NODENAME=f'broker@{self.machine.address}',
                     RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS='+S 1 +sbwt none +sbwtdcpu none +sbwtdio none', RABBITMQ_LOGS='-',
                     **{f'RABBITMQ_{name}': str(self.folder / file) for name, file in files.items()})
 
         def declare() -> bool:
             self.require_running()
+            is_version_3 = self.call('GET', 'overview', {})['rabbitmq_version'].startswith('3.')
+            if self in cluster[:-1]:
+                return True
+            arguments = {'x-queue-type': 'quorum', 'x-single-active-consumer': True} | ({} if is_version_3 else {'x-delivery-limit': -1})
             self.call('PUT', f'queues/%2F/{REPLIES}', {'durable': True})
-            self.call('PUT', f'queues/%2F/{QUEUE}', {'durable': True, 'arguments': {'x-queue-type': 'quorum', 'x-single-active-consumer': True}})
+            self.call('PUT', f'queues/%2F/{QUEUE}', {'durable': True, 'arguments': arguments})
             return True
         until('the broker has its queues', declare, START_SECONDS, every=1)
 
@@ -74,3 +98,40 @@ class Broker(Daemon):
         """Each with its correlation id."""
         replies = self.call('POST', f'queues/%2F/{REPLIES}/get', {'count': 100, 'ackmode': 'ack_requeue_false', 'encoding': 'auto'})
         return [(reply['properties']['correlation_id'], json.loads(reply['payload'])) for reply in replies]
+
+
+class AcknowledgementFilter:
+    """Stands between the peers and a broker, and drops their acknowledgements, as a quorum queue can when a connection ends."""
+    BASIC_ACK = bytes([0, 60, 0, 80])
+
+    def __init__(self, broker: Broker) -> None:
+        self.machine = broker.machine
+        with self.machine.entered():
+            self.listener = self.machine.workspace.enter_context(socket.create_server((self.machine.address, 0)))
+        broker.port = self.listener.getsockname()[1]
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self) -> None:
+        with contextlib.suppress(OSError):
+            while True:
+                threading.Thread(target=self.pass_frames, args=[self.listener.accept()[0]], daemon=True).start()
+
+    def pass_frames(self, peer: socket.socket) -> None:
+        with contextlib.suppress(OSError), peer, self.machine.entered(), socket.socket() as broker, peer.makefile('rb') as stream:
+            broker.connect((self.machine.address, AMQP_PORT))
+            threading.Thread(target=self.pass_answers, args=[broker, peer], daemon=True).start()
+            try:
+                broker.sendall(stream.read(8))
+                while head := stream.read(7):
+                    rest = stream.read(int.from_bytes(head[3:], 'big') + 1)
+                    if head[0] != 1 or not rest.startswith(self.BASIC_ACK):
+                        broker.sendall(head + rest)
+            finally:
+                broker.shutdown(socket.SHUT_RDWR)
+
+    @staticmethod
+    def pass_answers(broker: socket.socket, peer: socket.socket) -> None:
+        with contextlib.suppress(OSError):
+            while data := broker.recv(1 << 16):
+                peer.sendall(data)
+            peer.shutdown(socket.SHUT_RDWR)
