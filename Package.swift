@@ -103,7 +103,7 @@ let layers: [Target] = [
     .target(
         name: "Queue",
         dependencies: [
-            "API", "Antelope", "Keys", "Raft", "Transactions", "Vocabulary",
+            "API", "Antelope", "Keys", "ProducerHA", "Raft", "Transactions", "Vocabulary",
             product("DequeModule", "swift-collections"),
         ]),
     .systemLibrary(name: "CRabbitMQ", providers: [.apt(["librabbitmq-dev"])]),
@@ -142,7 +142,7 @@ let layers: [Target] = [
             "POSIX", "Vocabulary",
             product("Crypto", "swift-crypto"), product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
-        ]),
+        ], resources: [.embedInCode("../../Config/alerts.yaml")]),
     .target(
         name: "Lab",
         dependencies: [
@@ -278,7 +278,7 @@ let tests: [Target] = [
         ]),
     .testTarget(
         name: "QueueTests",
-        dependencies: ["Antelope", "Keys", "NodeosFaults", "Queue", "Raft", "Transactions", "Vocabulary"]),
+        dependencies: ["Antelope", "Keys", "NodeosFaults", "ProducerHA", "Queue", "Raft", "Transactions", "Vocabulary"]),
     .target(name: "NodeosFaults", dependencies: ["Antelope"], path: "Tests/Support/NodeosFaults"),
     .testTarget(
         name: "NodeTests",
@@ -368,7 +368,7 @@ let tests: [Target] = [
         name: "SetupTests",
         dependencies: [
             "API", "Antelope", "ChainFiles", "Checks", "Configuration", "Keys", "NodeosAPI", "Operations", "POSIX",
-            "Setup", "Vocabulary",
+            "Repository", "Setup", "Vocabulary",
             product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"),
         ]),

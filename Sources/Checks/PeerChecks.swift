@@ -372,6 +372,18 @@ extension Check {
             let remedy = due.allSatisfy { $1.use == "broker" } ? ofBroker : nil
             return expiring.isEmpty ? .passed : .its(expiring.joined(separator: "; its "), remedy: remedy).from(days)
         },
+        Check(
+            "reboots", .warning, label: "reboots itself", promise: "unattended-upgrades does not reboot the machine",
+            remedy:
+                "on {host}, set Unattended-Upgrade::Automatic-Reboot to false in /etc/apt, and reboot one machine at a time yourself",
+            alert: Alert("ProdhaAutomaticReboot", after: "10m")
+        ) { facts in
+            facts.withEvidence { evidence in
+                guard let file = evidence.automaticReboot else { return .passed }
+                return .its(
+                    "machine reboots by itself after updates, perhaps together with the others: \(file) says so")
+            }
+        },
         files,
         Check(
             "queue", .warning, label: "queue fails", promise: "the message queue can be consumed",
@@ -379,6 +391,11 @@ extension Check {
             alert: Alert("ProdhaQueueFailing", "critical")
         ) { facts in
             guard let queue = facts.status.transactions?.queue else { return .skipped("there is no queue") }
+            if queue.state == .consuming, let reason = queue.reason {
+                return .it("may get no messages from the queue \(queue.name): \(reason)").from([
+                    "queue \(queue.name)", reason,
+                ])
+            }
             return queue.state == .failing
                 ? .it("cannot consume the queue \(queue.name): \(queue.reason ?? "why is not known")").from([
                     "queue \(queue.name)", queue.reason ?? "",

@@ -55,7 +55,7 @@ extension PeerSnapshot {
             of: replica, obstacle: obstacle, nodeos: nodeos.map { ($0.status.isReachable, $0.holdsLastBlock) }, at: now)
         production.head?.committedAt = headAppliedAt.map { UTCInstant(unixMilliseconds: $0) }
         production.control = nodeos != nil ? .nodeos : configuration.hasExternalControl ? .external : .nobody
-        production.missedSlots = missedSlots.countsByName
+        production.missedSlots = missedSlots?.countsByName
         production.turnEndsInMS = nodeos?.turnEndsIn.map { Milliseconds($0) }
         production.keptLosses = keptLosses.isEmpty ? nil : keptLosses
         return production
@@ -114,12 +114,12 @@ extension Replica {
 }
 
 extension HistoryDocument {
-    init(_ replica: Replica, region: String, departures: Departures, missed: SlotLedger, at now: UTCInstant) {
+    init(_ replica: Replica, region: String, departures: Departures, missed: SlotLedger?, at now: UTCInstant) {
         var entries = HistoryEntry.entries(of: replica.state.history)
         departures.explainLeaders(in: &entries)
         self.init(
             region: region, entries: entries,
-            missedSlots: missed.historyEntries(replica, handedOver: departures.handedOver, at: now))
+            missedSlots: missed?.historyEntries(replica, handedOver: departures.handedOver, at: now))
     }
 }
 
