@@ -132,7 +132,14 @@ extension TwoRegionRun {
             return chain.isSole && !wrong.orphans.isEmpty && state.superseded == nil
                 ? "\(wrong.name) has recorded no loss" : nil
         }
-        script.then { [self] in restoreNodeos(of: wrong, snapshot: nil) }
+        script.then { [self] in
+            // Other producers have chosen the branch, so a planned switch was enough. It hands on the last committed block
+            // even if the chain has dropped that, and no later activation knows of a loss.
+            if !chain.isSole, wrong.state?.superseded == nil {
+                wrong.giveUp(activatedAt: .largest, reachable: [chain.network])
+            }
+            restoreNodeos(of: wrong, snapshot: nil)
+        }
         expectHealth()
         switchOver(.planned, isImmediate: false)
     }
