@@ -29,7 +29,7 @@ extension Check {
         "no_block_due", .warning, "the producer has had a turn since contact with that region ended")
     public static let noOwnBranch = Check(
         "no_own_branch", .warning, "with --own-branch, a nodeos of the new region is on a branch of its own")
-    public static let survivorCheck = Check("survivor_check", .fault, "the old region has ruled out a survivor")
+    public static let survivorSearch = Check("survivor_check", .fault, "the old region has ruled out a survivor")
     public static let denied = Check("denied", .fault, "the peers accept the token")
     public static let unreachable = Check("unreachable", .fault, "both regions answer")
     public static let alarm = Check("alarm", .fault, "neither region has an alarm")

@@ -160,7 +160,7 @@ public struct Preflight: Sendable {
         }
         if old.leaderStatus?.looksForSurvivor == true {
             add(
-                .survivorCheck, old,
+                .survivorSearch, old,
                 "\(old.label) has returned, and has not ruled out that a survivor has continued the chain",
                 "that needs its leader's nodeos and a confirmed region. If you are sure that no survivor exists: "
                     + shell("prodha pause --region \(old.label)"))

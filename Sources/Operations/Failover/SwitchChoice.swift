@@ -46,7 +46,7 @@ extension Preflight {
     public var patienceMS: Int64 {
         let checks = refusals.map(\.check)
         guard !isActiveAlready, !checks.isEmpty, !checks.contains(where: Self.lasting.contains) else { return 0 }
-        let isSearching = checks.contains(.survivorCheck) && from?.leaderStatus?.nodeos?.reachable != false
+        let isSearching = checks.contains(.survivorSearch) && from?.leaderStatus?.nodeos?.reachable != false
         return isSearching ? Self.survivorPatienceMS : Self.usualPatienceMS
     }
 

@@ -162,7 +162,7 @@ import Testing
             (status.production.canProduce, status.production.looksForSurvivor) = (false, true)
             status.production.reason = .nodeosUnreachable
         }
-        #expect(Preflight(view.regions, to: "west", kind: .planned).refusals.contains { $0.check == .survivorCheck })
+        #expect(Preflight(view.regions, to: "west", kind: .planned).refusals.contains { $0.check == .survivorSearch })
     }
 
     @Test func aReadingWithoutALeaseIsWaitedOutAndAPauseIsNot() {
