@@ -4,7 +4,7 @@ import Foundation
 import Testing
 
 extension Trait where Self == ConditionTrait {
-    /// These suites take twenty minutes together, so a plain `swift test` skips them. `Tests/run` and the Makefile ask for them.
+    /// These suites take many minutes, so a plain `swift test` skips them. `Tests/run` and the Makefile ask for them.
     package static var longProof: Self {
         .enabled(
             if: ProcessInfo.processInfo.environment["PRODHA_LONG_PROOFS"] == "1",
