@@ -433,6 +433,13 @@ import Testing
         #expect(peer.value.standing(of: signed(rival), peer.facts) == .barred)
     }
 
+    @Test func aRegionThatHasHandedOverTakesTheOtherOnesBlocks() throws {
+        let next = try header(on: head)
+        #expect(peer.judgeIncoming(next, signature: signature, isFromStranger: false) != .pass)
+        peer.groupState.region.activity = .activating
+        #expect(peer.judgeIncoming(next, signature: signature, isFromStranger: false) == .pass)
+    }
+
     // MARK: - Reads
 
     @Test func aLeaderServesBlocksOnlyWhileItHasSignedNoFurtherOne() throws {
