@@ -16,6 +16,8 @@ COMMIT = r'((?<=\d\+)|(?<=\(commit ))([0-9a-f]{7}\b|unknown|\.\.\.)'
 # What differs from run to run, and is removed in this order: commits, versions of nodeos, ids, times, numbers, plurals, what
 # depends on the leader or on the layout of the history, and the titles of the columns that give way to longer values.
 VARYING = [
+    # The estimate of a switch is the gap that the last drill has measured.
+    r'No time slot should(?= go)|About \d+ time slots? will(?= go)',
     COMMIT, r'\bv\d+\.\d+\.\d+\S*', r'\b[0-9a-f]{16,}\b', r'\b\d[\d.]* (ms|s|min|h|d)\b',
     r'\d+([.,:]\d+)*', r'(?<!\S)[-?](?!\S)', r'((?<=slot)|(?<=block)|(?<=transaction))s\b',
     r' by way of( peer)?|\b(result|who|reason):|;',
