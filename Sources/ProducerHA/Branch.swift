@@ -41,8 +41,9 @@ public struct Branch: Sendable {
             return [lost ?? (change.isBlind ? 0 : nil), givenFrom].compactMap(\.self).min()
         }
         let (own, parent) = (try id(block.number), try id(below))
-        // The region continues its own branch, so the blocks that another one had left out are the chain's again.
-        if own == block.id, block.number == head { return block.number }
+        // The region continues its own branch, so the blocks that another one had left out are the chain's again. A standby
+        // continues nothing: say east has lost blocks 101 to 105, and is rebased onto its 105. West's chain still lacks them.
+        if change.isActive, own == block.id, block.number == head { return block.number }
         if own != block.id { givenFrom = min(givenFrom ?? .max, block.number) }
         if own == block.id || parent == block.previous { return min(lost ?? .max, block.number) }
         // The other region may have been rebased below the recorded fork since.

@@ -138,7 +138,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
     public var branchChange: BranchChange {
         BranchChange(
             lostFrom: superseder == nil ? nil : lostFrom, discardsOrphans: discardsOrphans, base: base,
-            isBlind: isForced || activity != .active || followsForcedSwitch)
+            isBlind: isForced || activity != .active || followsForcedSwitch, isActive: activity == .active)
     }
 
     /// This planned switch skips the epoch of a forced one. The region may never have heard which of its blocks were lost then.
@@ -199,6 +199,8 @@ public struct BranchChange: Hashable, Sendable {
     public var base: [UInt8]?
     /// The base was set without an answer of the other regions, so one of them may have left earlier blocks behind.
     public var isBlind = false
+    /// The region is active afterwards, so its next blocks follow the base.
+    public var isActive = false
 }
 
 extension Entry {

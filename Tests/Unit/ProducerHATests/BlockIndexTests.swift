@@ -156,6 +156,21 @@ import Vocabulary
         #expect(try isKept(block(on: seventh, 96), lostFrom: numbers[2]) == numbers.dropLast(4))
     }
 
+    @Test(arguments: [RegionActivity.active, .standby])
+    func lostBlocksCountAgainOnlyIfTheRegionIsActivatedAtItsOwnHead(activity: RegionActivity) throws {
+        let chain = try Self.chain(6)
+        var blocks = BlockIndex()
+        for (place, each) in chain.enumerated() {
+            blocks.append(number: each.block.number, index: LogIndex(place + 1))
+            blocks.remember(each.block.id)
+        }
+        blocks.follow(BranchChange(lostFrom: chain[2].block.number, discardsOrphans: false))
+        var change = RegionChange(expects: 2, epoch: 3, activity: activity, isPaused: false)
+        change.rebase(onto: chain[5].bytes)
+        blocks.follow(change.branchChange)
+        #expect(chain.count { blocks.index(ofHeight: $0.block.number) != nil } == (activity == .active ? 5 : 2))
+    }
+
     /// With several producers the log lacks some blocks, and therefore some parents.
     @Test func aBaseFromTheOwnLogIsRecognizedWithoutItsParent() throws {
         let chain = try Self.chain(4)
