@@ -18,6 +18,11 @@ extension SlotLedger {
         Dictionary(uniqueKeysWithValues: MissedSlotCause.counted.map { ($0.rawValue, accounts.counts[$0] ?? 0) })
     }
 
+    /// For the status of a peer that does not count: scripts expect the same members from every peer.
+    package static var noCounts: [String: UInt64] {
+        Dictionary(uniqueKeysWithValues: MissedSlotCause.counted.map { ($0.rawValue, 0) })
+    }
+
     package var unconfirmedSlots: Int {
         Int(withUnconfirmed.accounts.counts.values.reduce(0, +) - accounts.counts.values.reduce(0, +))
     }

@@ -112,12 +112,18 @@ struct CheckGauges: MetricValue {
     let facts: Facts
 
     func samples(_ name: String, _ labels: String) -> String {
-        // The alerts' remedies name the unit, which the peer's id does not show if the group has a name.
-        let labels = labels + (facts.status.evidence.map { ",unit=\"\($0.service)\"" } ?? "")
-        return (facts.groupResults + facts.peerResults).filter { $0.check.alert != nil }.map { result in
+        (facts.groupResults + facts.peerResults).filter { $0.check.alert != nil }.map { result in
             let value = result.raisesAlert ? 1 : 0
             return
                 "\(name){\(labels),check=\"\(result.check.name)\",level=\"\(result.check.severity.rawValue)\"} \(value)\n"
         }.joined()
     }
+}
+
+/// The alerts' remedies name the unit, which the peer's id does not show if the group has a name. It has a metric of its own, because
+/// a further label on a released one would break the queries that match it with others.
+struct UnitInfo: MetricValue {
+    let unit: String
+
+    func samples(_ name: String, _ labels: String) -> String { "\(name){\(labels),unit=\"\(unit)\"} 1\n" }
 }

@@ -28,6 +28,9 @@ extension Scrape {
                 $0.peerResults.obstacle == nil
             },
             Metric("prodha_check_failed", "1 if the check has a finding.") { CheckGauges(facts: $0) },
+            Metric("prodha_unit_info", "1, with this peer's systemd unit as a label.") {
+                $0.status.evidence.map { UnitInfo(unit: $0.service) }
+            },
             Metric("prodha_replication_lag_blocks", "In a standby: blocks of the active region that it lacks.") {
                 $0.replicationLag?.blocks
             },

@@ -170,3 +170,24 @@ tests:
       - expr: count by (region) (ALERTS{alertname="ProdhaTurnMissed"})
         eval_time: 8m
         exp_samples: [{labels: '{region="west"}', value: 1}]
+
+  - name: a remedy names the unit, or the usual one if an older peer does not export it
+    interval: 15s
+    input_series:
+      - {series: 'prodha_check_failed{region="east",peer="1",job="prodha",instance="m1",check="running"}', values: '1x80'}
+      - {series: 'prodha_check_failed{region="east",peer="2",job="prodha",instance="m2",check="running"}', values: '1x80'}
+      - {series: 'prodha_unit_info{region="east",peer="1",job="prodha",instance="m1",unit="prodha@main-1"}', values: '1x80'}
+    alert_rule_test:
+      - alertname: ProdhaPeerStopping
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: prodha, instance: m1, region: east, peer: "1", check: running}
+            exp_annotations:
+              summary: "prodha: peer east/1: shutting down"
+              description: "prodha doctor has the finding. Expected: the peer is not shutting down."
+              action: "on its machine: systemctl start prodha@main-1"
+          - exp_labels: {severity: warning, job: prodha, instance: m2, region: east, peer: "2", check: running}
+            exp_annotations:
+              summary: "prodha: peer east/2: shutting down"
+              description: "prodha doctor has the finding. Expected: the peer is not shutting down."
+              action: "on its machine: systemctl start prodha@2"

@@ -28,7 +28,9 @@ import Testing
             let ofGroup = "max by (job, region) (\(series) and on (job, region, peer) prodha_is_leader == 1)"
             let who = isOfPeer ? "peer {{ $labels.region }}/{{ $labels.peer }}" : "region {{ $labels.region }}"
             // Older peers export no unit, and a check of the group does not say which peer it means.
-            let ofPeer = "{{ with $labels.unit }}{{ . }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+            let ofPeer =
+                "{{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}"
+                + "{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
             let remedy = check.remedy(peer: isOfPeer ? "{{ $labels.peer }}" : "ID", unit: isOfPeer ? ofPeer : "UNIT")
             let action = remedy + (remedy.contains("UNIT") ? " (prodha doctor names the unit)" : "")
             return """

@@ -1,10 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
+import Checks
 import Foundation
 import Repository
 import Testing
 
 @testable import Node
+@testable import StatusFixtures
 
 @Suite struct MetricTests {
     @Test func theReferenceListsExactlyTheMetricsOfTheTable() throws {
@@ -21,6 +24,13 @@ import Testing
                 to: page, atomically: true, encoding: .utf8)
         }
         #expect(documented == list.joined(), "PRODHA_UPDATE_SNAPSHOTS=1 writes the list anew")
+    }
+
+    @Test func theGaugesOfChecksKeepTheirReleasedLabels() {
+        var status = PeerFixture(id: 1).status
+        status.evidence = .init(service: "prodha@main-1")
+        let facts = Facts(status, others: [], now: UTCInstant(unixMilliseconds: PeerFixture.now))
+        #expect(CheckGauges(facts: facts).samples("m", "l").hasPrefix("m{l,check="))
     }
 
     @Test func bucketsAreCumulative() {
