@@ -208,8 +208,11 @@ final class BrokerConnection {
         try expect("begin a transaction") { amqp_tx_select(state, Self.channel) }
         amqp_basic_publish(state, Self.channel, amqp_empty_bytes, amqp_empty_bytes, 0, 0, nil, amqp_empty_bytes)
         let publication = try call { amqp_tx_rollback(state, Self.channel) }
-        // A broker that is short of memory or disk does not answer a publisher, but its queue can be consumed.
-        if case .failed(AMQP_STATUS_TIMEOUT.rawValue) = publication.reply { return }
+        if case .failed(AMQP_STATUS_TIMEOUT.rawValue) = publication.reply {
+            throw .cannotConnect(
+                "\(endpoint) did not answer in time when asked to publish replies: check whether the broker has an alarm "
+                    + "for its memory or disk, and the network")
+        }
         try demandSuccess(publication.reply, to: "publish replies")
     }
 

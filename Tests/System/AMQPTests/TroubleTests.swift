@@ -246,6 +246,9 @@ extension BrokerTests {
             }
             #expect(lost == ["nobody"])
             #expect(session.closed == nil)
+            var probe = AMQPSettings(host: "127.0.0.1", port: broker.port, queue: "q", prefetch: 10)
+            probe.purpose = .checkRights
+            #expect(try await TestSession(probe).ended().description.contains("when asked to publish replies"))
             try await broker.control("set_vm_memory_high_watermark", "0.4")
             try await session.close()
         }
