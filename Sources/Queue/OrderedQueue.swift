@@ -89,6 +89,8 @@ public struct OrderedQueue: Sendable {
         public var isInNoBlock: (UnpackedTransaction) -> Bool = { _ in false }
         /// Looks up a message's digest in the committed `RefusedMessages`.
         public var refusal: (Checksum256) -> UInt64? = { _ in nil }
+        /// Likewise in those of the other regions, which this peer has only in memory.
+        public var inheritedRefusal: (Checksum256) -> UInt64? = { _ in nil }
         /// What nodeos executes now goes into a block of the group.
         public var mayExecute = true
         /// See `CostlyAttempts`.

@@ -86,6 +86,9 @@ extension OrderedQueue {
             fail(index, .refusedBefore(code: code), now)
         } else if let reply = unrecorded.reply(to: digest) {
             unrecorded.add(items.remove(at: index), digest, reply)
+        } else if let code = facts.inheritedRefusal(digest) {
+            // This acknowledgement can be lost, too, and the other region may be down when the next leader asks.
+            unrecorded.add(items.remove(at: index), digest, .refusedBefore(code: code))
         } else {
             return false
         }

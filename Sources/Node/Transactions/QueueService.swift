@@ -90,6 +90,7 @@ final class QueueService {
         inherited = beacon.map(InheritedRefusals.init)
         feed = QueueFeed(
             mode: settings.ackMode, limit: settings.queueSize, hasSignatureGate: attachment?.signing != nil)
+        inherited?.onRelease = { [weak self] in self?.follow() }
     }
 
     // MARK: - Sessions
@@ -99,9 +100,9 @@ final class QueueService {
         guard !isStopped else { return }
         let now = Clock.now()
         probe.follow(isWanted: group.replica.state.region.activity == .standby && !group.replica.regions.others.isEmpty)
-        inherited?.follow { [weak self] in self?.follow() }
+        inherited?.follow()
         let mayConsume = !isHeld && group.visibleObstacle(with: attachment, at: now) == nil && !transactions.isLoading
-        if mayConsume, inherited?.isAsking != true, feed.allowsSession { return open(now) }
+        if mayConsume, inherited?.holdsQueue != true, feed.allowsSession { return open(now) }
         // Not consuming is intended now, so it is no failure.
         failure = nil
         close()
@@ -145,6 +146,7 @@ final class QueueService {
         isStopped = true
         timer.cancel()
         probe.follow(isWanted: false)
+        inherited?.stop()
         guard session != nil else { return group.eventLoop.makeSucceededVoidFuture() }
         let promise = group.eventLoop.makePromise(of: Void.self)
         stopped = promise
@@ -290,7 +292,8 @@ final class QueueService {
         let service = transactions
         var facts = OrderedQueue.Facts { service.tracker.index[$0] }
         facts.isInNoBlock = { service.tracker.isInNoBlock($0) }
-        facts.refusal = { [group, inherited] in group.replica.state.refusedMessages[$0] ?? inherited?[$0] }
+        facts.refusal = { [group] in group.replica.state.refusedMessages[$0] }
+        facts.inheritedRefusal = { [inherited] in inherited?[$0] }
         facts.lastOwnSlot = group.replica.state.head?.block.slot
         facts.mayExecute = isOwnTurn
         return facts

@@ -88,6 +88,7 @@ final class Stage {
     /// Entries that are on their way into the log.
     private(set) var proposed: [RefusedMessages] = []
     var refusals = RefusedMessages()
+    var inherited = RefusedMessages()
     var known: [TransactionID: CommittedTransaction] = [:]
     var (mayExecute, covers) = (true, false)
     var now = Instant(nanoseconds: 0)
@@ -100,6 +101,7 @@ final class Stage {
         }
         var facts = OrderedQueue.Facts { self.known[$0] }
         facts.refusal = { self.refusals[$0] }
+        facts.inheritedRefusal = { self.inherited[$0] }
         facts.mayExecute = mayExecute
         facts.isInNoBlock = { self.covers && self.known[$0.id] == nil }
         for action in queue.step(event, at: now, facts: facts) {

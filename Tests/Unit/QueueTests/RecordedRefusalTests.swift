@@ -38,6 +38,16 @@ import Vocabulary
         #expect(String(decoding: QueueReply.packed(reply.body), as: UTF8.self).contains("3050003 transaction_refused"))
     }
 
+    @Test func anotherRegionsRefusalIsRepeatedOnlyWhenThisRegionsLogHasIt() {
+        let (east, west) = (refuse(1...1), Stage())
+        east.endRecord()
+        west.inherited = east.refusals
+        west.deliver(1, Sample(1), replyTo: "r", redelivered: true)
+        #expect(west.executed.isEmpty && west.replies.isEmpty)
+        west.endRecord()
+        #expect(west.refusals == east.refusals && west.order == ["record 1", "reply r", "ack 1"])
+    }
+
     @Test func theDigestCoversTheWholeMessageAndItsReplyAddress() {
         let parsed = OrderedQueue.ParsedDelivery(tag: 7, body: [65, 66], replyTo: "r", correlationID: "id")
         #expect(parsed.digest == .sha256(Array("1:r2:idAB".utf8)))
