@@ -16,6 +16,11 @@ extension RegionReport {
     }
 }
 
+extension Replica {
+    /// As the API shows it: -1 for none.
+    package var leaderID: Int64 { raft.leader.map { Int64($0.value) } ?? -1 }
+}
+
 extension LossDocument.Superseded {
     package init(_ superseded: RegionState.Superseded) {
         self.init(
@@ -42,7 +47,7 @@ extension RegionReportDocument {
         self.init(report, peer: replica.raft.id)
         paused = own.isPaused
         base = own.base.map { BlockReference($0) }
-        leaderID = replica.raft.leader?.value ?? -1
+        leaderID = Int(replica.leaderID)
         term = replica.raft.term
         unconfirmed = replica.isRegionUnconfirmed ? true : nil
         self.switch = own.openSwitch

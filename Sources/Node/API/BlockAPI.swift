@@ -6,6 +6,7 @@ import HTTP
 import NIOCore
 import ProducerHA
 import Raft
+import RegionRules
 
 /// The routes that commit, check, read and wait for blocks.
 struct BlockAPI: APISection {

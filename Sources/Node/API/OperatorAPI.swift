@@ -7,6 +7,7 @@ import NIOCore
 import NIOHTTP1
 import ProducerHA
 import Raft
+import RegionRules
 
 /// The routes for maintenance, leadership transfer and the history.
 struct OperatorAPI: APISection {

@@ -4,6 +4,7 @@ import API
 import HTTP
 import NIOCore
 import ProducerHA
+import RegionRules
 
 // What all routes that change the replicated state have in common: they parse the body, record who is asking, and
 // translate a refusal into an error document.

@@ -18,11 +18,12 @@ extension WireFormat {
             guard version < Self.firstWithRefusals, case .installSnapshot(var install) = message else {
                 return write(message, version, &body)
             }
-            install.snapshot = install.snapshot.splittingOffRefusals().rest
             if version < Self.firstWithProvisionalBlock, let state = GroupState(install.snapshot) {
                 install.snapshot =
                     version < Self.firstWithAuthorship
                     ? state.snapshotWithoutAuthorship() : state.snapshotWithoutProvisionalBlock()
+            } else {
+                install.snapshot = install.snapshot.splittingOffRefusals().rest
             }
             write(.installSnapshot(install), version, &body)
         }
