@@ -247,3 +247,9 @@ public struct RegionSwitch: Sendable {
         return (silent + [refusal, delay, search].compactMap { $0 }).map { "; " + $0 }.joined()
     }
 }
+
+extension SwitchRecord {
+    /// Whether the new region was activated by force since this switch began. Closing the switch in that region's log is then all
+    /// that is left to do there, even if it began as a planned one.
+    public func wasForcedOn(to activatedEpoch: Epoch) -> Bool { activatedEpoch.isForced && activatedEpoch > toExpects }
+}

@@ -78,13 +78,22 @@ package struct SwitchFinisher {
         leaders[region].flatMap { now.passed(since: $0.askedAt) <= RegionWatch.reportAge ? $0.report : nil }
     }
 
+    private func openSwitch(_ rules: RegionRules) -> OpenSwitch? {
+        guard var open = rules.region.openSwitch else {
+            // The command may have ended between the two logs. The rollback then has to fence this region, too.
+            return rules.replica.regions.others.compactMap { report(of: $0, at: rules.now)?.switch }
+                .first { $0.to == rules.name }
+        }
+        // The log still calls it planned, and a planned switch would wait for the lost region.
+        if open.kind == .planned, open.to == rules.name, open.record.wasForcedOn(to: rules.region.activatedEpoch) {
+            open.record.kind = .forced
+        }
+        return open
+    }
+
     private mutating func abandonedSwitch(_ rules: RegionRules) -> OpenSwitch? {
         let (raft, now) = (rules.replica.raft, rules.now)
-        // The command may have ended between the two logs. The rollback then has to fence this region, too.
-        let elsewhere = rules.replica.regions.others.compactMap { report(of: $0, at: now)?.switch }
-        guard raft.role == .leader,
-            let open = rules.region.openSwitch ?? elsewhere.first(where: { $0.to == rules.name }),
-            SwitchKind.known.contains(open.kind)
+        guard raft.role == .leader, let open = openSwitch(rules), SwitchKind.known.contains(open.kind)
         else {
             watched = nil
             return nil
