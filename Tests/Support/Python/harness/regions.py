@@ -230,18 +230,11 @@ class Regions:
         eventually(f'a switch to the {self.standby.region} would begin', lambda: self.succeeds(self.standby, *words), PATIENCE, every=1)
 
     def fail_over(self, *options: str, wait_for_moment: Callable[[], object] = lambda: None) -> float:
-        """Switches to the standby region, and returns when the command that did so was given.
-
-        It repeats a refused command, because a busy machine can cause a finding at any time. Any other outcome counts.
-        """
+        """Switches to the standby region with one command, and returns when that was given."""
         target = self.standby
-
-        def attempt() -> tuple[tuple[float, int, str] | None, str]:
-            wait_for_moment()
-            given = time.time()
-            code, text = self.prodha(target, 'failover', '--region', target.region, '--confirm', target.region, *options)
-            return None if code == REFUSED else (given, code, text), text
-        given, code, text = eventually(f'the switch to the {target.region} is not refused', attempt, PATIENCE, every=1)
+        wait_for_moment()
+        given = time.time()
+        code, text = self.prodha(target, 'failover', '--region', target.region, '--confirm', target.region, *options)
         with (self.workspace.folder / 'failover.log').open('a') as log:
             log.write(text)
         if eventually('the region has a state', lambda: ((status := target.status()).get('leader_id') and status, status))['active']:
