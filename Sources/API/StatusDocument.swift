@@ -185,6 +185,8 @@ public struct StatusDocument: Document {
         @Nullable public var report: RegionReportDocument?
         /// The age of the last up-to-date report that this peer has fetched itself. Only present if it has had one.
         public var currentAgeMS: Milliseconds?
+        /// Only present, and true, if a nodeos of that region runs on a fork that has shown only since the last report.
+        public var forked: Bool?
         /// That region's last block, if this peer has fetched it to continue from it. Null with an attached nodeos.
         @Nullable public var held: BlockReference?
         @Nullable public var peers: [Contact]?

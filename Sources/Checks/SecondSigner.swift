@@ -2,34 +2,64 @@
 
 import API
 
-/// The one alarm that a peer can raise by itself: the chain has a block of the producer that the group has not committed.
+/// The one alarm that a peer can raise by itself: the chain has a block of the producer that the group has not committed, or
+/// a silent region is on a fork of a sole producer's chain.
 public struct SecondSigner: Sendable {
     public let text: String
     let remedy: String
 
     public init?(seenBy statuses: [StatusDocument]) {
-        guard let block = statuses.compactMap(\.nodeos?.signedElsewhere?.blockNum).max(),
-            let own = statuses.max(by: { $0.production.epoch < $1.production.epoch })
-        else { return nil }
-        let others = statuses.flatMap { $0.regions ?? [] }.grouped(by: \.name).compactMap { _, reports in
+        guard let own = statuses.max(by: { $0.production.epoch < $1.production.epoch }) else { return nil }
+        let reports = statuses.flatMap { $0.regions ?? [] }
+        let others = reports.grouped(by: \.name).compactMap { _, reports in
             reports.min { $0.ageMS?.value ?? .infinity < $1.ageMS?.value ?? .infinity }
+        }.sorted { $0.name < $1.name }
+        let silent = others.filter { !$0.isRecent }
+        guard let block = statuses.compactMap(\.nodeos?.signedElsewhere?.blockNum).max() else {
+            let forked = reports.filter { $0.forked == true }.map(\.name)
+            guard own.production.regionActive, let rival = silent.first(where: { forked.contains($0.name) })
+            else { return nil }
+            let names = Names(own, rival)
+            text =
+                "two regions sign, as after a forced switch to \(names.later), unless \(names.there) has stopped: its nodeos are "
+                + "on another fork, and its API does not answer; if both are active, stop \(names.earlier)"
+            remedy = names.remedy
+            return
         }
-        guard let rival = others.first(where: { $0.report?.state == .active }) ?? others.first(where: { !$0.isRecent })
-        else {
+        guard let rival = others.first(where: { $0.report?.state == .active }) ?? silent.first else {
             text = "a nodeos outside the group has the producer's key and made block \(block): find it and stop it"
             remedy =
                 "stop that nodeos, and leave the group's running: it is often the old producer or a forgotten spare, and its log says Produced block. "
                 + "If none of yours does, the key is stolen: register a new one. The alarm ends ten minutes after its last block"
             return
         }
-        let (here, there) = (printable(own.peer.region, limit: 64), printable(rival.name, limit: 64))
-        let (earlier, later) = Self.wasActivatedLater(own, than: rival) ? (there, here) : (here, there)
+        let names = Names(own, rival)
+        let cause = "two regions sign, as after a forced switch to \(names.later)"
+        let evidence = "\(names.here) has not made block \(block)"
         text =
-            "two regions sign, as after a forced switch to \(later): \(here) has not made block \(block); stop \(earlier)"
-        remedy =
+            rival.isRecent
+            ? "\(cause): \(evidence); stop \(names.earlier)"
+            : "either \(cause), or a forgotten nodeos has the key: \(evidence), and \(names.there) does not answer; "
+                + "if both are active, stop \(names.earlier)"
+        remedy = names.remedy + "; if it is not, stop the other nodeos that has the key"
+    }
+
+    /// The two regions, by their place and by the order of their activations.
+    private struct Names {
+        let here, there, earlier, later: String
+
+        init(_ own: StatusDocument, _ rival: StatusDocument.OtherRegion) {
+            here = printable(own.peer.region, limit: 64)
+            there = printable(rival.name, limit: 64)
+            let isLater = SecondSigner.wasActivatedLater(own, than: rival)
+            earlier = isLater ? there : here
+            later = isLater ? here : there
+        }
+
+        var remedy: String {
             "repair the network between their APIs, and \(earlier) stops by itself. Or, if prodha status in \(there) says that "
-            + "it is active, on a machine of \(earlier): " + shell("prodha deactivate --region \(earlier)")
-            + "; if it is not, stop the other nodeos that has the key"
+                + "it is active, on a machine of \(earlier): " + shell("prodha deactivate --region \(earlier)")
+        }
     }
 
     /// Both regions must come to the answer that their epochs would give, without hearing each other. A region that was last

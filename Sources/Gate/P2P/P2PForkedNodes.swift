@@ -8,18 +8,30 @@ struct P2PForkedNodes {
     static let memory = Duration.seconds(600)
     /// Of the nodes that dial in, which may be anybody.
     private static let mostUnlisted = 8
+    /// The gate dials a listed node at least every 5 s. After a much longer pause, that node has stopped or was restored.
+    private static let longestPause = Duration.seconds(30)
 
     /// An entry of `nodeos.p2p.peers`, or the host of a node that has dialled in.
-    private var nodes: [(name: String, isListed: Bool, at: Instant)] = []
+    private var nodes: [(name: String, isListed: Bool, since: Instant, at: Instant)] = []
 
     mutating func insert(_ name: String, isListed: Bool, at now: Instant) {
+        let since = nodes.first { $0.name == name && now - $0.at < Self.longestPause }?.since ?? now
         nodes.removeAll { $0.name == name || now - $0.at >= Self.memory }
-        if isListed || nodes.count(where: { !$0.isListed }) < Self.mostUnlisted { nodes.append((name, isListed, now)) }
+        if isListed || nodes.count(where: { !$0.isListed }) < Self.mostUnlisted {
+            nodes.append((name, isListed, since, now))
+        }
     }
 
     /// - Parameter linked: the nodes that have a lasting link again, because they were restored.
     func names(at now: Instant, besides linked: Set<String>) -> [String] {
         nodes.filter { now - $0.at < Self.memory && !linked.contains($0.name) }.map(\.name).sorted()
+    }
+
+    /// For each listed node whose links still end so: from the first of them to the latest.
+    func periods(at now: Instant) -> [String: ClosedRange<Instant>] {
+        nodes.filter { $0.isListed && now - $0.at < Self.longestPause }.reduce(into: [:]) {
+            $0[$1.name] = min($1.since, $1.at)...$1.at
+        }
     }
 }
 

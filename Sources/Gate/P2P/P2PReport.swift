@@ -27,6 +27,8 @@ public struct P2PLinkEvidence: Hashable, Sendable {
     public var working: [StatusDocument.LinkedNode] = []
     public var peersOfOtherChains: [String] = []
     public var forkedNodes: [String] = []
+    /// When the links to an entry of `nodeos.p2p.peers` have ended with a fork.
+    public var forkPeriods: [String: ClosedRange<Instant>] = [:]
     public var reachesNodeos = true
 }
 
@@ -50,7 +52,8 @@ extension P2PGate {
                 },
                 peersOfOtherChains: peers.filter(\.isOfAnotherChain).map(\.address.description),
                 forkedNodes: forkedNodes.names(at: now(), besides: Set(lasting.map(\.nodeName))),
-                reachesNodeos: nodeos.isFirstWait || nodeos.wait.isPortOpen),
+                forkPeriods: forkedNodes.periods(at: now()), reachesNodeos: nodeos.isFirstWait || nodeos.wait.isPortOpen
+            ),
             finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),
             announcedHead: heads.compactMap(\.self).max(),
             awaitsHandshake: settings.node != nil && peers.contains(where: \.awaitsHandshake))

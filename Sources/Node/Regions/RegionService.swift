@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import API
+import Configuration
+import Gate
 import NIOCore
 import ProducerHA
 import Raft
@@ -86,6 +88,9 @@ final class RegionService {
             var document = StatusDocument.OtherRegion(name, asHeardBy: group.replica, at: now)
             document.held = beacon?.held(of: name).map { BlockReference($0) }
             document.peers = beacon?.contacts(with: name, at: now)
+            let (region, heardAt) = (beacon?.regions.first { $0.name == name }, group.replica.regions.heard[name]?.at)
+            let forks = attachment?.p2p?.linkEvidence.forkPeriods ?? [:]
+            if region?.hasForked(forks, heardAt: heardAt) == true { document.forked = true }
             return document
         }
     }
