@@ -1557,7 +1557,7 @@ _prodha_reinit() {
 
 _prodha_failover() {
     repeating_flags=()
-    non_repeating_flags=(--dry-run --force --own-branch --accept-loss --accept-faults --drill --resume --rollback --now --verbose -v --no-color --version -h --help)
+    non_repeating_flags=(--dry-run --force --own-branch --accept-loss --accept-faults --old-region-stopped --drill --resume --rollback --now --verbose -v --no-color --version -h --help)
     repeating_options=(--peer)
     non_repeating_options=(--region --confirm --reason --config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 0

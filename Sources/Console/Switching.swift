@@ -22,7 +22,7 @@ extension Session {
             let verb = request.purpose == .resume ? "Continue" : "Undo"
             try confirm([ActQuestion(text: "\(verb) \(try openSwitch(request).text)?")], ask)
         }
-        var invocation = Self.detachable(.current)
+        var invocation = Self.detachable(.current, folder: StateFolder.path(options.environment))
         invocation.ask = { [self] question in
             let answer = ask(question)
             let code = report { () throws(CommandError) in
@@ -35,10 +35,16 @@ extension Session {
     }
 
     /// Each line has a thread of its own, so a switch that has begun can run on while the operator types the next one.
-    private static func detachable(_ outer: Invocation) -> Invocation {
+    private static func detachable(_ outer: Invocation, folder: String?) -> Invocation {
         let state = NIOLockedValueBox((isDetached: false, hasConcluded: false))
         var invocation = outer
-        invocation.detach = { state.withLockedValue { $0.isDetached = true } }
+        let record = NIOLockedValueBox<LastSwitch.Writer?>(nil)
+        invocation.detach = { id in
+            state.withLockedValue { $0.isDetached = true }
+            let writer = folder.flatMap { LastSwitch.Writer(folder: $0, id: id) }
+            record.withLockedValue { $0 = writer }
+        }
+        invocation.keepOutcome = { outcome in record.withLockedValue { $0?.end(with: outcome) } }
         invocation.shouldStop = {
             guard state.withLockedValue({ $0.isDetached }) else { return outer.isStopped }
             if outer.isStopped, !state.withLockedValue({ exchange(&$0.hasConcluded, with: true) }) {
@@ -71,24 +77,61 @@ extension Session {
 
     // MARK: - attach
 
-    /// Follows the switch that is open in the logs, or else shows how the last one ended.
+    private var lastSwitch: LastSwitch? { StateFolder.path(options.environment).flatMap { LastSwitch(folder: $0) } }
+
+    /// Follows the running switch of this user's consoles, else the one that is open in the logs. Otherwise it repeats the outcome
+    /// and the exit code of those consoles' last one.
     func attach() throws(CommandError) -> Int32 {
         let inspector = try inspector()
+        if lastSwitch == .running {
+            guard showStates(inspector, until: { _ in lastSwitch != .running }) else { return 0 }
+            return try showLastSwitch(inspector)
+        }
         let view = inspector.clusterView()
         if isStopped { return 1 }
-        if let open = view.regions.compactMap(\.openSwitch).first { return try follow(open, inspector) }
-        let switches = ((try? inspector.histories(region: nil)) ?? []).flatMap(\.entries).filter {
-            $0.event == .failover
+        guard let open = view.regions.compactMap(\.openSwitch).first else { return try showLastSwitch(inspector) }
+        note("\(open.text) is open; from the logs:")
+        let hasEnded = showStates(inspector) { view in
+            view.regions.contains { $0.up > 0 } && !view.regions.contains { $0.openSwitch?.id == open.id }
         }
-        guard let last = switches.max(by: { $0.at?.unixMilliseconds ?? 0 < $1.at?.unixMilliseconds ?? 0 }) else {
-            throw CommandError("no switch is running, and the history has none", name: "no_such_switch", exitCode: 1)
-        }
-        try show("attach", "no switch is open; the last one was \(printable(last.about ?? "")): \(last.resultText)")
+        guard hasEnded else { return 0 }
+        if lastSwitch == .abandoned(id: open.id) { return try showLastSwitch(inspector) }
+        let result = ending(of: open.id, inspector).map { ": \($0.resultText)" }
+        try show("attach", "\(open.text) has ended" + (result ?? "; history shows how"))
         return 0
     }
 
-    private func follow(_ open: OpenSwitch, _ inspector: Inspector) throws(CommandError) -> Int32 {
-        note("\(open.text) is open; from the logs:")
+    private func showLastSwitch(_ inspector: Inspector) throws(CommandError) -> Int32 {
+        let outcome: LastSwitch.Outcome
+        switch lastSwitch {
+        case nil:
+            throw CommandError("no switch is running; history shows earlier ones", name: "no_such_switch", exitCode: 1)
+        case .running?: return try attach()
+        case .ended(let recorded)?: outcome = recorded
+        case .abandoned(let id)?:
+            guard let id, let entry = ending(of: id, inspector) else {
+                throw CommandError(
+                    "the session of the last switch ended without a result; history shows what was done",
+                    name: "outcome_unknown", exitCode: 5)
+            }
+            outcome = .init(FailoverOutcome(ofSwitch: id, endedAs: entry))
+        }
+        guard isJSON || outcome.exitCode == 0 else {
+            throw CommandError(outcome.message, name: "failed", exitCode: outcome.exitCode)
+        }
+        try print(isJSON ? outcome.document + "\n" : folded(outcome.message, width: Invocation.current.terminal.width))
+        return outcome.exitCode
+    }
+
+    private func ending(of id: String, _ inspector: Inspector) -> HistoryEntry? {
+        ((try? inspector.histories(region: nil)) ?? []).flatMap(\.entries).last {
+            $0.event == .failover && $0.act?.operation.hasPrefix(id) == true && $0.result != .open
+        }
+    }
+
+    /// Shows each change of the regions' states.
+    /// - Returns: false after ^C.
+    private func showStates(_ inspector: Inspector, until hasEnded: (ClusterView) -> Bool) -> Bool {
         var last = ""
         while !isStopped {
             let view = inspector.clusterView()
@@ -100,20 +143,10 @@ extension Session {
             }.joined(separator: ", ")
             if states != last { note(states) }
             last = states
-            let isOpen = view.regions.contains { $0.openSwitch?.id == open.id }
-            if !isOpen, view.regions.contains(where: { $0.up > 0 }) {
-                let entries = ((try? inspector.histories(region: nil)) ?? []).flatMap(\.entries)
-                let result = entries.last {
-                    $0.event == .failover && $0.act?.operation.hasPrefix(open.id) == true && $0.result != .open
-                }
-                try show(
-                    "attach",
-                    "\(open.text) has ended" + (result.map { ": \($0.resultText)" } ?? "; history shows how"))
-                return 0
-            }
+            if hasEnded(view) { return true }
             Pause.until(.now + .milliseconds(500))
         }
         Invocation.current.sink.conclude(Self.continuation)
-        return 0
+        return false
     }
 }

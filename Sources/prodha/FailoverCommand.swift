@@ -58,6 +58,9 @@ struct FailoverCommand: ClientCommand, SessionCommand {
     @Flag(help: "Begin a planned switch although peers of the new region have faults.")
     var acceptFaults = false
 
+    @Flag(help: "With --force, between turns: you have seen the old region stop since its last blocks arrived.")
+    var oldRegionStopped = false
+
     @Flag(help: "Rehearse: switch there, wait for a block, switch back, and measure the times.")
     var drill = false
 
@@ -95,7 +98,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         FailoverRequest(
             force ? .forced : drill ? .drill : resume ? .resume : rollback ? .rollBack : .planned, region: region,
             isDryRun: dryRun, confirmation: confirm, acceptsLoss: acceptLoss, isNow: now, acceptsFaults: acceptFaults,
-            keepsOwnBranch: ownBranch)
+            keepsOwnBranch: ownBranch, hasSeenStop: oldRegionStopped)
     }
 
     func confirmation(region _: String) -> Confirmation? { dryRun ? nil : .switch(request) }
@@ -112,13 +115,14 @@ struct FailoverCommand: ClientCommand, SessionCommand {
                 if showsProgress { sink.writeError(folded(text, width: terminal.width)) }
             },
             ask: Invocation.current.ask,
-            willBegin: {
-                if let detach = Invocation.current.detach { return detach() }
+            willBegin: { id in
+                if let detach = Invocation.current.detach { return detach(id) }
                 countsSignals = true
                 Interruptions.startCounting()
             })
         let outcome = runner.run(request)
         if countsSignals { Interruptions.release() }
+        Invocation.current.keepOutcome?(outcome)
         try target.print(report.text(outcome, isVerbose: verbose))
         if outcome.kind.exitCode != 0, target.output == .table {
             sink.writeError(folded("prodha: \(outcome.message)", width: terminal.width))

@@ -18,6 +18,7 @@ extension FailoverRunner {
         let turn = there.isWitnessed ? .made : isNow ? .notSeen : firstTurn(of: new)
         let hasFailed = turn == .missed
         var there = there
+        there.isWitnessed = turn == .made
         there.message =
             there.proof?.text
             ?? (turn == .made ? "\(new) made blocks" : "\(new) was active, and no block of it was seen")
@@ -116,11 +117,12 @@ extension FailoverRunner {
 }
 
 extension FailoverOutcome {
-    /// The verdict comes first, unless the drill was not tried.
+    /// The verdict comes first, unless the drill was not tried. Only a block of the new region lets it pass.
     var withVerdictOfDrill: FailoverOutcome {
         guard plan != nil else { return self }
         var outcome = self
-        outcome.message = "drill \(kind == .done ? "passed" : "failed"); \(message)"
+        let verdict = kind != .done ? "failed" : isWitnessed ? "passed" : "inconclusive"
+        outcome.message = "drill \(verdict); \(message)"
         return outcome
     }
 }

@@ -64,6 +64,14 @@ public struct FailoverOutcome: Hashable, Sendable {
         self.region = region
     }
 
+    /// The outcome of a switch that has ended without its command.
+    public init(ofSwitch id: String, endedAs entry: HistoryEntry) {
+        let kind: OutcomeKind = entry.result == .done ? .done : .rolledBack
+        self.init(
+            kind, reason: kind == .done ? nil : kind.rawValue, "\(printable(entry.about ?? id)): \(entry.resultText)")
+        self.id = id
+    }
+
     public var document: Tree {
         let steps: [Tree] = steps.map { ["step": $0.step, "region": $0.region, "took_ms": $0.tookMS] }
         return [

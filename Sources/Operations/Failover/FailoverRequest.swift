@@ -28,11 +28,15 @@ public struct FailoverRequest: Hashable, Sendable {
     public var acceptsFaults: Bool
     /// The region continues from its own last block, and the others lose what they have made since the fork.
     public var keepsOwnBranch: Bool
+    /// The operator has seen the old region stop since its last turn, whose blocks have still arrived.
+    public var hasSeenStop: Bool
 
     public init(
         _ purpose: Purpose, region: String?, isDryRun: Bool = false, confirmation: String? = nil,
-        acceptsLoss: Bool = false, isNow: Bool = false, acceptsFaults: Bool = false, keepsOwnBranch: Bool = false
+        acceptsLoss: Bool = false, isNow: Bool = false, acceptsFaults: Bool = false, keepsOwnBranch: Bool = false,
+        hasSeenStop: Bool = false
     ) {
+        self.hasSeenStop = hasSeenStop
         self.keepsOwnBranch = keepsOwnBranch
         self.acceptsFaults = acceptsFaults
         self.isNow = isNow
@@ -65,6 +69,7 @@ public struct FailoverRequest: Hashable, Sendable {
         if purpose == .forced, !acceptsLoss, !isDryRun {
             return "--force needs --accept-loss: blocks that only the old region has are lost; --dry-run shows which"
         }
+        if hasSeenStop, purpose != .forced { return "--old-region-stopped goes with --force" }
         if keepsOwnBranch, purpose != .planned, purpose != .forced {
             return "--own-branch does not go with --drill, --resume or --rollback"
         }

@@ -14,7 +14,7 @@ public final class FailoverRunner {
     let interruptions: () -> Int
     let progress: (String) -> Void
     private let ask: ((String) -> String?)?
-    let willBegin: () -> Void
+    let willBegin: (_ switchID: String?) -> Void
     /// Tests replace these two.
     var timing = Timing.real
     var limits: RegionGroup.Limits
@@ -22,11 +22,12 @@ public final class FailoverRunner {
     /// - Parameter interruptions: how often the operator has pressed ^C since `willBegin` was called.
     /// - Parameter progress: receives the plan and the progress, line by line, not folded.
     /// - Parameter ask: asks the operator a question. Nil without a terminal.
-    /// - Parameter willBegin: is called before the first request.
+    /// - Parameter willBegin: is called before the first request, with the id of the switch whose result is the command's.
     public init(
         _ inspector: Inspector, who: String, reason: String?, isVerbose: Bool = false,
         interruptions: @escaping () -> Int,
-        progress: @escaping (String) -> Void, ask: ((String) -> String?)?, willBegin: @escaping () -> Void = {}
+        progress: @escaping (String) -> Void, ask: ((String) -> String?)?,
+        willBegin: @escaping (_ switchID: String?) -> Void = { _ in }
     ) {
         self.inspector = inspector
         self.who = who
@@ -121,7 +122,7 @@ public final class FailoverRunner {
         // The operator may have waited at the question until the chain could tell.
         if request.confirmation == nil { askChain(&preflight, checkedAt: checkedAt) }
         guard preflight.passes else { return outcome.refused(by: preflight) }
-        willBegin()
+        willBegin(request.purpose == .drill ? nil : job.record.id)
         // A region records a drill when a switch of that kind is done, so only the way back has it.
         if request.purpose == .drill { job.record.kind = .planned }
         var ended = request.purpose == .forced ? force(job, to: to, after: preflight) : carryOut(job)
@@ -171,16 +172,19 @@ public final class FailoverRunner {
                 "\(document.text) concerns \(printable(unknown)), which is not known here; give --config with a file "
                     + "that lists it")
         }
-        let job = SwitchJob(
+        var job = SwitchJob(
             record: record, regions: view.regions, goal: goal, isSeen: true, begunAt: document.act.at.unixMilliseconds,
             isNow: request.isNow)
+        if let epoch = view.region(named: record.to)?.activatedEpoch, record.wasForcedOn(to: epoch) {
+            job.fromIsLost = view.region(named: record.from)?.hasLiveLeader != true
+        }
         if let why = job.objectionToResuming {
             return FailoverOutcome(
                 .refused, reason: "refused",
                 "nothing was done: \(why); close the open switch with " + shell("prodha failover --rollback"),
                 region: record.to)
         }
-        willBegin()
+        willBegin(goal == .forward ? record.id : nil)
         progress("\(document.text): \(goal == .forward ? "continuing with it" : "undoing it")")
         return carryOut(job)
     }
@@ -226,7 +230,7 @@ extension FailoverOutcome {
             + refusals.map { "\($0.text) (to make it pass: \($0.remedy))" }.joined(separator: "; ")
         if preflight.needsConsent { outcome.message += ". To switch all the same, give --accept-faults" }
         if preflight.mayHaveStoppedSince, refusals.contains(where: { $0.check == .blocksArrive }) {
-            outcome.message += ". Only if you have seen that region stop since its last turn, give --accept-faults"
+            outcome.message += ". Only if you have seen that region stop since its last turn, give --old-region-stopped"
         }
         return outcome
     }

@@ -7,6 +7,8 @@ import Failover
 extension FailoverRunner {
     /// The usual timeout of a command. An operator who gives a longer one expects slow answers.
     private static let usualTimeoutMS: Int64 = 2000
+    /// How long the command repeats its question about arriving blocks to peers that give no answer.
+    private static let chainAnswerMS: Int64 = 3000
 
     /// A lost region drops packets, and the chain stands still while the command waits for its answer. So the command waits only
     /// as long as the steps of a switch do, if the new region's peers, which ask once a second, have not heard it for
@@ -26,17 +28,28 @@ extension FailoverRunner {
         return areOthersLost ? view : nil
     }
 
-    /// Waits until the new region's nodeos show whether the old region's blocks still arrive.
+    /// Waits until the new region's nodeos show whether the old region's blocks still arrive. Without their answers it refuses
+    /// the switch.
     func askChain(_ preflight: inout Preflight, checkedAt: Int64) {
         guard preflight.passes, preflight.asksChain, let new = preflight.to else { return }
         // Only one of them may have a link that brings the blocks.
         let watchers = new.answers.count { $0.status.nodeos?.arrivals != nil }
-        while watchers > 0, !Invocation.current.isStopped {
+        guard watchers > 0 else { return }
+        let isComplete: @Sendable (RegionGroup.Look) -> Bool = { look in
+            look.statuses.count { $0.nodeos?.arrivals != nil } >= watchers
+        }
+        let deadline = timing.now() + Self.chainAnswerMS
+        while !Invocation.current.isStopped {
             let elapsed = timing.now() - checkedAt
-            let look = group(new).startLook { $0.statuses.count { $0.nodeos?.arrivals != nil } >= watchers }()
-            if preflight.checkChainAgain(look.statuses, elapsedMS: elapsed) { return }
+            let look = group(new).startLook(until: isComplete)()
+            let isSettled = preflight.checkChainAgain(look.statuses, elapsedMS: elapsed)
+            if !preflight.passes || isSettled && isComplete(look) { return }
+            if !isComplete(look), timing.now() >= deadline { break }
             timing.pause(SwitchLimits.pauseMS)
         }
+        preflight.add(
+            .fewAnswer, new, "not all nodeos of \(new.label) have shown whether the old region's blocks still arrive",
+            "repeat the command; it then asks only the peers that answer")
     }
 
     /// Runs a forced switch. An open switch to `new` continues as a forced one, and one from `new` is closed first.

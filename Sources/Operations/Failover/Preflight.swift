@@ -17,8 +17,8 @@ public struct Preflight: Sendable {
     /// The switch is forced, and the region continues from its own last block.
     public let isOnOwnBranch: Bool
     private let acceptsFaults: Bool
-    /// The operator has given `--accept-faults`, which a forced switch does not imply.
-    private let hasConsent: Bool
+    /// The operator has given `--old-region-stopped`.
+    private let hasSeenStop: Bool
     public private(set) var findings: [Finding] = []
     /// The active region, or for a forced switch the most recently activated one. Nil if it is unknown.
     public private(set) var from: RegionView?
@@ -42,10 +42,10 @@ public struct Preflight: Sendable {
     /// - Parameter acceptsFaults: the faults of the new region's peers are only warnings, as in a forced switch.
     public init(
         _ regions: [RegionView], to target: String, kind: SwitchKind, acceptsFaults: Bool = false,
-        isOnOwnBranch: Bool = false
+        isOnOwnBranch: Bool = false, hasSeenStop: Bool = false
     ) {
         self.isOnOwnBranch = isOnOwnBranch
-        hasConsent = acceptsFaults
+        self.hasSeenStop = hasSeenStop
         self.target = target
         self.kind = kind
         self.acceptsFaults = acceptsFaults || kind == .forced
@@ -227,7 +227,7 @@ public struct Preflight: Sendable {
         findings.removeAll { [.blocksArrive, .noBlockDue].contains($0.check) }
         // Between turns, the chain would show only in the next one that the operator has stopped the region.
         if case .continues(_, .some) = arrival { mayHaveStoppedSince = true } else { mayHaveStoppedSince = false }
-        if let symptom = arrival.symptom(of: old.label, severity: mayHaveStoppedSince && hasConsent ? .warning : nil) {
+        if let symptom = arrival.symptom(of: old.label, severity: mayHaveStoppedSince && hasSeenStop ? .warning : nil) {
             findings.insert(Finding(.blocksArrive, symptom, region: old.name), at: 0)
         }
         if case .notDue(let time) = arrival {
@@ -269,7 +269,9 @@ public struct Preflight: Sendable {
         checkReach(region)
         guard region.up > 0 else { return }
         for finding in region.findings where [.alarm, .peerMissing, .peerBehind].contains(finding.check.inSwitch) {
-            adopt(finding, of: region, as: finding.check.inSwitch.severity)
+            // Choosing a branch is a way to end the signing of two regions.
+            let isRemedied = isOnOwnBranch && finding.check.inSwitch == .alarm && region.contradictions.isEmpty
+            adopt(finding, of: region, as: isRemedied ? .warning : finding.check.inSwitch.severity)
         }
         for disagreement in region.disagreements {
             let what = "\(region.label): \(disagreement.sentence)"

@@ -65,7 +65,7 @@ extension FailoverRunner {
         if request.isDryRun { return ended(.wouldBegin, "\(plan) Dry run: all checks passed. Nothing was changed.") }
         progress(plan)
         if let objection = confirm(request, site.name) { return objection }
-        willBegin()
+        willBegin(nil)
         let metadata = metadata(newID())
         if !request.isNow { waitForTurn(of: group.name) }
         let outcome = ActRunner(inspector).carryOut(

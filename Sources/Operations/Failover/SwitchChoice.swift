@@ -21,7 +21,8 @@ extension Preflight {
         let target = request.region ?? ""
         func checks(_ kind: SwitchKind, isOnOwnBranch: Bool = false) -> Preflight {
             Preflight(
-                regions, to: target, kind: kind, acceptsFaults: request.acceptsFaults, isOnOwnBranch: isOnOwnBranch)
+                regions, to: target, kind: kind, acceptsFaults: request.acceptsFaults, isOnOwnBranch: isOnOwnBranch,
+                hasSeenStop: request.hasSeenStop)
         }
         guard request.keepsOwnBranch, let new = regions.first(where: { $0.name == target }) else {
             let asked = checks(request.kind)

@@ -45,7 +45,9 @@ public struct Invocation: Sendable {
     public var ask: (@Sendable (String) -> String?)?
     public var shouldStop: @Sendable () -> Bool = { Interruptions.isStop }
     /// Lets the command run to its end: afterwards, ^C only ends its output. Nil unless an interactive console offers that.
-    public var detach: (@Sendable () -> Void)?
+    public var detach: (@Sendable (_ switchID: String?) -> Void)?
+    /// Takes the outcome of a switch, which the console's `attach` repeats if the switch was detached.
+    public var keepOutcome: (@Sendable (FailoverOutcome) -> Void)?
     /// Supplies the console's API clients, whose connections stay open between commands.
     public var cachedInspector: (@Sendable (PeerSource, Duration, CredentialChoice) throws(CommandError) -> Inspector)?
 

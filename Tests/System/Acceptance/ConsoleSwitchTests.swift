@@ -161,6 +161,9 @@ extension Acceptance {
                         let shown = try await session.run("attach", within: .seconds(60))
                         #expect(shown.contains { $0.contains(target) }, "\(shown)")
                         try await waitUntilActive(regions, target)
+                        _ = try await session.run("output json")
+                        let outcome = try await session.run("attach").joined()
+                        #expect(outcome.contains(#""exit_code""#) && outcome.contains(#""done""#), "\(outcome)")
                         try await session.quit()
                     }
                     let history = try await Program.run(

@@ -1,14 +1,35 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Foundation
-import Operations
 import Testing
 
 @testable import Console
+@testable import Operations
 
 private func folder() throws -> String {
     let path = FileManager.default.temporaryDirectory.appending(path: "prodha-console-\(UUID())").path
     try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
     return path
+}
+
+@Suite struct LastSwitchTests {
+    @Test func theOutcomeAndTheExitCodeOutliveTheSession() throws {
+        let folder = try folder()
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        #expect(LastSwitch(folder: folder) == nil)
+        let writer = try #require(LastSwitch.Writer(folder: folder, id: "s"))
+        #expect(LastSwitch(folder: folder) == .running)
+        let outcome = FailoverOutcome(.rolledBack, "rolled back:\nwest refused")
+        writer.end(with: outcome)
+        #expect(LastSwitch(folder: folder) == .ended(.init(outcome)) && LastSwitch.Outcome(outcome).exitCode == 4)
+    }
+
+    @Test func aSwitchWhoseSessionHasEndedDoesNotShowAnEarlierOutcome() throws {
+        let folder = try folder()
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        LastSwitch.Writer(folder: folder, id: "first")?.end(with: FailoverOutcome(.done, "done"))
+        _ = LastSwitch.Writer(folder: folder, id: "second")
+        #expect(LastSwitch(folder: folder) == .abandoned(id: "second"))
+    }
 }
 
 @Suite struct LineHistoryTests {

@@ -17,6 +17,8 @@ struct Operator: Sendable {
     var interruptions: @Sendable () -> Int = { 0 }
     /// The answers typed at the prompts, in order; nil if there is no terminal.
     var typed: [String]?
+    /// Called for each line of the plan and the progress.
+    var onProgress: @Sendable () -> Void = {}
     var isVerbose = true
     let told = NIOLockedValueBox<[String]>([])
 
@@ -31,7 +33,10 @@ struct Operator: Sendable {
                 let runner = FailoverRunner(
                     fakes.net.inspector(source), who: who, reason: "drill of the test", isVerbose: isVerbose,
                     interruptions: interruptions,
-                    progress: { line in told.withLockedValue { $0.append(line) } },
+                    progress: { line in
+                        told.withLockedValue { $0.append(line) }
+                        onProgress()
+                    },
                     ask: typed == nil ? nil : { _ in answers.isEmpty ? nil : answers.removeFirst() })
                 runner.limits = .init(lookMS: 2_000, answerMS: 60)
                 runner.timing = Timing(now: { time }, timeOfDay: { 1_800_000_000_500 }, pause: { time += 5 * $0 })

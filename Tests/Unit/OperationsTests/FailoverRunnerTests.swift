@@ -86,7 +86,18 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         #expect(fakes["east"].ended.count == 2 && fakes["west"].ended.count == 2)
         #expect(fakes.world.violations.isEmpty)
         #expect(fakes["east"].base == fakes["west"].head)
-        #expect(fakes["west"].doneKinds == [.planned, .drill])
+        #expect(fakes["west"].doneKinds == [.planned, .drill] && outcome.message.hasPrefix("drill passed; "))
+    }
+
+    @Test func aDrillThatHasSeenNoBlockHasNotPassed() async throws {
+        let fakes = try await FakeRegions()
+        fakes.change {
+            $0.regions["east"]?.makesBlocks = false
+            $0.regions["west"]?.makesBlocks = false
+        }
+        let outcome = try await Operator(fakes)(
+            FailoverRequest(.drill, region: "west", confirmation: "west", isNow: true))
+        #expect(outcome.kind == .done && outcome.message.hasPrefix("drill inconclusive; "), "\(outcome.message)")
     }
 
     @Test func aDrillInWhichTheNewRegionMakesNoBlockReturnsAndDoesNotCount() async throws {

@@ -56,6 +56,8 @@ final class FakeRegions: Sendable {
         /// The kind of each switch that has ended as done.
         var doneKinds: [SwitchKind] = []
         var nodeosHead: UInt32?
+        /// If set, nodeos also has a key.
+        var arrivals: StatusDocument.Arrivals?
         /// What peer 3 reports for the checks.
         var evidence: StatusDocument.Evidence?
         /// How long its producer's turn takes, in milliseconds, at each look.
@@ -389,6 +391,8 @@ final class FakeRegions: Sendable {
             var nodeos = StatusDocument.Nodeos(http: "http://127.0.0.1:8888", reachable: true)
             let block = world.regions.values.flatMap(\.blocks).first { $0.number == number }
             nodeos.head = block.map { BlockReference(blockNum: $0.number, blockID: $0.id) }
+            nodeos.arrivals = state.arrivals
+            if state.arrivals != nil { nodeos.signer = .init(publicKeys: ["key"]) }
             fixture.nodeos = nodeos
         }
         return fixture.status

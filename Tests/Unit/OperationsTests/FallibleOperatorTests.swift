@@ -51,7 +51,7 @@ import Testing
     @Test func aRegionWhoseBlocksArriveIsNotLost() {
         let view = west(contact: 8000, slot: 200)
         var request = Self.force
-        request.acceptsFaults = true
+        (request.acceptsFaults, request.hasSeenStop) = (true, true)
         #expect(Preflight(view.regions, for: request).refusals.map(\.check) == [.blocksArrive])
         #expect(view.headline.contains("east produces, and only its API is unreachable"))
         #expect(!screen(view).contains("--force") && screen(view).contains("prodha deactivate --region east"))
@@ -89,6 +89,8 @@ import Testing
         var request = Self.force
         #expect(!Preflight(regions, for: request).passes)
         request.acceptsFaults = true
+        #expect(!Preflight(regions, for: request).passes)
+        request.hasSeenStop = true
         #expect(Preflight(regions, for: request).passes)
     }
 
@@ -101,8 +103,39 @@ import Testing
             }
             #expect(
                 screen(view).contains("two regions sign") && screen(view).contains("prodha deactivate --region east"))
-            #expect(!screen(view).contains("stolen"))
+            #expect(!screen(view).contains("stolen") && screen(view).contains("or a forgotten nodeos has the key"))
         }
+    }
+
+    @Test(arguments: ["east", "west"]) func aSoleProducersRegionsOnTwoForksNameTheSameOneToStop(silent: String) {
+        let view = view(without: silent) {
+            $0.regions?[0].forked = true
+            guard silent == "east" else { return }
+            ($0.production.regionActive, $0.production.state, $0.production.activatedEpoch) = (true, .active, 5_000_000)
+        }
+        #expect(screen(view).contains("two regions sign") && screen(view).contains("prodha deactivate --region east"))
+        let own = silent == "east" ? "west" : "east"
+        let request = FailoverRequest(.planned, region: own, acceptsLoss: true, keepsOwnBranch: true)
+        #expect(!Preflight(view.regions, for: request).refusals.contains { $0.check == .alarm })
+    }
+
+    @Test func aForkIsNoAlarmInAStandbyOrWhileTheRegionsHearEachOther() {
+        for silent in [nil, "east"] {
+            let view = view(without: silent) { $0.regions?[0].forked = true }
+            #expect(!screen(view).contains("two regions sign"))
+        }
+    }
+
+    /// `--resume` and `--rollback` need both regions.
+    @Test func anOpenSwitchDoesNotHideTheCommandThatWorksWithoutTheOldRegion() {
+        let record = SwitchRecord(id: "s", kind: .planned, from: "east", to: "west", fromExpects: 1, toExpects: 1)
+        let view = view(without: "east") {
+            $0.production.switch = OpenSwitch(
+                record, act: OperatorAct(operation: "s/begin", who: "alice", from: "here", reason: "", at: 1))
+            $0.regions?[0].report?.state = .activating
+        }
+        #expect(screen(view).contains("--force --accept-loss"), "\(screen(view))")
+        #expect(Preflight(view.regions, for: Self.force).passes)
     }
 
     // MARK: - A mistaken force

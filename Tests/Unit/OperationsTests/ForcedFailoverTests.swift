@@ -112,6 +112,35 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         }
     }
 
+    @Test func silenceOfTheNewRegionDoesNotShowThatBlocksHaveStopped() async throws {
+        let fakes = try await FakeRegions()
+        fakes.change { world in
+            world.regions["east"]?.isSilent = true
+            world.regions["west"]?.nodeosHead = 1001
+            world.regions["west"]?.arrivals = .init(last: nil, dueAgeMS: 3000)
+        }
+        var alice = Operator(fakes)
+        alice.typed = ["west", "accept loss"]
+        alice.onProgress = { fakes.change { $0.regions["west"]?.isSilent = true } }
+        let outcome = try await alice(FailoverRequest(.forced, region: "west", acceptsLoss: true))
+        #expect(outcome.kind == .refused && outcome.message.contains("blocks still arrive"), "\(outcome.message)")
+    }
+
+    @Test func aPlannedSwitchThatWasForcedOnIsResumedWithoutTheOldRegion() async throws {
+        let fakes = try await FakeRegions()
+        let killed = NIOLockedValueBox(0)
+        fakes.change { $0.onRequest = { at in if at == 3 { killed.withLockedValue { $0 = 2 } } } }
+        var alice = Operator(fakes)
+        alice.interruptions = { killed.withLockedValue { $0 } }
+        #expect(try await alice(planned).kind == .halfway)
+        fakes.change { $0.regions["east"]?.isSilent = true }
+        alice.interruptions = { fakes["west"].standing == .active ? 2 : 0 }
+        _ = try await alice(forced)
+        try #require(fakes["west"].standing == .active && fakes["west"].openSwitch?.kind == .planned)
+        let outcome = try await Operator(fakes)(resume)
+        #expect(outcome.kind == .done && fakes["west"].openSwitch == nil, "\(outcome.message)")
+    }
+
     @Test func theOldRegionIsForcedBackWhenTheNewOneIsLostHalfway() async throws {
         let fakes = try await FakeRegions()
         let killed = NIOLockedValueBox(0)
