@@ -55,7 +55,9 @@ public struct CredentialChoice: Hashable, Sendable {
             throw .credentials("a certificate and its key belong together; give --cert and --key, or neither")
         }
         #if canImport(NIOSSL)
-            let tls = ClientTLS(authority: authority, pair: certificate.flatMap { file in key.map { (file, $0) } })
+            let tls = ClientTLS(
+                authority: authority, pair: certificate.flatMap { file in key.map { (file, $0) } },
+                remedies: ("see --cacert", "see --cert"))
             // Check the operator's files before any request. The system's CA list is long, so it is loaded on demand.
             if authority != nil || certificate != nil { try tls.readFiles() }
             return Credentials(token: token, security: tls.security)
@@ -83,13 +85,26 @@ public struct CredentialChoice: Hashable, Sendable {
 }
 
 #if canImport(NIOSSL)
+    extension ClientSecurity {
+        /// For a server that is no peer. Like curl, it trusts the authorities in SSL_CERT_FILE, or else the system's.
+        package static let forOtherServers = ClientTLS(
+            authority: ProcessInfo.processInfo.environment["SSL_CERT_FILE"].flatMap { $0.isEmpty ? nil : $0 },
+            pair: nil,
+            remedies: ("SSL_CERT_FILE can name a file of trusted authorities", "name a server that asks for none")
+        ).security
+    }
+
     /// Loads the client's TLS context once, and explains handshake errors.
     private final class ClientTLS: Sendable {
         private let authority: String?
         private let pair: (certificate: String, key: String)?
+        /// For a certificate that is refused: the server's, and the client's.
+        private let remedies: (server: String, client: String)
         private let context = NIOLockedValueBox<TLSDialer?>(nil)
 
-        init(authority: String?, pair: (certificate: String, key: String)?) {
+        init(authority: String?, pair: (certificate: String, key: String)?, remedies: (server: String, client: String))
+        {
+            self.remedies = remedies
             self.authority = authority
             self.pair = pair
         }
@@ -98,7 +113,7 @@ public struct CredentialChoice: Hashable, Sendable {
             ClientSecurity(
                 prepare: { channel, url in
                     try channel.pipeline.syncOperations.addHandler(try self.readFiles().handler(for: url))
-                }, failure: { Self.failure($0) })
+                }, failure: { self.failure($0) })
         }
 
         @discardableResult
@@ -133,7 +148,7 @@ public struct CredentialChoice: Hashable, Sendable {
             }
         }
 
-        private static func failure(_ error: any Error) -> ClientSecurity.Failure? {
+        private func failure(_ error: any Error) -> ClientSecurity.Failure? {
             switch error {
             case let error as NIOSSLExtraError where error == .failedToValidateHostname:
                 return .handshake("its certificate is for another host")
@@ -142,10 +157,11 @@ public struct CredentialChoice: Hashable, Sendable {
             }
             switch TLSFailure(error) {
             // With TLS 1.3 this alert arrives after the handshake, but before the server reads the request.
-            case .ownCertificateRefused: return .certificateRefused("it does not take this certificate; see --cert")
+            case .ownCertificateRefused:
+                return .certificateRefused("it does not take this certificate; \(remedies.client)")
             case .otherCertificateInvalid:
                 return .handshake(
-                    "its certificate has expired, is not valid yet (compare the clocks), or is not trusted; see --cacert"
+                    "its certificate has expired, is not valid yet (compare the clocks), or is not trusted; \(remedies.server)"
                 )
             case .otherSideIsPlain: return .handshake("it does not speak TLS; try http")
             case nil: return .handshake("TLS failed: \(String(describing: error).prefix(200))")

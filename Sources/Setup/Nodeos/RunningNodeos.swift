@@ -85,8 +85,7 @@ public struct RunningNodeos: Hashable, Sendable {
                 ageMS: UTCInstant.now.unixMilliseconds - info.headTime.unixMilliseconds)
             return running
         } catch {
-            throw .unreachable(
-                "cannot ask the nodeos at \(url): \(error); it must run, and needs chain_api_plugin")
+            throw cannotAsk(url, error)
         }
     }
 
@@ -104,8 +103,19 @@ public struct RunningNodeos: Hashable, Sendable {
         do {
             return try send(.info, to: url)
         } catch {
-            throw .unreachable("cannot ask the nodeos at \(url): \(error); it needs chain_api_plugin")
+            throw cannotAsk(url, error)
         }
+    }
+
+    private static func cannotAsk(_ url: ServiceURL, _ error: any Error) -> CommandError {
+        let remedy =
+            switch error as? NodeosFailure {
+            case .refused(status: 404, _): "; it needs chain_api_plugin"
+            // A failure of TLS comes with its own remedy.
+            case .unreachable where url.scheme == .http: "; it must run, and listen there"
+            default: ""
+            }
+        return .unreachable("cannot ask the nodeos at \(url): \(error)\(remedy)")
     }
 
     /// Nil unless nodeos has an irreversible block of that height.
@@ -139,7 +149,7 @@ public struct RunningNodeos: Hashable, Sendable {
     )
         throws -> Answer
     {
-        let http = HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next())
+        let http = HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next(), security: .forOtherServers)
         defer { _ = http.close() }
         return try NodeosClient(url: url, http: http).send(limit.map(call.within) ?? call).wait()
     }
