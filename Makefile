@@ -3,7 +3,7 @@
 # may (apt, and root or sudo), else they say which to install.
 
 # Ubuntu 22.04 and 24.04 and Debian 12 and 13 must all have a package under the name that is given here.
-PACKAGES := libreadline-dev librabbitmq-dev libsecp256k1-dev libsqlite3-dev libssl-dev libyaml-dev zlib1g-dev
+PACKAGES := libreadline-dev librabbitmq-dev libsecp256k1-dev libsqlite3-dev libssl-dev libyaml-dev libzstd-dev zlib1g-dev
 # What `make test` needs besides. None of them is a service.
 QUICK_PACKAGES := openssl python3 python3-pip
 TEST_PACKAGES := $(QUICK_PACKAGES) curl faketime fish groff-base man-db mandoc prometheus prometheus-alertmanager python3-venv rabbitmq-server strace systemd systemd-container zsh

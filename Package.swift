@@ -24,8 +24,11 @@ let layers: [Target] = [
     .target(name: "Checks", dependencies: ["API"]),
     .target(name: "Raft", dependencies: [product("DequeModule", "swift-collections")]),
     .target(name: "Antelope", dependencies: ["Vocabulary", product("Crypto", "swift-crypto")]),
+    .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
+    .systemLibrary(name: "CZstd", providers: [.apt(["libzstd-dev"])]),
     .target(
-        name: "ChainFiles", dependencies: ["API", "Antelope", "POSIX", "Vocabulary", product("Crypto", "swift-crypto")]),
+        name: "ChainFiles",
+        dependencies: ["API", "Antelope", "CZlib", "CZstd", "POSIX", "Vocabulary", product("Crypto", "swift-crypto")]),
     .systemLibrary(name: "CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
     .target(
         name: "Keys",
@@ -83,7 +86,6 @@ let layers: [Target] = [
             "Antelope", "Guard", "HTTP", "Keys", "Vocabulary", product("NIOCore", "swift-nio"),
             product("NIOHTTP1", "swift-nio"),
         ]),
-    .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
     .target(
         name: "Transactions",
         dependencies: [
@@ -129,8 +131,8 @@ let layers: [Target] = [
     .target(
         name: "Operations",
         dependencies: [
-            "API", "Antelope", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "Names", "POSIX",
-            "Transport", "Vocabulary",
+            "API", "Antelope", "CZlib", "ChainFiles", "Checks", "Configuration", "Failover", "HTTP", "Keys", "Names",
+            "POSIX", "Transport", "Vocabulary",
             product("Crypto", "swift-crypto"),
             product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
             product("NIOPosix", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
@@ -294,8 +296,8 @@ let tests: [Target] = [
     .target(
         name: "FuzzTargets",
         dependencies: [
-            "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI", "Operations", "ProducerHA",
-            "Queue", "Raft",
+            "API", "Antelope", "ChainFiles", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI", "Operations",
+            "ProducerHA", "Queue", "Raft",
             "Transactions", "Transport", "Vocabulary",
         ], path: "Fuzz/Targets", exclude: ["Main.swift"]),
     .testTarget(name: "FuzzTests", dependencies: ["FuzzTargets", "Repository"]),
@@ -368,7 +370,9 @@ let tests: [Target] = [
         name: "SetupTests",
         dependencies: [
             "API", "Antelope", "ChainFiles", "Checks", "Configuration", "Keys", "NodeosAPI", "Operations", "POSIX",
-            "Repository", "Setup", "Vocabulary",
+            "HTTP", "Raft", "Repository", "Setup", "Vocabulary", product("Logging", "swift-log"),
+            product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
+            product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
             product("SwiftASN1", "swift-asn1"),
             product("X509", "swift-certificates"),
         ]),

@@ -62,6 +62,8 @@ let package = Package(
                 "Raft", "Transactions", "Transport", "Vocabulary",
             ]),
         .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
+        .systemLibrary(name: "CZstd", path: "Layers/CZstd", providers: [.apt(["libzstd-dev"])]),
+        layer("ChainFiles", ["API", "Antelope", "CZlib", "CZstd", "POSIX", "Vocabulary"]),
         layer("Transactions", ["API", "Antelope", "CZlib", "ProducerHA", "Raft"]),
         layer("Queue", ["API", "Antelope", "Keys", "ProducerHA", "Raft", "Transactions", "Vocabulary"]),
         layer("API", ["Vocabulary"]),
@@ -70,14 +72,14 @@ let package = Package(
         layer(
             "Operations",
             [
-                "API", "Antelope", "CZlib", "Checks", "Configuration", "Failover", "HTTP", "Keys", "Names", "POSIX",
-                "Transport", "Vocabulary",
+                "API", "Antelope", "CZlib", "ChainFiles", "Checks", "Configuration", "Failover", "HTTP", "Keys",
+                "Names", "POSIX", "Transport", "Vocabulary",
             ]),
         .executableTarget(
             name: "fuzz",
             dependencies: [
-                "API", "Antelope", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI", "Operations", "ProducerHA",
-                "Queue",
+                "API", "Antelope", "ChainFiles", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI", "Operations",
+                "ProducerHA", "Queue",
                 "Raft", "Transactions", "Transport", "Vocabulary",
             ], path: "Targets", swiftSettings: checked, linkerSettings: linked),
     ],

@@ -6,7 +6,7 @@ import Glibc
 let targets: [Target] = [
     .peerFrames, .greetings, .messages, .blocks, .configurationJSON, .configurationYAML, .httpServer,
     .httpClient, .texts, .documents, .blockBodies, .entries, .snapshots, .statusAnswers, .gateStream, .nodeosBlocks,
-    .nodeosAnswers, .signRequests, .keys, .transactionBodies, .queueMessages,
+    .nodeosAnswers, .signRequests, .keys, .transactionBodies, .queueMessages, .packedSnapshots,
 ]
 
 /// One thing to fuzz.

@@ -9,7 +9,6 @@ import Crypto
 /// The file has a magic number, a version, sections and an end marker. A section has its size, its number of rows, a name
 /// that ends with a zero, and the rows (`ostream_snapshot_writer` in nodeos's `snapshot.cpp`).
 public struct SnapshotFile: Sendable {
-    private static let magic: UInt32 = 0x3051_0550
     /// nodeos writes about 25.
     private static let mostSections = 1000
     /// The block's id and the chain's id come after at most a schedule of producers.
@@ -23,9 +22,7 @@ public struct SnapshotFile: Sendable {
 
     /// Fails unless all sections are whole. It reads only their beginnings.
     public init(_ file: OpenFile) throws(ChainFileError) {
-        guard file.number(at: 0, as: UInt32.self) == Self.magic else {
-            throw ChainFileError("\(file.path) is not a binary snapshot of nodeos; if it is compressed, unpack it")
-        }
+        guard file.format == .snapshot else { throw file.format.refusal(of: file.path) }
         let damaged = ChainFileError("the snapshot \(file.path) is incomplete or damaged")
         var (sections, offset) = ([String: (start: UInt64, count: Int)](), UInt64(8))
         for count in 0... {
@@ -82,11 +79,30 @@ public struct SnapshotWriter {
 
     public init(to file: OpenFile) { self.file = file }
 
+    /// Continues after the bytes that the file had when it was opened. It reads them for the checksum.
+    public init(continuing file: OpenFile, progress: (UInt64) -> Void) throws(ChainFileError) {
+        self.file = file
+        while bytes < file.size {
+            count(try file.part(at: bytes))
+            progress(bytes)
+        }
+    }
+
+    /// Empties the file.
+    public mutating func restart() throws(ChainFileError) {
+        try file.truncate(to: 0)
+        self = SnapshotWriter(to: file)
+    }
+
+    private mutating func count(_ part: [UInt8]) {
+        part.withUnsafeBytes { hash.update(bufferPointer: $0) }
+        bytes += UInt64(part.count)
+    }
+
     public mutating func append(_ part: [UInt8]) throws(ChainFileError) {
         try file.write(part, at: bytes)
-        part.withUnsafeBytes { hash.update(bufferPointer: $0) }
         let before = bytes
-        bytes += UInt64(part.count)
+        count(part)
         let (start, end) = (before - before % Self.writtenBytes, bytes - bytes % Self.writtenBytes)
         if bytes / Self.syncedBytes != before / Self.syncedBytes {
             try file.sync()
@@ -99,9 +115,7 @@ public struct SnapshotWriter {
         throws(ChainFileError)
     {
         while bytes < source.size {
-            let part = source.bytes(at: bytes, count: SnapshotsDocument.partBytes)
-            guard !part.isEmpty else { throw ChainFileError("cannot read \(source.path) to its end") }
-            try append(part)
+            try append(source.part(at: bytes))
             progress(bytes)
         }
     }
@@ -110,5 +124,14 @@ public struct SnapshotWriter {
     public func finish() throws(ChainFileError) -> String {
         try file.sync()
         return Hex.encode(Array(hash.finalize()))
+    }
+}
+
+extension OpenFile {
+    /// Never empty.
+    fileprivate func part(at offset: UInt64) throws(ChainFileError) -> [UInt8] {
+        let part = bytes(at: offset, count: SnapshotsDocument.partBytes)
+        guard !part.isEmpty else { throw ChainFileError("cannot read \(path) to its end") }
+        return part
     }
 }
