@@ -33,6 +33,10 @@ public struct SnapshotsDocument: Document {
     /// The most bytes that one call of `snapshots/content` returns. With its headers, a part fits into a buffer of
     /// 256 KiB, so a peer that passes it on copies it within the processor's cache.
     public static let partBytes = 252 << 10
+    /// The value of `compression` with which a caller accepts compressed parts. It is in the query, and the answer says so by
+    /// its content type, because relaying peers pass on no other header.
+    public static let compression = "zstd"
+    public static let compressedType = "application/zstd"
 
     /// The latest snapshot that the peer was asked to make since it started.
     public struct Creation: Codable, Hashable, Sendable {

@@ -26,7 +26,7 @@ struct SnapshotAPI: APISection {
     var routes: [ServedEndpoint] {
         [
             serve(Endpoints.snapshots, by: { _ in list() }),
-            serve(Endpoints.snapshotContent, by: content),
+            serve(Endpoints.snapshotContent, by: { try SnapshotContent($0).answer(from: store, on: group.eventLoop) }),
             serve(Endpoints.blockID, by: blockID),
             operation(Endpoints.createSnapshot, create),
             operation(Endpoints.reportReinit, report),
@@ -40,23 +40,6 @@ struct SnapshotAPI: APISection {
                 folder: store.folder, chainID: chain, snapshots: store.snapshots, creation: creation)
             list.claimed = store.isClaimed
             return .document(list)
-        }.hop(to: group.eventLoop)
-    }
-
-    private func content(_ request: Request) throws -> Answer<OtherContent> {
-        guard let block = request.query["block_id"].flatMap({ BlockID(hex: $0) }) else {
-            throw Rejection.malformed("give block_id=, that of a kept snapshot")
-        }
-        let offset = try request.number("offset") ?? 0
-        return Workers.snapshotLoop.submit { [path = store.path(of: block)] in
-            guard let file = try? OpenFile(reading: path) else {
-                return .error(.notFound, message: "this peer keeps no snapshot of that block")
-            }
-            var part = ByteBuffer()
-            try part.writeWithUnsafeMutableBytes(minimumWritableBytes: SnapshotsDocument.partBytes) {
-                try file.read(into: .init(rebasing: $0.prefix(SnapshotsDocument.partBytes)), at: offset)
-            }
-            return .other(Response(status: .ok, headers: ["content-type": "application/octet-stream"], body: part))
         }.hop(to: group.eventLoop)
     }
 

@@ -272,11 +272,11 @@ public final class Inspector: Sendable {
     func send(
         _ endpoint: some AnyEndpoint, query: String? = nil, to target: PeerTarget, body: [UInt8] = [],
         timeoutMS: Int64? = nil,
-        maxBytes: Int = maxAnswerBytes
+        maxBytes: Int = maxAnswerBytes, isBulk: Bool = false
     ) -> EventLoopFuture<HTTPAnswer> {
         let request = PeerRouter.Request(
             method: HTTPMethod(rawValue: endpoint.methods[0].rawValue), path: endpoint.path(query: query), body: body,
-            timeoutMS: timeoutMS ?? self.timeoutMS, maxBytes: maxBytes)
+            timeoutMS: timeoutMS ?? self.timeoutMS, maxBytes: maxBytes, isBulk: isBulk)
         return eventLoop.flatSubmit { self.router.value.send(request, to: target) }
     }
 

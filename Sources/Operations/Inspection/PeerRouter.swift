@@ -14,6 +14,9 @@ final class PeerRouter {
         var body: [UInt8] = []
         var timeoutMS: Int64
         var maxBytes = Inspector.maxAnswerBytes
+        /// One of many with large answers. The route of the first status may be a relay's link, a single connection that
+        /// the group's own messages need.
+        var isBulk = false
     }
 
     private let client: HTTPClient
@@ -73,7 +76,8 @@ final class PeerRouter {
 
     /// Tries the route that worked last, then the other one.
     func send(_ request: Request, to target: PeerTarget) -> EventLoopFuture<HTTPAnswer> {
-        let isRelayed = prefersRelay(target) || needsRelayForToken(request, target)
+        let avoidsRelay = request.isBulk && target.isNamed && relays.contains(where: target.isSamePeer)
+        let isRelayed = prefersRelay(target) && !avoidsRelay || needsRelayForToken(request, target)
         let first = isRelayed ? sendRelayed(request, to: target) : sendDirectly(request, to: target)
         return ifUnsent(first) { [self] error in
             let second = isRelayed ? sendDirectly(request, to: target) : sendRelayed(request, to: target)

@@ -111,21 +111,39 @@ struct SnapshotSupply {
     }
 
     /// Fails unless the copy has the checksum, the chain and the block that were offered.
+    /// - Parameter file: may hold what an interrupted copy of this snapshot has written. That is not fetched again.
     func copy(_ offer: RestoreFacts.Offer, of chain: Checksum256, to file: OpenFile) throws(CommandError) {
-        var writer = SnapshotWriter(to: file)
-        func show(_ bytes: UInt64) { progress("copying \(progressBar(bytes, of: offer.bytes))") }
         do {
-            switch offer.place {
-            case .file(let path): try writer.append(contentsOf: OpenFile(reading: path), progress: show)
-            case .peer(let peer):
-                try inspector.fetch(offer.block, bytes: offer.bytes, from: peer.target) { part throws(CommandError) in
-                    do { try writer.append(part) } catch { throw .cannotWrite("\(error)") }
-                    show(writer.bytes)
+            var writer = SnapshotWriter(to: file)
+            if file.size > offer.bytes {
+                try writer.restart()
+            } else if file.size > 0, offer.sha256 != nil {
+                // After a power failure the last pages may be zeros. Without a checksum, all is written again.
+                writer = try SnapshotWriter(continuing: file) {
+                    progress("checking the earlier copy \(progressBar($0, of: file.size))")
                 }
+                try appendRest(of: offer, to: &writer)
+                if try writer.finish() != offer.sha256 { try writer.restart() }
             }
+            try appendRest(of: offer, to: &writer)
             try Self.verify(OpenFile(reading: file.path), checksum: writer.finish(), is: offer, of: chain)
         } catch {
             throw error as? CommandError ?? .refused("\(error)")
+        }
+    }
+
+    private func appendRest(of offer: RestoreFacts.Offer, to writer: inout SnapshotWriter) throws {
+        guard writer.bytes < offer.bytes else { return }
+        func show(_ bytes: UInt64) { progress("copying \(progressBar(bytes, of: offer.bytes))") }
+        switch offer.place {
+        case .file(let path): try writer.append(contentsOf: OpenFile(reading: path), progress: show)
+        case .peer(let peer):
+            try inspector.fetch(
+                offer.block, bytes: writer.bytes..<offer.bytes, compressed: peer.distance > 0, from: peer.target
+            ) { part throws(CommandError) in
+                do { try writer.append(part) } catch { throw .cannotWrite("\(error)") }
+                show(writer.bytes)
+            }
         }
     }
 

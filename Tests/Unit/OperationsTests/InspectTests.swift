@@ -135,6 +135,26 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         }
     }
 
+    @Test func largeAnswersComeFromAnAPIThatAnswersAlthoughARelayWasFaster() async throws {
+        let asked = NIOLockedValueBox<[String]>([])
+        let (loop, status) = (net.loop, PeerFixture.follower(2).status.json())
+        let released = loop.makePromise(of: Void.self)
+        let slow = try await net.serve { _ in released.futureResult.map { .json(.ok, status) } }
+        let inspector = net.inspector(
+            .directory(try directory("east", [try await forwardingPeer(asked), slow])), timeout: .seconds(60))
+        let target = try await inspector.inspect().get().reports[1].target
+        released.succeed()
+        func isRelayed(isBulk: Bool) async throws -> Bool {
+            asked.withLockedValue { $0 = [] }
+            _ = try await inspector.send(Endpoints.status, to: target, isBulk: isBulk).get()
+            return asked.withLockedValue { !$0.isEmpty }
+        }
+        // The slow status is on its way.
+        let deadline = ContinuousClock.now + .seconds(30)
+        while try await isRelayed(isBulk: true) { try #require(ContinuousClock.now < deadline) }
+        #expect(try await isRelayed(isBulk: false))
+    }
+
     @Test func aPeerWithAnUnreachableAPIIsAskedThroughAnother() async throws {
         let asked = NIOLockedValueBox<[String]>([])
         let ports = [try await forwardingPeer(asked), try net.closedPort(), try net.closedPort()]

@@ -12,10 +12,10 @@ import Testing
 private func packed(_ value: some FixedWidthInteger) -> [UInt8] { withUnsafeBytes(of: value.littleEndian, Array.init) }
 private func zeros(_ count: Int) -> [UInt8] { [UInt8](repeating: 0, count: count) }
 
-private let chainID = Checksum256.sha256([7])
+let chainID = Checksum256.sha256([7])
 
 /// The files of a chain of 20 blocks, in nodeos's formats.
-private struct Chain {
+struct Chain {
     var headers: [[UInt8]] = []
     var ids: [BlockID] = []
 
