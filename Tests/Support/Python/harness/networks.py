@@ -7,6 +7,7 @@ import heapq
 import itertools
 import multiprocessing
 import os
+import random
 import selectors
 import shutil
 import struct
@@ -103,6 +104,8 @@ class Sites:
         self.sites: dict[int, str] = {}
         # Shared with the process that carries the frames.
         self.is_lost: dict[str, ctypes.c_bool] = {}
+        # The share of the frames between two sites that disappear, in each direction.
+        self.loss = multiprocessing.RawValue(ctypes.c_double)
 
     def connect(self, space: str, site: str) -> None:
         # The card belongs to the namespace in which it is made; its other end can be used from anywhere.
@@ -122,7 +125,7 @@ class Sites:
     def carry(self) -> None:
         port_of_card: dict[bytes, int] = {}
         waiting: list[tuple[float, int, int, int, bytes]] = []
-        order, selector = itertools.count(), selectors.DefaultSelector()
+        order, selector, chance = itertools.count(), selectors.DefaultSelector(), random.Random(1)
         for port in self.sites:
             selector.register(port, selectors.EVENT_READ)
         while True:
@@ -134,7 +137,10 @@ class Sites:
                 source = port_of_card[frame[6:12]] = key.fd
                 for port in [port_of_card[frame[:6]]] if frame[:6] in port_of_card else self.sites:
                     if port != source and self.is_open(port, source):
-                        delay = 0 if self.sites[port] == self.sites[source] else self.one_way
+                        is_far = self.sites[port] != self.sites[source]
+                        if is_far and chance.random() < self.loss.value:
+                            continue
+                        delay = self.one_way if is_far else 0
                         heapq.heappush(waiting, (time.monotonic() + delay, next(order), port, source, frame))
             while waiting and waiting[0][0] <= time.monotonic():
                 _, _, port, source, frame = heapq.heappop(waiting)
