@@ -38,7 +38,10 @@ final class CommandOutput: OutputSink {
             flags.withLockedValue { $0.isPaging = true }
             let isShown = pager.show(result)
             flags.withLockedValue { $0.isPaging = false }
-            if !isShown { try? write(result, to: STDOUT_FILENO, while: [.open]) }
+            if !isShown {
+                try? write(result, to: STDOUT_FILENO, while: [.open])
+                writeError("prodha: the pager has failed; an empty PRODHA_PAGER switches it off\n")
+            }
         } else {
             try? write(result)
         }

@@ -18,19 +18,20 @@ struct Pager {
 
     /// Whether the text and a prompt below it need more rows than there are.
     static func isLong(_ text: String, rows: Int, columns: Int) -> Bool {
-        let lines = TerminalText.plain(text).split(separator: "\n", omittingEmptySubsequences: false)
-        return rows > 1 && lines.reduce(0) { $0 + max(1, ($1.count + columns - 1) / columns) } > rows
+        let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
+        return rows > 1 && Screen.height(of: lines, columns: columns) > rows
     }
 
-    /// Blocks until the operator has left the pager. Returns false if it could not be run.
+    /// Blocks until the operator has left the pager. Returns false if it has failed, and so may have shown nothing.
     func show(_ text: String) -> Bool {
         var ends: [Int32] = [0, 0]
         guard pipe(&ends) == 0 else { return false }
         for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
-        // Without the trap, ^C would end the shell and leave the pager on the terminal.
+        // Without the trap, ^C would end the shell and leave the pager on the terminal. A pager warns on standard error,
+        // and `more` reads its keys there.
         let process = try? spawn(
             ["/bin/sh", "-c", "trap : INT; " + command], environment: environment, isolation: .none,
-            input: .descriptor(ends[0]), output: .descriptor(STDOUT_FILENO), errors: .file("/dev/null", flags: O_WRONLY)
+            input: .descriptor(ends[0]), output: .descriptor(STDOUT_FILENO), errors: .descriptor(STDERR_FILENO)
         )
         close(ends[0])
         // It fails if the operator quits early.
@@ -39,7 +40,7 @@ struct Pager {
         guard let process else { return false }
         var status: Int32 = 0
         while waitpid(process, &status, 0) < 0, errno == EINTR {}
-        // The shell's exit codes for a program that it cannot run, or cannot find.
-        return ![126, 127].contains(status >> 8 & 0xff)
+        // The last two are a pager that the operator has left with ^C.
+        return [0, SIGINT, (128 + SIGINT) << 8].contains(status)
     }
 }
