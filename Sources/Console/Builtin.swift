@@ -132,7 +132,7 @@ extension Session {
         func list(_ commands: [Grammar.Command]) -> String {
             commands.flatMap { command in
                 let head = "  \(command.name)\(spaces(12 - command.name.count)) "
-                return hanging(head, wrapped(command.help, width: max(10, width - head.count)))
+                return hanging(head, wrapped(command.help, width: max(10, width - head.count)), within: width)
             }.joinedLines
         }
         let commands = grammar.commands

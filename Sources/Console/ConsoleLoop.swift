@@ -296,7 +296,7 @@ public final class ConsoleLoop {
 
     private func showPrompt() {
         // The transcript recorded these events when they happened.
-        for text in waitingEvents { try? StandardOutput.write(text + "\n") }
+        for text in waitingEvents { try? StandardOutput.write(folded(text, width: Invocation.current.terminal.width)) }
         waitingEvents = []
         shownPrompt = promptText()
         editor.prompt(shownPrompt)
@@ -329,7 +329,7 @@ public final class ConsoleLoop {
             waitingEvents = (waitingEvents + [text]).suffix(Self.maxWaitingEvents)
             return
         }
-        editor.printAbove(text + "\n")
+        editor.printAbove(folded(text, width: Invocation.current.terminal.width))
     }
 
     private func print(_ text: String) {

@@ -129,7 +129,8 @@ extension Session {
             if isStopped { return }
             let time = UTCInstant.now
             for event in observe(found).events {
-                try print([isJSON ? event.document(at: time).json(.oneLine) : line(for: event, at: time)].printedLines)
+                let text = folded(line(for: event, at: time), width: Invocation.current.terminal.width)
+                try print(isJSON ? [event.document(at: time).json(.oneLine)].printedLines : text)
             }
             Pause.until(next)
         }

@@ -102,25 +102,26 @@ struct ActOptions: ParsableArguments {
             if isPlain { try? invocation.sink.write(text) } else { target.note(text) }
         }
         progress.clear()
-        let line = [outcome.message].printedLines
-        let text = target.output.text(table: line, document: outcome.document, tsv: line)
-        if Invocation.current.isStopped || isPlain && outcome.kind.exitCode != 0 {
-            Invocation.current.sink.conclude((isPlain ? "prodha: " : "") + text)
-        } else {
-            try target.print(text)
-        }
+        let isError = invocation.isStopped || isPlain && outcome.kind.exitCode != 0
+        let line = (isError ? "prodha: " : "") + outcome.message
+        let text = target.output.text(
+            table: folded(line, width: (isError ? invocation.errorTerminal : invocation.terminal).width),
+            document: outcome.document, tsv: [line].printedLines)
+        if isError { invocation.sink.conclude(text) } else { try target.print(text) }
         throw ExitCode(outcome.kind.exitCode)
     }
 
     static func whoami() -> String {
         let environment = Invocation.current.environment
         let user = ["SUDO_USER", "LOGNAME", "USER"].lazy.compactMap { environment[$0] }.first { !$0.isEmpty }
-        var name = [CChar](repeating: 0, count: 256)
-        let host =
-            gethostname(&name, name.count - 1) == 0
-            ? String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self) : ""
         let account = getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) }
-        return "\(user ?? account ?? "uid \(getuid())")@\(host)"
+        return "\(user ?? account ?? "uid \(getuid())")@\(hostName)"
+    }
+
+    static var hostName: String {
+        var name = [CChar](repeating: 0, count: 256)
+        guard gethostname(&name, name.count - 1) == 0 else { return "" }
+        return String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
 }
 

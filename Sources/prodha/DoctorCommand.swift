@@ -9,9 +9,9 @@ struct DoctorCommand: ClientCommand, SessionCommand {
         commandName: "doctor",
         abstract: "Check every peer, and show whether the group would survive the loss of each machine.",
         discussion: """
-            Each peer checks all the time whether it could take over. On a terminal, this command shows the verdicts, \
-            and then the checks that fail, with a remedy for each. Into a pipe or a file it prints every check, and the \
-            verdicts last. It changes nothing, and also works on a group that is not active yet.
+            Each peer checks all the time whether it could take over. This command shows the verdicts, and the checks \
+            that fail, with a remedy for each. In a pipe or a file, the verdicts come \
+            last. It changes nothing, and also works on a group that is not active yet.
 
             Examples:
               prodha doctor
@@ -23,13 +23,12 @@ struct DoctorCommand: ClientCommand, SessionCommand {
 
     @OptionGroup var target: TargetOptions
 
-    @Flag(name: .shortAndLong, help: "On a terminal, also list the checks that pass or do not apply.")
+    @Flag(name: .shortAndLong, help: "Also list the checks that pass or do not apply.")
     var all = false
 
     func execute() throws {
         let examination = Examination(try target.inspector().survey())
-        let layout: Examination.Layout =
-            Invocation.current.terminal.kind == .none ? .verdictsLast : all ? .verdictsFirst : .brief
+        let layout = Examination.Layout(listsAll: all, beginsWithVerdicts: Invocation.current.terminal.kind != .none)
         try target.print(target.report(of: Examination.self).text(examination, layout: layout))
         throw ExitCode(examination.exitCode)
     }

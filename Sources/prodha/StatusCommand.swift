@@ -32,6 +32,14 @@ struct StatusCommand: ClientCommand, SessionCommand {
         transform: Self.waitingTime)
     var wait: Duration?
 
+    @Flag(name: .shortAndLong, help: "Show everything, even if the findings then do not fit the terminal.")
+    var all = false
+
+    /// The terminal's rows, less those of the prompt and of the command or the title of a watch.
+    private var height: Int? {
+        all ? nil : Invocation.current.terminal.size.flatMap { $0.rows > 2 ? $0.rows - 2 : nil }
+    }
+
     /// A plain number means seconds, as for `--timeout`.
     private static func waitingTime(_ text: String) throws -> Duration {
         if let short = Timeout(argument: text) { return short.duration }
@@ -52,7 +60,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
         let report = target.report(of: ClusterView.self)
         guard watch else {
             let view = wait.map { survey(inspector, untilWellWithin: $0) } ?? inspector.survey()
-            try target.print(report.text(view))
+            try target.print(report.text(view, height: height))
             throw ExitCode(view.exitCode)
         }
         try repeatedly(inspector)
@@ -88,7 +96,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
             let report = target.report(of: ClusterView.self)
             if isPainted {
                 let size = terminal.size ?? (rows: 24, columns: terminal.width)
-                let lines = StatusScreen(width: size.columns, style: report.style).lines(view)
+                let lines = StatusScreen(width: size.columns, height: height, style: report.style).lines(view)
                 try target.print(screen.repaint(lines, rows: size.rows, columns: size.columns))
             } else {
                 try target.print(report.streamedText(view))

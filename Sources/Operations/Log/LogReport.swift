@@ -25,7 +25,10 @@ public struct LogReport: Sendable {
         let head = padded(entry.index, 8) + padded(entry.term, 7) + "  "
         let room = report.width - head.count
         let wraps = room > 10 && report.width != Terminal.unlimited
-        return hanging(head, wraps ? wrapped(entry.text(), width: room) : [entry.text()]).printedLines
+        guard wraps else { return [head + entry.text()].printedLines }
+        let forms = [entry.text()] + entry.shortTexts
+        return hanging(head, wrapped(forms.first { $0.count <= room } ?? forms[0], width: room), within: report.width)
+            .printedLines
     }
 
     private static let tsvNames = [
@@ -35,13 +38,21 @@ public struct LogReport: Sendable {
 }
 
 extension LogEntryDocument {
+    /// For a narrow terminal: a block without its date, and then also without its size.
+    fileprivate var shortTexts: [String] {
+        guard let block else { return [] }
+        let text = "\(Self.name(of: block)) \("\(block.timestamp)".split(separator: "T").last ?? "")"
+        return ["\(text) \(size) B", text]
+    }
+
+    private static func name(of block: Block) -> String {
+        "block \(block.number) \(printable(String(block.id.prefix(16)), limit: 16)) \(printable(block.producer, limit: 13))"
+    }
+
     /// Describes the entry in one line.
     /// - Parameter isDated: includes the time of the request.
     func text(isDated: Bool = true) -> String {
-        if let block {
-            let id = printable(String(block.id.prefix(16)), limit: 16)
-            return "block \(block.number) \(id) \(printable(block.producer, limit: 13)) \(block.timestamp) \(size) B"
-        }
+        if let block { return "\(Self.name(of: block)) \(block.timestamp) \(size) B" }
         if let region {
             let base = region.base.map { ", from block \($0)" } ?? ""
             let state = printable(region.state.rawValue, limit: 20) + (region.paused ? ", paused" : "")

@@ -50,8 +50,9 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
 
     /// Writes the error to standard error, and returns the exit code.
     package func report(isJSON: Bool) -> Int32 {
-        let lines = (findings ?? []).map(\.description) + ["prodha: \(self)"]
-        let text = isJSON ? document.json() + "\n" : lines.printedLines
+        // A finding may end with a line to be copied, so only the message is folded.
+        let message = folded("prodha: \(self)", width: Invocation.current.errorTerminal.width)
+        let text = isJSON ? document.json() + "\n" : (findings ?? []).map(\.description).printedLines + message
         if !description.isEmpty { Invocation.current.sink.writeError(text) }
         return exitCode
     }

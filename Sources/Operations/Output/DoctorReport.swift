@@ -5,13 +5,19 @@ import Checks
 
 /// The result of `prodha doctor`: every check for every peer, and what the loss of each machine, site and region would mean.
 public struct Examination: TreeValue, Sendable {
-    public enum Layout: Sendable {
-        /// The verdicts, then only the checks that fail: for a terminal.
-        case brief
-        /// The verdicts, then every check.
-        case verdictsFirst
-        /// Every check, then the verdicts: for files and programs.
-        case verdictsLast
+    public struct Layout: Sendable {
+        /// Every check, and then the verdicts.
+        public static let complete = Self(listsAll: true, beginsWithVerdicts: false)
+
+        var listsAll: Bool
+        var beginsWithVerdicts: Bool
+
+        /// - Parameters:
+        ///   - listsAll: also the checks that pass or do not apply.
+        ///   - beginsWithVerdicts: for a terminal. Programs expect them in the last lines.
+        public init(listsAll: Bool, beginsWithVerdicts: Bool) {
+            (self.listsAll, self.beginsWithVerdicts) = (listsAll, beginsWithVerdicts)
+        }
     }
 
     let view: ClusterView
@@ -46,7 +52,7 @@ public struct Examination: TreeValue, Sendable {
 
 extension Report<Examination> {
     /// - Parameter layout: of the table.
-    public func text(_ examination: Examination, layout: Examination.Layout = .verdictsLast) -> String {
+    public func text(_ examination: Examination, layout: Examination.Layout = .complete) -> String {
         format.text(
             table: table(examination.view, layout).printedLines, document: examination.document,
             tsv: tsv(examination.view))
@@ -65,11 +71,8 @@ extension Report<Examination> {
                 }
             }
         }
-        var sections = regions.flatMap { self.sections(of: $0, listsAll: layout != .brief, width: width) }
-        guard layout != .verdictsLast else {
-            return ([chain].filter { !$0.isEmpty } + sections).flatMap { $0 + [""] } + headline + losses
-        }
-        if layout == .brief, !regions.isEmpty {
+        var sections = regions.flatMap { self.sections(of: $0, listsAll: layout.listsAll, width: width) }
+        if !layout.listsAll, !regions.isEmpty {
             let results = regions.flatMap { $0.groupResults + $0.peers.flatMap($0.results) }
             let passed = results.count { $0.outcome == .passed }
             let skipped = results.count(where: \.findings.isEmpty) - passed
@@ -77,6 +80,9 @@ extension Report<Examination> {
                 wrapped(
                     "\(passed) checks pass, and \(skipped) do not apply. To list them: prodha doctor --all",
                     width: width))
+        }
+        guard layout.beginsWithVerdicts else {
+            return ([chain].filter { !$0.isEmpty } + sections).flatMap { $0 + [""] } + headline + losses
         }
         return headline + chain + losses + sections.flatMap { [""] + $0 }
     }
@@ -115,8 +121,9 @@ extension Report<Examination> {
         // A narrow terminal has no room beside the names.
         let lines =
             width - head.count >= 30
-            ? hanging(head, texts.flatMap { wrapped($0, width: width - head.count) })
-            : ["  \(mark) \(name)"] + texts.flatMap { wrapped($0, width: max(16, width - 4)) }.map { spaces(4) + $0 }
+            ? hanging(head, texts.flatMap { wrapped($0, width: width - head.count) }, within: width)
+            : ["  \(mark) \(name)"]
+                + hanging(spaces(4), texts.flatMap { wrapped($0, width: max(16, width - 4)) }, within: width)
         guard let severity = result.finding?.severity else {
             return result.outcome == .passed ? lines : lines.map(style.dim)
         }

@@ -81,6 +81,6 @@ public struct Listing {
     }
 
     private func wrap(_ text: String, after head: String) -> [String] {
-        hanging(head, wrapped(text, width: max(10, width - head.count)))
+        hanging(head, wrapped(text, width: max(10, width - head.count)), within: width)
     }
 }

@@ -44,8 +44,9 @@ public struct Report<Subject>: Sendable {
 }
 
 extension Report<ClusterView> {
-    public func text(_ view: ClusterView) -> String {
-        format.text(table: table(view), document: view.document, tsv: view.tsv)
+    /// - Parameter height: the rows that the table should fit.
+    public func text(_ view: ClusterView, height: Int? = nil) -> String {
+        format.text(table: table(view, height: height), document: view.document, tsv: view.tsv)
     }
 
     /// One round of `status --watch`.
@@ -53,7 +54,7 @@ extension Report<ClusterView> {
         format.streamed(table: table(view) + "\n", document: view.document, tsv: view.tsv + "\n")
     }
 
-    private func table(_ view: ClusterView) -> String {
-        StatusScreen(width: width, style: style).lines(view).printedLines
+    private func table(_ view: ClusterView, height: Int? = nil) -> String {
+        StatusScreen(width: width, height: height, style: style).lines(view).printedLines
     }
 }

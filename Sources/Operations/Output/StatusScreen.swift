@@ -6,14 +6,32 @@ import Checks
 public struct StatusScreen: Sendable {
     public var width: Int
     public var style: Style
+    private let height: Int?
 
-    /// - Parameter width: of the terminal, in characters; at least 20 are used.
-    public init(width: Int, style: Style = .plain) {
+    /// What is shown besides the verdict and the findings.
+    private enum Detail: CaseIterable {
+        case all
+        /// Without the remarks below the rows, and the lines of information.
+        case tables
+        case none
+    }
+
+    /// - Parameters:
+    ///   - width: of the terminal, in characters; at least 20 are used.
+    ///   - height: in trouble, details are left out to fit this many rows, so that no finding is off the screen.
+    public init(width: Int, height: Int? = nil, style: Style = .plain) {
+        self.height = height
         self.width = max(20, width)
         self.style = style
     }
 
     public func lines(_ view: ClusterView) -> [String] {
+        guard let height, view.verdict == .degraded else { return lines(view, .all) }
+        let forms = Detail.allCases.map { lines(view, $0) }
+        return forms.first { Screen.height(of: $0, columns: width) <= height } ?? lines(view, .none)
+    }
+
+    private func lines(_ view: ClusterView, _ detail: Detail) -> [String] {
         let table = StatusTable(view.regions, width: width)
         var lines = wrapped(view.headline, width: width).map { style.verdict(view.verdict, $0) }
         lines += view.chainSummary.map { wrapped($0, width: width, indent: 2) } ?? []
@@ -26,12 +44,14 @@ public struct StatusScreen: Sendable {
         for region in view.regions {
             lines.append("")
             lines += wrapped(Self.title(region), width: width, indent: 2).map { style.bold($0) }
-            lines.append(table.header(style))
-            lines += rows(region, table)
+            if detail != .none { lines += [table.header(style)] + rows(region, table, isDetailed: detail == .all) }
             let causes = region.findings.rootCauses.filter { $0.severity >= .warning }
-            lines += causes.merged.flatMap { paragraph($0, in: region) } + region.notices.flatMap(bullet)
-            if !table.showsVersions, let versions = region.versions { lines += bullet(versions) }
-            for fact in facts(region, view) { lines += bullet(fact) }
+            lines += causes.merged.flatMap { paragraph($0, in: region) }
+            if detail == .all {
+                lines += region.notices.flatMap(bullet)
+                if !table.showsVersions, let versions = region.versions { lines += bullet(versions) }
+                for fact in facts(region, view) { lines += bullet(fact) }
+            }
             if let readiness = region.readiness, readiness.refusals.isEmpty {
                 lines += bullet(readiness.text)
                 if readiness.kind == .planned, region.superseded != nil {
@@ -39,7 +59,8 @@ public struct StatusScreen: Sendable {
                 }
             }
         }
-        return lines
+        guard detail != .all else { return lines }
+        return lines + wrapped("The window is too low for the rest: prodha status --all", width: width).map(style.dim)
     }
 
     /// A root cause, its remedy, and one line for what follows from it.
@@ -75,9 +96,9 @@ public struct StatusScreen: Sendable {
     }
 
     /// The peers' rows, grouped by site.
-    private func rows(_ region: RegionView, _ table: StatusTable) -> [String] {
+    private func rows(_ region: RegionView, _ table: StatusTable, isDetailed: Bool) -> [String] {
         func rows(_ site: String?) -> [String] {
-            region.peers.filter { $0.site == site }.flatMap { table.lines($0, region, style) }
+            region.peers.filter { $0.site == site }.flatMap { table.lines($0, region, style, isDetailed: isDetailed) }
         }
         let sites = region.sites.flatMap { site in
             wrapped(site.text, width: width, indent: 2).map(site.isExpendable == false ? style.yellow : style.dim)
@@ -114,7 +135,7 @@ public struct StatusScreen: Sendable {
     private func bullet(_ text: String) -> [String] { wrapped("- " + text, width: width, indent: 2) }
 
     private func note(_ title: String, _ text: String) -> [String] {
-        hanging("  ", wrapped("\(title): \(text)", width: width - 2, indent: 2))
+        hanging("  ", wrapped("\(title): \(text)", width: width - 2, indent: 2), within: width)
     }
 
     private func finding(_ text: String, _ paint: (String) -> String) -> [String] {

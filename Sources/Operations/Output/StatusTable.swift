@@ -28,17 +28,19 @@ struct StatusTable {
 
     func header(_ style: Style) -> String { listing.header(style) }
 
-    func lines(_ peer: PeerView, _ region: RegionView, _ style: Style) -> [String] {
+    /// - Parameter isDetailed: adds the remarks below the row.
+    func lines(_ peer: PeerView, _ region: RegionView, _ style: Style, isDetailed: Bool) -> [String] {
         let row = Self.row(peer, region)
         guard let status = peer.status else {
-            return listing.lines(of: row, endingIn: peer.failureText).map { style.red(String($0.prefix(width))) }
+            return listing.lines(of: row, endingIn: peer.failureText).map(style.red)
         }
         let isBehind = (peer.lag ?? 0) > ClusterView.maxLag
         let paint = peer.isLeader ? style.bold : isBehind ? style.yellow : { $0 }
+        guard isDetailed else { return listing.lines(of: row).map(paint) }
         let problem =
             status.nodeos?.problem.map { remark("nodeos: \(printable($0, limit: Finding.longest))").map(style.yellow) }
             ?? []
-        return listing.lines(of: row).map { paint(String($0.prefix(width))) } + problem + finality(status, style)
+        return listing.lines(of: row).map(paint) + problem + finality(status, style)
     }
 
     /// With Savanna: the finalizer keys that the peer's nodeos votes with, and how many blocks are not final.
@@ -65,6 +67,6 @@ struct StatusTable {
 
     /// Lines below the row of a peer.
     private func remark(_ text: String) -> [String] {
-        wrapped(text, width: max(4, width - 4), indent: 2).map { spaces(4) + $0 }
+        hanging(spaces(4), wrapped(text, width: max(4, width - 4), indent: 2), within: width)
     }
 }

@@ -80,28 +80,25 @@ private func unbreakableParts(_ text: String, room: Int) -> [(text: String, ends
     return parts
 }
 
-/// Breaks text between words into lines of at most `width` characters. A longer word is broken too, unless it is quoted
-/// or a path: the operator may copy that into a shell. What is not printable is masked, line breaks too.
+/// Breaks text between words into lines of at most `width` characters. A longer word has a line of its own, and stays whole:
+/// the operator may copy it into a shell. What is not printable is masked, line breaks too.
 package func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
-    let margin = spaces(indent)
     var lines: [String] = []
-    var line = ""
-    var isFull = false
-    for (var word, endsLine) in unbreakableParts(printable(text, limit: .max), room: width - indent) {
-        let mayBreak = word.unicodeScalars.first != "/" && word.unicodeScalars.count { $0 == "'" } < 2
-        if !line.isEmpty, isFull || line.count + 1 + word.count > width {
-            lines.append(line)
-            line = ""
+    var isFull = true
+    for (word, endsLine) in unbreakableParts(printable(text, limit: .max), room: width - indent) {
+        if !isFull, let line = lines.last, line.count + 1 + word.count <= width {
+            lines[lines.count - 1] += " " + word
+        } else {
+            lines.append(lines.isEmpty ? word : indented(word, by: indent, within: width))
         }
         isFull = endsLine
-        let start = line.isEmpty ? (lines.isEmpty ? "" : margin) : line + " "
-        while mayBreak, start.count + word.count > width, word.count > 1, line.isEmpty, width > indent + 1 {
-            lines.append(margin + word.prefix(width - indent))
-            word = String(word.dropFirst(width - indent))
-        }
-        line = (line.isEmpty ? (lines.isEmpty ? "" : margin) : line + " ") + word
     }
-    return line.isEmpty && !lines.isEmpty ? lines : lines + [line]
+    return lines.isEmpty ? [""] : lines
+}
+
+/// Indents less where the terminal would otherwise break a word.
+private func indented(_ line: String, by indent: Int, within width: Int) -> String {
+    spaces(line.count <= width ? min(indent, width - line.count) : indent) + line
 }
 
 /// Breaks one line for a terminal, and ends it with a line break. A line that fits stays as it is. Any other keeps its
@@ -109,12 +106,16 @@ package func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
 package func folded(_ line: String, width: Int) -> String {
     guard line.count > width else { return [line].printedLines }
     let margin = String(line.prefix { $0 == " " })
-    return hanging(margin, wrapped(line, width: max(10, width - margin.count), indent: 2)).printedLines
+    return hanging(margin, wrapped(line, width: max(10, width - margin.count), indent: 2), within: width).printedLines
 }
 
 /// Puts `head` before the first line, and indents the other lines by its width.
-package func hanging(_ head: String, _ lines: [String]) -> [String] {
-    lines.enumerated().map { ($0 == 0 ? head : spaces(head.count)) + $1 }
+/// - Parameter width: a line that would not fit begins further left, and below `head`.
+package func hanging(_ head: String, _ lines: [String], within width: Int = .max) -> [String] {
+    let shifted = lines.map { indented($0, by: head.count, within: width) }
+    guard let first = lines.first, !head.allSatisfy(\.isWhitespace) else { return shifted }
+    guard shifted[0].count < head.count + first.count else { return [head + first] + shifted.dropFirst() }
+    return [String(head.reversed().drop { $0 == " " }.reversed())] + shifted
 }
 
 package func spaces(_ count: Int) -> String { String(repeating: " ", count: max(0, count)) }

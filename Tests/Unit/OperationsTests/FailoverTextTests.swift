@@ -34,6 +34,19 @@ import Vocabulary
         #expect(words.contains("if it fails:") == isVerbose, "\(text)")
     }
 
+    @Test(arguments: 12...30) func noWordIsBrokenAndEachFitsIfItCan(width: Int) {
+        let text = "set leadership_expiry_ms again"
+        let lines = hanging("remedy: ", wrapped(text, width: width - 8, indent: 2), within: width)
+        #expect(lines.flatMap { $0.split(separator: " ") }.joined(separator: " ") == "remedy: \(text)")
+        #expect(width < 20 || lines.allSatisfy { $0.count <= width }, "\(lines)")
+    }
+
+    @Test func aRepaintedScreenCountsTheRowsOfALongLine() {
+        var screen = Screen()
+        _ = screen.repaint(["one", String(repeating: "x", count: 81)], rows: 24, columns: 80)
+        #expect(TerminalText.rendered(screen.repaint([], rows: 24, columns: 80)).hasPrefix("\u{1b}[3A"))
+    }
+
     @Test func foldingKeepsIndentationAndLinesThatFit() {
         #expect(folded("a  b", width: 18) == "a  b\n")
         let joined = [

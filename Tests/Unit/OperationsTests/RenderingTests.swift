@@ -204,6 +204,20 @@ private enum Scene: String, CaseIterable {
         #expect(!lines.isEmpty && lines.allSatisfy { $0.contains(path) })
     }
 
+    @Test(arguments: Scene.allCases)
+    fileprivate func aLowWindowShowsEveryFindingAndSaysWhatIsLeftOut(_ scene: Scene) {
+        func findings(_ lines: [String]) -> [String] { lines.filter { $0.hasPrefix("! ") || $0.contains("remedy:") } }
+        let (all, least) = (
+            StatusScreen(width: 80).lines(scene.view), StatusScreen(width: 80, height: 1).lines(scene.view)
+        )
+        #expect((least == all) == (scene.view.verdict != .degraded))
+        for height in min(least.count, all.count)...all.count {
+            let lines = StatusScreen(width: 80, height: height).lines(scene.view)
+            #expect(lines.count <= height && findings(lines) == findings(all))
+            #expect(lines == all || lines.last?.hasSuffix("prodha status --all") == true)
+        }
+    }
+
     @Test func twoRegionsOfFiveFitOnOneScreen() {
         #expect(StatusScreen(width: 80).lines(Scene.fiveByTwo.view).count < 24)
     }
@@ -214,7 +228,7 @@ private enum Scene: String, CaseIterable {
             let lines = StatusScreen(width: width).lines(scene.view)
             let rows = lines.filter { $0.hasPrefix("* ") || $0.hasPrefix("x ") || $0.hasPrefix("  ") }
             #expect(rows.count >= scene.view.regions.reduce(0) { $0 + $1.total })
-            #expect(lines.allSatisfy { $0.count <= max(20, width) })
+            #expect(lines.allSatisfy { $0.count <= max(20, width) || !$0.trimmed.contains(" ") })
         }
     }
 
@@ -401,6 +415,16 @@ private enum Scene: String, CaseIterable {
                     index: 5, term: 12, epoch: 1, at: time(9), event: .missedSlots, base: 412_345_679,
                     about: "1 time slot", slots: 1, outcome: "the leader made no block")
             ], notes: ["peer 1 does not answer: connection refused; last heard 5.2 s ago"])
+    }
+
+    @Test func aBlockOfALargeChainTakesOneLineOf80Columns() throws {
+        var entry = try #require(entries.last { $0.block != nil })
+        (entry.index, entry.size) = (123_456_789, 1_048_576)
+        entry.block?.producer = "eosnationftw"
+        var log = LogReport(Report(format: .table, width: 80))
+        let lines = log.text([entry]).split(separator: "\n")
+        #expect(
+            lines.count == 2 && lines[1].count <= 80 && lines[1].hasSuffix("eosnationftw 14:13:29.000Z"), "\(lines)")
     }
 
     @Test(arguments: [60, 100])
