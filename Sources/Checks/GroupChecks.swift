@@ -194,8 +194,9 @@ extension Check {
     private static let chain: [Check] = [
         regionActive,
         Check(
-            "chain_advances", .critical, label: "chain stands still", promise: "the chain's head is recent",
-            remedy: "check the p2p links of every nodeos, and compare the head with a node outside",
+            "chain_advances", .critical, label: "no recent block", promise: "the chain's head is recent",
+            remedy:
+                "if the head of a nodeos rises, wait until it has caught up; otherwise check the p2p links of every nodeos, and compare the head with a node outside",
             alert: Alert("ProdhaHeadIsOld", "critical", after: "30s"),
             explainedBy: [.anywhere("group_current"), .anywhere("chain_final").when { $0.reversibleBlocks != nil }]
                 + (Cause.ofLostBlocks + [.anywhere("quorum", "region_active")]).map { $0.when { !$0.isAmongOthers } }
@@ -208,8 +209,10 @@ extension Check {
             guard isShared || !facts.status.production.paused else { return .skipped("the region is paused") }
             let limit = facts.isInService && !isShared ? Margin.ownHead : Margin.sharedHead
             let witnesses = facts.all.filter { $0.liveChain != nil }.map(\.peer.id)
+            // The chain may be far ahead of a nodeos that is catching up.
             return age > limit
-                ? .failed(Symptom("the chain stands still: its head is \(span(age.value)) old", involving: witnesses))
+                ? .failed(
+                    Symptom("no nodeos has a recent block: the newest is \(span(age.value)) old", involving: witnesses))
                 : .passed
         },
         chainFinal,

@@ -117,23 +117,20 @@ extension FailoverPlan {
             }
             return line
         }
-        let last = known.map { "the last block of \(old) that is known is \($0.block.blockNum), \($0.origin)" }
         let lacking: String
         switch (known?.block.blockNum, Self.highest(new, of: from)) {
         case (let theirs?, let here?) where theirs > here.number:
             lacking =
-                "\(to) lacks \(counted(Int(theirs - here.number), "block")) of those that are known, for it has "
-                + "block \(here.number), \(here.place)"
-        case (_?, let here?):
-            lacking = "\(to) has all of those that are known: block \(here.number), \(here.place)"
-        default: lacking = "how many \(to) lacks is not known"
+                "\(counted(Int(theirs - here.number), "block")) of \(old), and any after \(theirs), its last known one; "
+                + "the highest in \(to) is \(here.number), \(here.place)"
+        case (let theirs?, _?): lacking = "only blocks of \(old) after \(theirs), its last known one"
+        case (let theirs?, nil): lacking = "an unknown number of blocks of \(old), whose last known one is \(theirs)"
+        case (nil, _): lacking = "an unknown number of blocks of \(old)"
         }
         let announced = new.announcedBeyondNodeos.map {
             "\(printable($0.block.by, limit: 100)) has announced block \($0.block.blockNum), which \(to) has not got from it"
         }
-        loss =
-            "every block that \(old) has committed and \(to) does not have; "
-            + [last, lacking, announced].compactMap { $0 }.joined(separator: ", and ")
+        loss = [lacking, announced].compactMap { $0 }.joined(separator: "; ")
     }
 
     /// The highest block from which the region can continue, and where that block is stored.

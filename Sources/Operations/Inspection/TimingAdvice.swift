@@ -21,8 +21,8 @@ public struct TimingAdvice: Hashable, Sendable {
     public var isUrgent: Bool { configuredExpiry.value < roundTrip.value * 2 }
 
     public var text: String {
-        "a round trip to a quorum takes \(span(roundTrip.value)); leadership_expiry_ms \(advice.lease) and "
-            + "election_timeout_lower_bound_ms \(advice.election) fit"
+        "a round trip to a quorum takes \(span(roundTrip.value)), so the advice is at least \(advice.lease) for "
+            + "leadership_expiry_ms (it is \(Int(configuredExpiry.value))) and \(advice.election) for election_timeout_lower_bound_ms"
     }
 
     var document: Tree {

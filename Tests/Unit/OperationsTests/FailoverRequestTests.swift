@@ -38,7 +38,7 @@ import Testing
         let told = alice.told.withLockedValue { $0.joined(separator: " ") }.split(separator: " ")
             .joined(separator: " ")
         for words in [
-            "Unreachable is not stopped", "the last block of east that is known is 1001",
+            "Unreachable is not stopped", "1001, its last known one",
             "peer 1 of east: HTTP 502", "heard it 7.0 s ago",
         ] {
             #expect(told.contains(words), "\(words): \(told)")

@@ -505,35 +505,35 @@ let flaws: [Flaw] = [
         func held(_ number: UInt32) -> BlockReference { BlockReference(blockNum: number, blockID: "00") }
         let none = try forcedPlan { $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard)] } }
         #expect(
-            none.loss.contains(
-                "the last block of east that is known is 1034, reported by its peer 1 (the region was heard last 7.0 s ago), and west lacks 34 blocks "
-                    + "of those that are known, for it has block 1000, the end of its log"), "\(none.loss)")
+            none.loss.hasPrefix(
+                "34 blocks of east, and any after 1034, its last known one; the highest in west is 1000, the end of its log"
+            ), "\(none.loss)")
         let most = try forcedPlan {
             $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: held(1030))] }
             $0.west[1].hears?[0].held = held(1033)
         }
         #expect(
             most.loss.contains(
-                "west lacks 1 block of those that are known, for it has block 1033, which peer 2 fetched from east "
+                "1 block of east, and any after 1034, its last known one; the highest in west is 1033, which peer 2 fetched from east "
                     + "(its log ends with block 1000)"), "\(most.loss)")
         let all = try forcedPlan {
             $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: heard.head)] }
         }
-        #expect(all.loss.contains("west has all of those that are known: block 1034, which peer 1"), "\(all.loss)")
+        #expect(all.loss.hasPrefix("only blocks of east after 1034, its last known one."), "\(all.loss)")
         // A fetched block below the region's own head is ignored.
         let old = try forcedPlan {
             $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: held(900))] }
         }
-        #expect(old.loss.contains("lacks 34 blocks") && old.loss.contains("the end of its log"), "\(old.loss)")
+        #expect(old.loss.hasPrefix("34 blocks") && old.loss.contains("the end of its log"), "\(old.loss)")
         // East was ahead, was given up, and is active again. Its earlier blocks are not on the chain.
         for abandoned in [held(1034), held(7300)] {
             let back = try forcedPlan {
                 $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: abandoned)] }
             }
-            #expect(back.loss.contains("lacks 34 blocks") && back.loss.contains("the end of its log"), "\(back.loss)")
+            #expect(back.loss.hasPrefix("34 blocks") && back.loss.contains("the end of its log"), "\(back.loss)")
         }
         let nothing = try forcedPlan { $0.eachOfWest { $0.hears = [.init(name: "east")] } }
-        #expect(nothing.loss.contains("how many west lacks is not known"), "\(nothing.loss)")
+        #expect(nothing.loss.contains("an unknown number of blocks of east"), "\(nothing.loss)")
     }
 
     @Test func thePlanListsEachLostPeerAndWhenItWasLastHeard() throws {
