@@ -29,6 +29,12 @@ struct CommandTable: Sendable {
     }
 
     func parse(_ words: [String]) throws(CommandError) -> Parsed {
+        let parsed = try parseAny(words)
+        if case .command(let command, _) = parsed, command.needsShell { throw .needsShell("prodha \(words[0])") }
+        return parsed
+    }
+
+    private func parseAny(_ words: [String]) throws(CommandError) -> Parsed {
         if let mistake = root.unknownCommand(in: words) { throw mistake }
         do {
             var parsed = try root.parseAsRoot(words)

@@ -48,7 +48,9 @@ extension Session {
         let view = state.withLockedValue { $0.view }
         let region = try regionName(of: command.namedPeer, given: givenRegion) ?? ""
         let pinned = givenRegion == nil ? try pin(words, to: region) : command
-        if let view, let target = view.region(named: region), let remark = view.remark(onActingOn: target) {
+        if let view, let target = view.region(named: region),
+            let remark = view.remark(onActingOn: target, peer: command.namedPeer)
+        {
             Invocation.current.sink.writeError(line: "\(remark)")
         }
         guard case .question(let question) = command.confirmation(region: region) else {

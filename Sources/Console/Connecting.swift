@@ -8,7 +8,7 @@ extension Session {
     /// Changes nothing if the peer does not answer.
     func connect(_ name: PeerName?) throws(CommandError) {
         guard let name else {
-            throw .usage("connect to whom? connect PEER: 2, west/2, west-2 or an address; peers lists them")
+            throw .usage("connect to whom? connect PEER: 2, west/2, west-2, an address or a region; peers lists them")
         }
         let connected = try move(to: name)
         let place = connected.api.map { " at \($0.place)" } ?? ""
@@ -26,7 +26,7 @@ extension Session {
         update(with: view)
         let report: StatusReply?
         do {
-            report = try view.peer(named: name).report
+            report = try view.peer(toAsk: name).report
         } catch {
             guard let target = Self.target(at: name) else { throw error }
             report = try inspector(options.source.with([target])).inspectAndWait(.looking).reports.first

@@ -72,10 +72,7 @@ struct Grammar: Sendable {
     func command(_ word: String) throws(CommandError) -> Command {
         if let exact = commands.first(where: { $0.name == word }) { return exact }
         if namesForShell.contains(word) || Self.programs.contains(word) {
-            let program = Self.programs.contains(word) ? word : "prodha \(word)"
-            throw CommandError(
-                "\(program) needs a shell on the machine that it is meant for; \(Self.wayToShell)", name: "needs_shell",
-                exitCode: 64)
+            throw .needsShell(Self.programs.contains(word) ? word : "prodha \(word)")
         }
         let found = commands.filter { !word.isEmpty && $0.name.hasPrefix(word) }
         if found.isEmpty {
@@ -110,6 +107,12 @@ extension Grammar.Command {
 }
 
 extension CommandError {
+    static func needsShell(_ program: String) -> Self {
+        Self(
+            "\(program) needs a shell on the machine that it is meant for; \(Grammar.wayToShell)", name: "needs_shell",
+            exitCode: 64)
+    }
+
     fileprivate static func ambiguous(_ word: String, candidates: [String]) -> Self {
         .usage("\(printable(word, limit: 60)) can be \(candidates.joined(separator: ", "))")
     }

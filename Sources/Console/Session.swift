@@ -245,7 +245,12 @@ final class Session: Sendable {
     private func execute(part line: String, _ output: CommandOutput, _ ask: Ask?) -> Int32 {
         guard let first = line.first(where: { !$0.isWhitespace }), first != "#" else { return 0 }
         let start = ContinuousClock.now
-        let code = report(to: output) { () throws(CommandError) in try execute(Self.words(of: line), ask) }
+        let code = report(to: output) { () throws(CommandError) in
+            let words = try Self.words(of: line)
+            let code = report { () throws(CommandError) in try execute(words, ask) }
+            if code == OutcomeKind.usage.exitCode { Invocation.current.hintAtPasting(in: words, isJSON: isJSON) }
+            return code
+        }
         if !output.isStopped {
             prolongPermission()
             if state.withLockedValue({ $0.isTiming }) { printTime(.now - start, output) }

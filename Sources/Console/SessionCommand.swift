@@ -13,6 +13,8 @@ public protocol SessionCommand: ParsableCommand {
     var printsAsItGoes: Bool { get }
     /// The peer that it acts on. Its name can select the region.
     var namedPeer: PeerName? { get }
+    /// With these options it works on one machine's files, which a session does not do.
+    var needsShell: Bool { get }
 }
 
 extension SessionCommand {
@@ -20,6 +22,7 @@ extension SessionCommand {
     public var canBeWatched: Bool { true }
     public var printsAsItGoes: Bool { false }
     public var namedPeer: PeerName? { nil }
+    public var needsShell: Bool { false }
 
     /// Runs the command in `Invocation.current`, and returns its exit code.
     func runInSession() -> Int32 {

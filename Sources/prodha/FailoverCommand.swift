@@ -2,6 +2,7 @@
 import ArgumentParser
 import Console
 import Operations
+import Vocabulary
 
 struct FailoverCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
@@ -84,6 +85,10 @@ struct FailoverCommand: ClientCommand, SessionCommand {
     @Option(help: ArgumentHelp("The reason, recorded in the history, up to 512 bytes.", valueName: "text"))
     var reason: String?
 
+    /// Other changes take it, so it gets an answer of its own.
+    @Flag(name: .shortAndLong, help: .private)
+    var yes = false
+
     @OptionGroup var target: TargetOptions
 
     func validate() throws {
@@ -91,6 +96,11 @@ struct FailoverCommand: ClientCommand, SessionCommand {
             throw ValidationError("--force, --drill, --resume and --rollback exclude each other")
         }
         if let mistake = request.mistake { throw ValidationError(mistake) }
+        if yes, confirm == nil, !dryRun, !resume, !rollback {
+            throw ValidationError(
+                "a switch is confirmed with the region's name, not with --yes: type it when asked, or in a script give "
+                    + (region.map { shell("--confirm \($0)") } ?? "--confirm"))
+        }
         try ActOptions.check(reason: reason)
     }
 

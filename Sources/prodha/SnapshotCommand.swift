@@ -1,10 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import Console
 import Operations
 import Setup
 
-struct SnapshotCommand: ClientCommand {
+struct SnapshotCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
         commandName: "snapshot",
         abstract: "Make a snapshot of this machine's nodeos, or list the kept ones.",
@@ -34,6 +35,7 @@ struct SnapshotCommand: ClientCommand {
     @OptionGroup var own: OwnPeerOptions
 
     var target: TargetOptions { own.target }
+    var needsShell: Bool { !list }
 
     func validate() throws {
         let counts = KeptSnapshots.counts

@@ -29,9 +29,12 @@ extension ClusterView {
     }
 
     /// A warning if `region` is not the active one, because the operator may have meant the other.
-    public func remark(onActingOn region: RegionView) -> String? {
+    /// - Parameter peer: the one that the operator has named. Its id is another machine's in the other region, so the
+    ///   warning then suggests no `--region`.
+    public func remark(onActingOn region: RegionView, peer: PeerName?) -> String? {
         guard let active = activeRegion(seenFrom: region), active != region.name else { return nil }
         let name = printable(active, limit: 64)
-        return "\(name) is the active region, not \(region.label): to act on it, give " + shell("--region \(name)")
+        let warning = "\(name) is the active region, not \(region.label)"
+        return peer == nil ? "\(warning): to act on it, give " + shell("--region \(name)") : warning
     }
 }

@@ -79,7 +79,7 @@ public final class ActRunner: Sendable {
         run.region = region
         if run.before == nil {
             run.activeRegion = view.activeRegion(seenFrom: region)
-            run.remark = view.remark(onActingOn: region)
+            run.remark = view.remark(onActingOn: region, peer: act.namedPeer)
         }
         if let objection = act.objection(to: region, in: view, run) { return objection }
         if run.mayBeApplied, let entry = findInHistory(region, run) { return outcome(of: entry, run) }

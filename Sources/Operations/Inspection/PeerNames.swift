@@ -22,14 +22,26 @@ extension PeerTarget {
 }
 
 extension ServiceURL {
-    func isCalled(_ name: PeerName) -> Bool { [description, place, host].contains(name) }
+    func isCalled(_ name: PeerName) -> Bool { [description, place, host].contains { $0.isSameHost(as: name) } }
+}
+
+extension StringProtocol {
+    /// As in the DNS, case and the final dot of a host name do not count.
+    func isSameHost(as name: PeerName) -> Bool {
+        let forms = [lowercased(), name.lowercased()].map { $0.hasSuffix(".") ? $0.dropLast() : $0[...] }
+        return forms[0] == forms[1]
+    }
 }
 
 extension RegionView {
-    /// An id or a label takes precedence over a host of the same name.
+    /// An id or a label takes precedence over a host of the same name, and a whole host name over its first part.
     fileprivate func peers(named name: PeerName) -> [PeerView] {
         let labelled = peers.filter { $0.id.map(String.init) == name || $0.report.target.hasLabel(name) }
-        return labelled.isEmpty ? peers.filter { $0.id != nil && $0.isAt(name) } : labelled
+        guard labelled.isEmpty else { return labelled }
+        let placed = peers.filter { $0.id != nil && $0.isAt(name) }
+        // A number is an id, and never the first part of an IP address.
+        guard placed.isEmpty, Int(name) == nil else { return placed }
+        return peers.filter { $0.id != nil && $0.host?.prefix { $0 != "." }.isSameHost(as: name) == true }
     }
 
     /// Returns nil unless exactly one peer has this name.
@@ -43,7 +55,10 @@ extension RegionView {
         let (shown, matches) = (printable(name, limit: 80), peers(named: name).compactMap(\.id))
         // Only a peer can tell who the members are.
         guard up > 0 else { throw .unreachable("whether there is a peer \(shown) is unknown: \(synopsis)") }
-        let ids = enumeration(peers.compactMap(\.id).map(String.init))
+        let ids = enumeration(
+            peers.compactMap { peer in
+                peer.id.map { "\($0)" + (peer.host.map { " (\(printable($0, limit: 80)))" } ?? "") }
+            })
         throw CommandError(
             matches.isEmpty
                 ? "there is no peer \(shown) in \(label); there is \(ids)"
@@ -77,6 +92,15 @@ extension ClusterView {
         return found
     }
 
+    /// The peer to connect to. A region's name stands for its leader, or else for another peer that answers.
+    public func peer(toAsk name: PeerName) throws(CommandError) -> PeerView {
+        do { return try peer(named: name) } catch {
+            let region = regions.first { $0.name?.lowercased() == name.lowercased() }
+            guard let peer = region?.respondents.first ?? region?.peers.first else { throw error }
+            return peer
+        }
+    }
+
     /// Finds a peer, whether it answers or not.
     /// - Parameter given: the value of `--region`.
     public func peer(named name: PeerName, in given: String? = nil) throws(CommandError) -> PeerView {
@@ -103,7 +127,7 @@ extension Inspector {
             peer = listed
         } else {
             let view = survey()
-            peer = try view.peer(named: name).report.target
+            peer = try view.peer(toAsk: name).report.target
             targets = view.regions.flatMap(\.peers).map(\.report.target)
         }
         return (

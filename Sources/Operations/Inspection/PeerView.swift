@@ -70,10 +70,14 @@ public struct PeerView: Hashable, Sendable {
     /// Where the command calls it, or else where it says that it listens.
     public var api: ServiceURL? { report.target.api ?? ownAPI }
 
+    /// Where its peer port is, as it and the others say.
+    private var addresses: [String] { [status?.peer.address].compactMap { $0 } + links.map(\.address) }
+    /// That of its peer port, since an API may listen on loopback only.
+    var host: String? { addresses.lazy.compactMap { try? ServiceURL(parsing: $0).host }.first ?? api?.host }
+
     /// Whether `place` is this peer's Raft address, its API address, or the host of either.
     func isAt(_ place: String) -> Bool {
-        let addresses = links.map(\.address) + [status?.peer.address].compactMap { $0 }
-        return [report.target.api, ownAPI].contains { $0?.isCalled(place) == true }
-            || addresses.contains { $0 == place || $0.prefix { $0 != ":" } == place }
+        [report.target.api, ownAPI].contains { $0?.isCalled(place) == true }
+            || addresses.contains { $0.isSameHost(as: place) || $0.prefix { $0 != ":" }.isSameHost(as: place) }
     }
 }

@@ -96,6 +96,11 @@ public struct Invocation: Sendable {
         sink.writeError(line: isJSON ? document.json(.oneLine) : text)
     }
 
+    /// Call this when a command has ended with a usage error.
+    public func hintAtPasting(in words: [String], isJSON: Bool) {
+        if let hint = ShellWords.hintAtPasting(words) { note(isJSON ? hint : "prodha: \(hint)", isJSON: isJSON) }
+    }
+
     private static let askOnTerminal: @Sendable (String) -> String? = { question in
         StandardStreams().writeError(question)
         return readLine()

@@ -40,6 +40,21 @@ package struct ShellWords: Equatable {
         }
     }
 
+    /// For a command that was not understood: what a word processor or a chat has put into its words. Nil if nothing.
+    package static func hintAtPasting(_ words: [String]) -> String? {
+        let quotes: Set<Character> = ["\u{2018}", "\u{2019}", "\u{201c}", "\u{201d}", "\u{201e}"]
+        let ends = words.flatMap { [$0.first, $0.last].compactMap(\.self) }
+        let hasDash = words.contains { word in
+            word.prefix(2).contains { ("\u{2010}"..."\u{2015}").contains($0) || $0 == "\u{2212}" }
+        }
+        let remedies = [
+            hasDash ? "type -- or - in place of the long dash" : nil,
+            ends.contains(where: quotes.contains) ? "type straight quotes in place of the curly ones" : nil,
+            ends.contains("`") ? "leave out the backticks" : nil,
+        ].compactMap(\.self)
+        return remedies.isEmpty ? nil : "if this was pasted, \(remedies.joined(separator: ", and "))"
+    }
+
     /// Splits a complete line.
     package static func all(of line: some StringProtocol) throws(CommandError) -> [String] {
         let words = ShellWords(partOf: line)

@@ -25,7 +25,8 @@ extension Acceptance {
                         try #require(done.ending == .exit(0), "\(done)")
                         try #require(done.output.contains("west"), "\(act): \(done)")
                         try #require(done.output.contains("east is the active region"), "\(act): \(done)")
-                        try #require(done.output.contains("--region east"), "\(act): \(done)")
+                        // There, the id would name another machine.
+                        try #require(done.output.contains("--region east") == (act.count == 1), "\(act): \(done)")
                         try #require(try await isPaused(regions.east) == false)
                         try #require(try await isPaused(regions.west) == (act == ["pause"]))
                     }

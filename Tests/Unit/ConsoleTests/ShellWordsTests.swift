@@ -25,6 +25,17 @@ import Testing
         #expect(throws: CommandError.usage("the line ends with a backslash")) { try ShellWords.all(of: "status \\") }
     }
 
+    @Test(
+        arguments: [
+            ("transfer \u{2013}yes", "long dash"), ("status -\u{2014}watch", "long dash"),
+            ("transfer \u{201c}2\u{201d}", "straight quotes"), ("`prodha status`", "backticks"),
+            ("pause --reason Tom\u{2019}s 2026\u{2013}27", nil),
+        ] as [(String, String?)])
+    func pastedCharactersGetAHint(_ line: String, _ expected: String?) throws {
+        let hint = ShellWords.hintAtPasting(try ShellWords.all(of: line))
+        #expect(expected.map { hint?.contains($0) == true } ?? (hint == nil))
+    }
+
     @Test func aPartOfALineKnowsTheWordThatIsBeingTyped() {
         #expect(ShellWords(partOf: "log --fr") == words(["log"], "--fr", nil))
         #expect(ShellWords(partOf: "log ") == words(["log"], nil, nil))

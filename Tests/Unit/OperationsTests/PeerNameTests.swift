@@ -20,6 +20,30 @@ import Testing
         #expect(found("2", in: "west") == "west/2" && found("west-2", in: "WEST") == "west/2")
     }
 
+    @Test func aHostIsFoundInAnyCaseAndByItsFirstPart() {
+        var status = PeerFixture.leader().status
+        status.peer.address = "BP2.example.com:8988"
+        var report = PeerFixture.leader().report
+        report.outcome = .success(PeerAnswer(status: status, at: .now, roundTrip: 1))
+        let view = view([report])
+        for name in ["bp2.example.com", "BP2.Example.COM.", "bp2"] { #expect(found(name, view) == "east/2", "\(name)") }
+        #expect(found("bp", view) == "64" && found("10") == "64")
+        let error = #expect(throws: CommandError.self) { try view.peer(named: "bp9") }
+        #expect(error?.description.contains("2 (bp2.example.com)") == true)
+    }
+
+    @Test func aRegionStandsForItsLeaderOnlyWhereAPeerIsAsked() throws {
+        let view = TwoRegions().view
+        let peer = try view.peer(toAsk: "West")
+        #expect(peer.isLeader && peer.report.target.region == "west" && found("west") == "64")
+    }
+
+    @Test func noRegionIsSuggestedInWhichThePeerIsAnotherMachine() {
+        let view = TwoRegions().view
+        #expect(view.remark(onActingOn: view.regions[1], peer: nil)?.hasSuffix("--region east") == true)
+        #expect(view.remark(onActingOn: view.regions[1], peer: "1") == "east is the active region, not west")
+    }
+
     @Test func aNameThatContradictsTheRegionIsRefused() {
         #expect(found("west/2", in: "east") == "64" && found("10.1.0.2:9988", in: "east") == "64")
     }
