@@ -32,6 +32,26 @@ struct OwnPeerOptions: ParsableArguments {
     }
 }
 
+extension TargetOptions {
+    /// The result is the only document on standard output.
+    func show(plan: [String]) {
+        let invocation = Invocation.current
+        invocation.sink.writeError(plan.map { folded($0, width: invocation.errorTerminal.width) }.joined())
+    }
+
+    /// Shows the plan of a change to this machine, and asks. Without a terminal, only `--yes` confirms it.
+    func confirm(_ plan: [String], _ text: String, isConfirmed: Bool) throws(CommandError) {
+        if output != .json || !isConfirmed && Invocation.current.ask != nil { show(plan: plan) }
+        guard !isConfirmed else { return }
+        let question = ActQuestion(text: text)
+        guard question.isConfirmed(by: Invocation.current.ask?(question.prompt)) else {
+            throw CommandError(
+                "nothing was changed; confirm at a terminal, or give --yes", name: "not_confirmed",
+                exitCode: OutcomeKind.refused.exitCode)
+        }
+    }
+}
+
 /// The file of the group that an instance of a systemd unit is named after.
 /// - Parameter config: the value of `--config`, which excludes a name.
 func groupFile(named name: String, unless config: String?) throws -> String {

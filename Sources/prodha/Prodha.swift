@@ -26,40 +26,42 @@ struct Prodha: ParsableCommand {
                     BundleCommand.self, ConsoleCommand.self,
                 ]),
             CommandGroup(
-                name: "Setup",
-                subcommands: [
-                    SetupCommand.self, ValidateCommand.self, ActivateCommand.self, DeactivateCommand.self,
-                    MemberCommand.self, KeyCommand.self, CertificateCommand.self,
-                ]),
-            CommandGroup(
                 name: "Maintenance",
                 subcommands: [
-                    TransferCommand.self, MaintenanceCommand.self, PauseCommand.self, ResumeCommand.self,
-                    SnapshotCommand.self, AfterTurnCommand.self, StopNodeosCommand.self,
+                    RestartCommand.self, TransferCommand.self, MaintenanceCommand.self, PauseCommand.self,
+                    ResumeCommand.self, SnapshotCommand.self,
                 ]),
             CommandGroup(
                 name: "Failover and recovery",
                 subcommands: [
                     ReinitCommand.self, FailoverCommand.self, ConfirmCommand.self, DiscardLossCommand.self,
-                    SurviveCommand.self,
-                    RejoinCommand.self,
+                    SurviveCommand.self, RejoinCommand.self,
                 ]),
-            CommandGroup(name: "Service", subcommands: [RunCommand.self, ReloadCommand.self]),
+            CommandGroup(
+                name: "Setup",
+                subcommands: [
+                    SetupCommand.self, ValidateCommand.self, ActivateCommand.self, DeactivateCommand.self,
+                    MemberCommand.self, KeyCommand.self, CertificateCommand.self,
+                ]),
             CommandGroup(name: "Evaluation", subcommands: [DemoCommand.self, BenchCommand.self]),
+            CommandGroup(
+                name: "Service and script",
+                subcommands: [RunCommand.self, ReloadCommand.self, AfterTurnCommand.self, StopNodeosCommand.self]),
         ]
     )
 
     static func main() {
         let arguments = ProgramArguments.own
-        if let mistake = unknownCommand(in: arguments) {
-            Invocation.current.sink.writeError(line: "prodha: \(mistake)")
-            exit(withError: ExitCode.usage)
-        }
+        var isJSON = false
         do {
+            if let mistake = unknownCommand(in: arguments) { throw ExitCode(mistake.report(isJSON: false)) }
             var command = try parseAsRoot(arguments)
+            isJSON = (command as? any Command)?.printsErrorsAsJSON == true
             try command.run()
         } catch {
-            exit(withError: report(error, among: arguments))
+            let end = report(error, among: arguments)
+            if exitCode(for: end) == .usage { Invocation.current.hintAtPasting(in: arguments, isJSON: isJSON) }
+            exit(withError: end)
         }
     }
 

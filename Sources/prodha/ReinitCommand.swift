@@ -108,28 +108,17 @@ struct ReinitCommand: ClientCommand {
         }
         let report: ReinitReport? =
             if ifDirty {
-                try reinit.runIfDirty(show: show)
+                try reinit.runIfDirty(show: target.show)
             } else if dryRun {
                 try reinit.run(confirm: nil)
             } else {
-                try reinit.run { plan throws(CommandError) in try confirm(plan) }
+                try reinit.run { plan throws(CommandError) in
+                    try target.confirm(plan, "Restore this nodeos?", isConfirmed: yes)
+                }
             }
         guard let report else { return }
         line.clear()
         try target.print(target.output.text(table: report.text, document: report.document, tsv: report.text))
     }
 
-    /// The result is the only document on standard output.
-    private func show(_ plan: [String]) { Invocation.current.sink.writeError(plan.printedLines) }
-
-    private func confirm(_ plan: [String]) throws(CommandError) {
-        if target.output != .json || !yes && Invocation.current.ask != nil { show(plan) }
-        guard !yes else { return }
-        let question = ActQuestion(text: "Restore this nodeos?")
-        guard question.isConfirmed(by: Invocation.current.ask?(question.prompt)) else {
-            throw CommandError(
-                "nothing was changed; confirm at a terminal, or give --yes", name: "not_confirmed",
-                exitCode: OutcomeKind.refused.exitCode)
-        }
-    }
 }

@@ -82,10 +82,7 @@ struct ValidateCommand: Command, SessionCommand {
     func execute() throws {
         let environment = Invocation.current.environment
         let results = files.map(load)
-        let found = try zip(files, results).map { file, result in
-            let own = findings(in: file, result) + findingsOfTheUnit(in: file, result)
-            return own.contains { $0.severity == .error } ? own : own + (try findingsOfTheServiceUser(in: file))
-        }
+        let found = try zip(files, results).map(allFindings)
         let across = CrossCheck.findings(results, areForTheirPeers: selfID == nil)
         let nodeos = nodeosFindings(environment)
         let all = (found + [across] + nodeos).flatMap { $0 }
@@ -102,6 +99,19 @@ struct ValidateCommand: Command, SessionCommand {
         if checks.contains(where: \.isDenied) { throw ExitCode.denied }
         if checks.contains(where: { !$0.isReachable }) { throw ExitCode.unreachable }
         if checks.contains(where: { $0.exitCode != 0 }) { throw ExitCode.degraded }
+    }
+
+    /// What the command finds in the files of one machine.
+    static func findings(in file: String, peer: Int, nodeosFile: String?) throws -> [Diagnostic] {
+        let command = try parse(
+            ["--self=\(peer)"] + (nodeosFile.map { ["--nodeos-config=\($0)"] } ?? []) + ["--", file])
+        return try command.allFindings(in: file, command.load(file))
+            + command.nodeosFindings(Invocation.current.environment).joined()
+    }
+
+    private func allFindings(in file: String, _ result: LoadResult) throws -> [Diagnostic] {
+        let own = findings(in: file, result) + findingsOfTheUnit(in: file, result)
+        return own.contains { $0.severity == .error } ? own : own + (try findingsOfTheServiceUser(in: file))
     }
 
     private func load(_ file: String) -> LoadResult {

@@ -87,6 +87,13 @@ extension RegionView {
         return if case .impaired = survival { survival.text } else { survival.obstacle }
     }
 
+    /// Why the region cannot do without this peer and its nodeos for a while. A standby must stay able to take over.
+    package func risk(ofRestarting peer: Int) -> String? {
+        if let openSwitch { return openSwitch.unended }
+        if isActive != false, hasNodeos { return risk(ofRestartingNodeosOf: peer) }
+        return if case .stops(let reason) = facts?.survival(ofRestartingNodeosOf: peer) { reason } else { nil }
+    }
+
     /// Whether the production test of another peer waits only for its slot.
     package func expectsProductionTest(besides peer: Int) -> Bool {
         guard maintenance.isEmpty, !findings.contains(where: { $0.severity >= .fault }) else { return false }

@@ -36,9 +36,6 @@ public struct MachineKeys {
 
     /// Without Savanna, a block of 21 producers is irreversible after three minutes.
     public static let usualWait = Duration.seconds(300)
-    /// For a reload, a hand-over, and for the machine before this one to be ready again.
-    private static let shortWait = Duration.seconds(20)
-    private static let interval = Duration.milliseconds(250)
 
     let files: MachineFiles
     let peer: any OwnPeer
@@ -49,6 +46,9 @@ public struct MachineKeys {
     private var name: String { "peer \(files.configuration.selfID)" }
     private var hasP2PGate: Bool { files.configuration.nodeos.p2p != nil }
     private var pendingFile: String { "\(files.folder)/key-add.pending" }
+    private var handOver: HandOver {
+        HandOver(peer: peer, patience: options.wait, isForced: options.isForced, progress: progress)
+    }
 
     // MARK: - Adding
 
@@ -73,14 +73,22 @@ public struct MachineKeys {
             var pending = earlier ?? Pending(endsMaintenance: false)
             if !before.isInMaintenance { pending.endsMaintenance = true }
             if !nodeos.isEmpty { pending.formerNodeID = nil }
-            try handOver(pending, isFirstAttempt: earlier == nil)
+            try handOver.requireSpare()
+            try NewFile.update(pendingFile, recordJSON(pending))
+            try handOver.begin { () throws(CommandError) in
+                guard earlier == nil else { return }
+                if pending.endsMaintenance { try peer.setMaintenance(false) }
+                unlink(pendingFile)
+            }
             do throws(CommandError) {
                 try files.store(key)
                 try NewFile.edit(nodeos)
                 try restartNodeos(with: restart, pending)
                 try NewFile.edit(group)
                 try reload { $0.contains(key.publicKey) }
-                try wait(options.wait) { $0.fault ?? ($0.hasSigned ? nil : "the key has made no test signature yet") }
+                try handOver.waitForNodeos {
+                    $0.fault ?? ($0.hasSigned ? nil : "the key has made no test signature yet")
+                }
                 if pending.endsMaintenance { try peer.setMaintenance(false) }
             } catch {
                 throw .halfway("\(error). Until you repeat this command, \(name) may stay in maintenance")
@@ -103,37 +111,6 @@ public struct MachineKeys {
                 + ["\(name) and its nodeos have \(key.publicKey) \(isDue ? "now" : "already")", next])
     }
 
-    /// Returns when the group produces without this machine's nodeos. Otherwise it leaves all as it was.
-    private func handOver(_ pending: Pending, isFirstAttempt: Bool) throws(CommandError) {
-        func refusal(_ error: CommandError) -> CommandError {
-            if [OutcomeKind.denied, .unreachable].map(\.exitCode).contains(error.exitCode) { return error }
-            return .refused(
-                "nodeos must restart, and blocks or votes could be lost: \(error). To continue all the same, give --force"
-            )
-        }
-        if !options.isForced {
-            // The machine before this one is tested in a later turn, which can be minutes away.
-            do { try wait(Self.shortWait, after: \.expectsTest, for: \.indispensability) } catch {
-                throw refusal(error)
-            }
-        }
-        try NewFile.update(pendingFile, recordJSON(pending))
-        do throws(CommandError) {
-            try peer.setMaintenance(true)
-            // The transfer can take a whole turn, so recheck that another peer can produce.
-            try wait(Self.shortWait) {
-                !$0.isRelieved ? "no other peer has taken over" : options.isForced ? nil : $0.indispensability
-            }
-        } catch {
-            if options.isForced { return }
-            if isFirstAttempt {
-                if pending.endsMaintenance { try peer.setMaintenance(false) }
-                unlink(pendingFile)
-            }
-            throw refusal(error)
-        }
-    }
-
     private func restartNodeos(with commands: [ShellCommand], _ pending: Pending) throws(CommandError) {
         let running = try peer.facts().nodeID
         if let former = pending.formerNodeID, let running, running != former { return }
@@ -141,7 +118,7 @@ public struct MachineKeys {
             pendingFile, recordJSON(Pending(endsMaintenance: pending.endsMaintenance, formerNodeID: running)))
         try peer.restartNodeos(with: commands)
         let isTrusted = options.isForced && !hasP2PGate && running == nil
-        try wait(options.wait) {
+        try handOver.wait(options.wait) {
             guard isTrusted || $0.nodeID != nil && $0.nodeID != running else {
                 return "no restarted nodeos " + (hasP2PGate ? "has linked to \(name)" : "reads \(files.nodeos.name)")
             }
@@ -191,29 +168,7 @@ public struct MachineKeys {
         let file = "\(files.folder)/\(files.configuration.file.lastPathPart)"
         let unit = UsualFile.service(of: file, peer: files.configuration.selfID)
         try peer.run([options.reload.map(ShellCommand.init(stringLiteral:)) ?? "systemctl reload \(unit)"])
-        try wait(Self.shortWait) { isDone($0.keys) ? nil : "\(name) has not reloaded its keys" }
-    }
-
-    /// Throws the last obstacle when the time is over.
-    /// - Parameter isPending: the limit begins when this no longer holds. `options.wait` bounds the whole.
-    private func wait(
-        _ limit: Duration, after isPending: (OwnPeerFacts) -> Bool = { _ in false },
-        for obstacle: (OwnPeerFacts) -> String?
-    ) throws(CommandError) {
-        let latest = ContinuousClock.now + options.wait
-        var deadline = min(.now + limit, latest)
-        while true {
-            do throws(CommandError) {
-                let facts = try peer.facts()
-                guard let text = obstacle(facts) else { return }
-                if isPending(facts) { deadline = min(.now + limit, latest) }
-                throw .halfway(text)
-            } catch {
-                guard ContinuousClock.now < deadline else { throw error }
-                progress("waiting: \(error)")
-            }
-            Pause.until(.now + Self.interval)
-        }
+        try handOver.wait(HandOver.shortWait) { isDone($0.keys) ? nil : "\(name) has not reloaded its keys" }
     }
 
     private static func lines(about edits: [InputFile]) -> [String] { edits.map { "updated \($0.name)" } }
@@ -228,7 +183,8 @@ extension MachineKeys {
         let files = try MachineFiles(group: file, selfID: options.selfID, nodeos: options.nodeosConfig)
         let peer = RunningOwnPeer(
             id: files.configuration.selfID, settings: files.configuration.nodeos,
-            nodeosFile: files.nodeos.name, wait: options.wait, inspector: inspector, who: who, progress: progress)
+            nodeosFile: files.nodeos.name, wait: options.wait, inspector: inspector, who: who, purpose: .keyAdd,
+            progress: progress)
         self.init(files: files, peer: peer, options: options, progress: progress)
     }
 }

@@ -54,7 +54,7 @@ class PageReader:
     def enter(self, host, command, variables):
         return host.shell(command, N=str(host.identity), **variables)
 
-    def has_finished(self, place, commands):
+    def has_finished(self, place, commands, machine):
         """Called before the commands continue to the next machine."""
 
     def follow(self, heading, index=0, machine=None, **variables):
@@ -70,7 +70,7 @@ class PageReader:
                         self.waiting = host, process
                         return []
                     outputs.append(self.note(host, command, host.finish(process)))
-                self.has_finished(place, commands)
+                self.has_finished(place, commands, host)
         self.compare(heading, index, outputs)
         return outputs
 
@@ -181,6 +181,11 @@ class Reader(PageReader):
             return holds, holds or machines[0].run('prodha status', must=False)
         until('all peers vote, and their nodeos are well', look)
 
+    def require_ready(self, machine):
+        status = machine.run('prodha status', must=False)
+        if not re.search(rf'^[* ] +{machine.identity} \S+ .* ready$', status, re.M):
+            raise Failure(f'peer {machine.identity} is not ready\n{status}')
+
     def head_outside(self):
         return until('the node outside answers', lambda: (self.outside.nodeos.head(), ''))
 
@@ -229,9 +234,12 @@ class Reader(PageReader):
                  'On all machines of the other group'], others),
             'On one other machine, left running': others[:1]}
 
-    def has_finished(self, place, commands):
+    def has_finished(self, place, commands, machine):
         is_rolling = place in ('On each machine', 'On each machine of the old region')
-        if is_rolling and any(re.search('restart|start nodeos', line) for line in commands):
+        if any(line.startswith('prodha restart') for line in commands):
+            # The reader waits for nothing else.
+            self.require_ready(machine)
+        elif is_rolling and any('systemctl restart' in line for line in commands):
             self.peers_are_well()
 
     @contextlib.contextmanager

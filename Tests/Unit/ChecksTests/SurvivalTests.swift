@@ -48,6 +48,14 @@ import Testing
         #expect(losses(named) == ["unknown", "unknown", "survives"])
     }
 
+    @Test func aStandbyMayLoseAMachineForARestartButNotItsQuorum() {
+        var group = CheckTests.standby
+        group.everywhere { $0.evidence?.chain?.productionTest?.proved = false }
+        #expect(group.view.regions[0].risk(ofRestarting: 2) == nil)
+        group.kill(3)
+        #expect(group.view.regions[0].risk(ofRestarting: 2) == "2 votes are needed and 1 would be left")
+    }
+
     @Test func aRestartOfNodeosNeedsAProvedSpareAndAnotherFinalizer() {
         func risk(_ group: Group) -> String? { group.view.regions[0].risk(ofRestartingNodeosOf: 2) }
         func expectsTest(_ group: Group) -> Bool { group.view.regions[0].expectsProductionTest(besides: 2) }

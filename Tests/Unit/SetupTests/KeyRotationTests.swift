@@ -85,6 +85,8 @@ private final class Machine: OwnPeer {
         }
     }
 
+    var nodeosRuns: Bool { true }
+    func stopNodeos(with commands: [ShellCommand]) { events.append("stop") }
     func restartNodeos(with commands: [ShellCommand]) throws(CommandError) { try run(commands) }
 
     private func keys(isForced: Bool = false) throws -> MachineKeys {

@@ -1,0 +1,223 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Configuration
+import NIOConcurrencyHelpers
+import Operations
+import Testing
+import Vocabulary
+
+@testable import Setup
+
+/// Peer 2, which leads, and its nodeos.
+private final class Machine: OwnPeer {
+    let scratch: Scratch
+    var state = OwnPeerFacts(nodeID: "0", uptime: .seconds(3600))
+    var nodeosRuns = true
+    var (options, isWitness, handsOver) = (MachineRestart.Options(), false, true)
+    var findings: [Diagnostic] = []
+    /// The step that fails, and the one during which the operator presses ^C.
+    var (failing, interrupted): (String?, String?)
+    var afterStep: (String) -> Void = { _ in }
+    var beforeLook: () -> Void = {}
+    private let isStopped = NIOLockedValueBox(false)
+    private(set) var steps: [String] = []
+
+    init(_ subject: MachineRestart.Subject = .both) throws {
+        scratch = try Scratch()
+        (options.subject, options.wait) = (subject, .zero)
+    }
+
+    private func step(_ name: String, _ effect: () -> Void) throws(CommandError) {
+        guard !Invocation.current.isStopped else { throw .halfway("stopped") }
+        steps.append(name)
+        guard name != failing else { throw .halfway("\(name) has failed") }
+        effect()
+        afterStep(name)
+        if name == interrupted { isStopped.withLockedValue { $0 = true } }
+    }
+
+    func facts() throws(CommandError) -> OwnPeerFacts {
+        guard !Invocation.current.isStopped else { throw .unreachable("stopped") }
+        beforeLook()
+        return state
+    }
+
+    func chain(about producers: [String]) throws(CommandError) -> RunningNodeos { throw .usage("not needed") }
+
+    func setMaintenance(_ isOn: Bool) throws(CommandError) {
+        guard isOn != state.isInMaintenance else { return }
+        try step(isOn ? "on" : "off") {
+            (state.isInMaintenance, state.maintenancePurpose, state.isRelieved) = (
+                isOn, isOn ? .restart : nil, handsOver
+            )
+        }
+    }
+
+    func run(_ commands: [ShellCommand]) throws(CommandError) {
+        for command in commands {
+            let isPeer = command == "systemctl restart prodha@2"
+            try step(isPeer ? "peer" : command.description) { if isPeer { state.uptime = .zero } }
+        }
+    }
+
+    func stopNodeos(with commands: [ShellCommand]) throws(CommandError) { try step("stop") { nodeosRuns = false } }
+
+    func restartNodeos(with commands: [ShellCommand]) throws(CommandError) {
+        try step("start") { (nodeosRuns, state.nodeID) = (true, "\(steps.count)") }
+    }
+
+    func restart(isDryRun: Bool = false) -> (code: Int32, text: String) {
+        isStopped.withLockedValue { $0 = false }
+        var invocation = Invocation.current
+        invocation.shouldStop = { [isStopped] in isStopped.withLockedValue { $0 } }
+        return Invocation.$current.withValue(invocation) {
+            do throws(CommandError) {
+                let nodeos = isWitness || options.subject == .peer ? nil : try RestartPlan.Nodeos(.init(), options)
+                let plan = RestartPlan(
+                    host: "bp2", region: "east", id: 2, folder: scratch.path, unit: "prodha@2", isWitness: isWitness,
+                    nodeos: nodeos, options)
+                let restart = MachineRestart(plan: plan, peer: self, options: options, validate: { self.findings })
+                let report = try isDryRun ? restart.run(confirm: nil) : restart.run { _ in }
+                return (0, report.lines.joined(separator: "\n"))
+            } catch {
+                return (error.exitCode, error.description)
+            }
+        }
+    }
+}
+
+@Suite struct MachineRestartTests {
+    private static let allSteps = ["on", "peer", "stop", "upgrade", "start", "off"]
+
+    private func upgrading() throws -> Machine {
+        let machine = try Machine()
+        machine.options.whileStopped = "upgrade"
+        return machine
+    }
+
+    @Test func onlyWhatIsNamedIsRestartedAndOnlyInMaintenance() throws {
+        for (machine, steps) in [
+            (try upgrading(), Self.allSteps), (try Machine(.nodeos), ["on", "stop", "start", "off"]),
+            (try Machine(.peer), ["on", "peer", "off"]),
+        ] {
+            let result = machine.restart()
+            #expect(result.code == 0 && result.text.hasSuffix("on bp2; the peer is ready") && machine.steps == steps)
+        }
+        let witness = try Machine()
+        witness.isWitness = true
+        #expect(witness.restart().code == 0 && witness.steps == ["peer"])
+    }
+
+    @Test func aDryRunNamesTheMachineAndChangesNothing() throws {
+        let machine = try upgrading()
+        let result = machine.restart(isDryRun: true)
+        #expect(result.text.hasPrefix("Plan: restart peer 2 of east and its nodeos, on bp2.") && result.code == 0)
+        #expect(result.text.contains("4. Run: upgrade") && machine.steps.isEmpty)
+    }
+
+    @Test(arguments: [true, false]) func aMachineThatTheGroupNeedsIsRestartedOnlyByForce(isOtherInMaintenance: Bool)
+        throws
+    {
+        let machine = try upgrading()
+        if isOtherInMaintenance {
+            machine.state.othersInMaintenance = [1]
+        } else {
+            machine.state.indispensability = "no"
+        }
+        #expect(machine.restart(isDryRun: true).code == 3 && machine.restart().code == 3 && machine.steps.isEmpty)
+        machine.options.isForced = true
+        #expect(machine.restart().code == 0 && machine.steps == Self.allSteps)
+    }
+
+    @Test(arguments: [true, false]) func aHandOverThatLeavesNoSpareIsTakenBack(isRace: Bool) throws {
+        let machine = try Machine()
+        machine.handsOver = isRace
+        machine.afterStep = { [unowned machine] _ in machine.state.othersInMaintenance = isRace ? [1] : [] }
+        #expect(machine.restart().code == 3 && machine.steps == ["on", "off"])
+    }
+
+    @Test func aStoppedNodeosIsStartedAlthoughTheGroupIsDegraded() throws {
+        let machine = try Machine()
+        (machine.nodeosRuns, machine.state.indispensability) = (false, "peer 1 is down")
+        #expect(machine.restart().code == 3)
+        machine.options.subject = .nodeos
+        #expect(machine.restart().code == 0 && machine.nodeosRuns)
+    }
+
+    @Test func nothingStartsWithAFileThatHasAnError() throws {
+        let (machine, error) = (try upgrading(), Diagnostic(file: "config.ini", error: "wrong"))
+        machine.findings = [error]
+        #expect(machine.restart().code == 78 && machine.steps.isEmpty)
+        machine.findings = []
+        machine.afterStep = { [unowned machine] in if $0 == "upgrade" { machine.findings = [error] } }
+        #expect(machine.restart().code == 6 && machine.steps.last == "upgrade")
+    }
+
+    @Test(arguments: allSteps.dropFirst().dropLast(), [true, false])
+    func aRepetitionFinishesAfterAFailureOrAnInterruption(at step: String, isFailure: Bool) throws {
+        let machine = try upgrading()
+        (machine.failing, machine.interrupted) = isFailure ? (step, nil) : (nil, step)
+        let result = machine.restart()
+        #expect(result.code == 6 && result.text.contains("repeat this command") && machine.state.isInMaintenance)
+        #expect(result.text.contains("nodeos is stopped") == !machine.nodeosRuns)
+        (machine.failing, machine.interrupted) = (nil, nil)
+        #expect(machine.restart().code == 0 && machine.nodeosRuns && !machine.state.isInMaintenance)
+    }
+
+    @Test func anInterruptedHandOverLeavesNoMaintenanceEvenWithForce() throws {
+        let machine = try Machine()
+        (machine.interrupted, machine.options.isForced) = ("on", true)
+        #expect(machine.restart().code == 130 && machine.steps == ["on", "off"])
+    }
+
+    @Test func aRefusedRepetitionKeepsTheMaintenanceAndSaysSo() throws {
+        let machine = try upgrading()
+        machine.failing = "upgrade"
+        _ = machine.restart()
+        machine.state.indispensability = "peer 1 is down"
+        let result = machine.restart()
+        #expect(result.code == 3 && result.text.contains("prodha restart nodeos") && machine.state.isInMaintenance)
+    }
+
+    @Test func anOperatorsMaintenanceStays() throws {
+        let machine = try Machine()
+        (machine.state.isInMaintenance, machine.state.isRelieved) = (true, true)
+        #expect(
+            machine.restart().text.hasSuffix("prodha maintenance off 2") && machine.steps == ["peer", "stop", "start"])
+    }
+
+    @Test(arguments: ["peer", "start", "off"]) func aStepWithoutEffectIsNoSuccess(_ step: String) throws {
+        let machine = try Machine()
+        machine.afterStep = { [unowned machine] name in
+            guard name == step else { return }
+            switch step {
+            case "peer": machine.state.uptime = .seconds(3600)
+            case "start": machine.state.nodeID = "0"
+            default: machine.state.failedTest = "wrong key"
+            }
+        }
+        #expect(machine.restart().code == 6 && machine.steps.last == step)
+    }
+
+    /// No time at all is allowed without progress.
+    @Test(arguments: [true, false]) func nodeosIsAwaitedForAsLongAsItCatchesUp(stalls: Bool) throws {
+        let machine = try Machine(.nodeos)
+        var heads: [UInt32?] = stalls ? [10, 20, 20, nil] : [10, 20, 30, nil]
+        machine.beforeLook = { [unowned machine] in
+            guard machine.steps.contains("start"), !heads.isEmpty else { return }
+            machine.state.headWhileBehind = heads.removeFirst()
+            machine.state.fault = machine.state.headWhileBehind.map { _ in "nodeos is behind" }
+        }
+        #expect(machine.restart().code == (stalls ? 6 : 0) && machine.state.isInMaintenance == stalls)
+    }
+
+    @Test func theOperatorsCommandsReplaceAnAssumedUnit() throws {
+        var options = MachineRestart.Options()
+        #expect(throws: CommandError.self) { try RestartPlan.Nodeos(nil, options) }
+        options.restart = "./restart.sh"
+        #expect(try RestartPlan.Nodeos(NodeosService(), options).stop == nil)
+        options.whileStopped = "upgrade"
+        #expect(try RestartPlan.Nodeos(NodeosService(), options).stop == [])
+        #expect(try RestartPlan.Nodeos(NodeosService(isAssumed: false), options).stop?.first == "systemctl stop nodeos")
+    }
+}
