@@ -28,6 +28,8 @@ public struct RegionReportDocument: Document {
     public var unconfirmed: Bool?
     /// Only present if a survivor has continued the group: when it last did.
     public var survivedAt: UTCInstant?
+    /// The chain in the region's log. Absent without nodeos, and up to version 0.4.0.
+    public var chainID: String?
 
     public init(
         region: String, peer: Int, epoch: Epoch, state: RegionActivity, paused: Bool, activatedEpoch: Epoch,

@@ -252,6 +252,8 @@ public struct StatusDocument: Document {
         public var looksForSurvivor: Bool?
         /// The group makes all blocks, and this peer could make the one after `head`, even if another region has left that out.
         public var holdsLastBlock: Bool?
+        /// The chain in the group's log. Absent without nodeos, and up to version 0.4.0.
+        public var chainID: String?
 
         public init(
             regionActive: Bool, state: RegionActivity? = nil, activatedEpoch: Epoch? = nil,

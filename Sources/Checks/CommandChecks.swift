@@ -78,5 +78,7 @@ extension Check {
     public static let fileKeys = Check("file_keys", .warning, "the peer signs with the keys of the file")
     public static let fileTimings = Check(
         "file_timings", .warning, "the peer runs with the timings of the file, and they fit the network")
+    public static let fileSettings = Check(
+        "file_settings", .warning, "the peers run with the settings of the file and of each other")
     public static let fileActivity = Check("file_activity", .warning, "is_active_raft_cluster fits the region's state")
 }

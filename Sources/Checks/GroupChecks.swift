@@ -245,7 +245,10 @@ extension Check {
                 "set nodeos.finalizer in every file, or activate the leader's key: cleos push action eosio actfinkey",
             alert: Alert("ProdhaFinalizerSilent"),
             // While the group produces, the key should have moved, so this finding has a remedy of its own.
-            explainedBy: [.anywhere("group_current", "quorum"), .silentActiveRegion]
+            explainedBy: [
+                .anywhere("group_current", "quorum"), .silentActiveRegion,
+                Cause(scope: .leader, checks: ["finalizer_key"]),
+            ]
         ) { facts in
             guard let active = facts.all.lazy.compactMap(\.liveChain?.activeFinalizers).first, !active.isEmpty else {
                 return .skipped("the producer is no finalizer")

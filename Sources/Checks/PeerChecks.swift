@@ -168,19 +168,13 @@ extension Check {
         nodeosAnswers,
         Check(
             "nodeos_fits", .fault, label: "wrong nodeos",
-            promise: "nodeos is of a supported version, and on the chain that the file describes",
+            promise: "nodeos is of a supported version, and on the chain of the group and of the active region",
             remedy:
                 "correct nodeos.http or nodeos.producers, or run Spring 1.x, Leap 4 or Leap 5",
             alert: Alert("ProdhaNodeosWrong")
         ) { facts in
             facts.withNodeos { nodeos in
-                if nodeos.condition == .wrongChain {
-                    return .its(
-                        "nodeos is on another chain",
-                        remedy:
-                            "on {host}, start nodeos with the data of the group's chain, or correct nodeos.http in {file}, then: systemctl restart {service}"
-                    )
-                }
+                if let symptom = facts.otherChain(of: nodeos) { return .failed(symptom) }
                 if nodeos.condition == .unsupported {
                     return .its(
                         "nodeos cannot be guarded",
@@ -281,7 +275,8 @@ extension Check {
         },
         Check(
             "finalizer_key", .fault, label: "finalizer key",
-            promise: "nodeos's finalizer key is registered, and no other nodeos uses it",
+            promise:
+                "the file names nodeos's finalizer key, which is registered, and which no other peer or nodeos has",
             remedy: "give each nodeos a key of its own, and register it: cleos push action eosio regfinkey",
             alert: Alert("ProdhaFinalizerKey"), explainedBy: [.own("nodeos_fits", "one_process")]
         ) { facts in
@@ -292,6 +287,7 @@ extension Check {
                 guard let activation = nodeos.finalizerActivation else {
                     return .skipped("nodeos.finalizer is not set")
                 }
+                if let symptom = facts.foreignFinalizerKey { return .failed(symptom) }
                 if chain.finalizerRegistered == false { return .its("finalizer key is not registered") }
                 if activation.state == .failed {
                     return .its("finalizer key was not activated: \(activation.problem ?? "")")

@@ -139,7 +139,10 @@ public struct GroupState: Hashable, Sendable {
             let admitsOtherProducers =
                 producers == .sole && settings.producers == .several && settings.groupID == groupID
                 && settings.chainID == chainID
-            guard groupID == nil || admitsOtherProducers else { return .refused(.alreadySet) }
+            let changesChain =
+                mayChangeChain && settings.groupID == groupID && settings.producers == producers
+                && settings.chainID != nil && settings.chainID != chainID
+            guard groupID == nil || admitsOtherProducers || changesChain else { return .refused(.alreadySet) }
             groupID = settings.groupID
             producers = settings.producers
             chainID = settings.chainID
@@ -212,6 +215,9 @@ public struct GroupState: Hashable, Sendable {
         addToHistory(event, entry, act: change.act, givenUp: change.givenUp)
         return .accepted
     }
+
+    /// The group has a chain, but has never been active and has no block, so nothing in its log belongs to that chain.
+    public var mayChangeChain: Bool { chainID != nil && !region.activatedEpoch.isSet && lastBlock == nil }
 
     /// A rebase after the activation has replaced this region's last block by one of the chain.
     public var wasRebased: Bool {

@@ -169,6 +169,20 @@ extension Replica {
         return takeActions()
     }
 
+    /// Gives a region that has never been active the chain of the active one. Say west is added on empty machines, whose nodeos
+    /// begin the built-in chain, and its peers start before east can be asked. If west kept that chain, it would refuse every nodeos
+    /// that is restored from east.
+    ///
+    /// Versions up to 0.4.0 would refuse the entry and derive another state. They never report that they may change the chain.
+    mutating func joinChainOfActiveRegion(at now: Instant) {
+        guard let proposed, proposed.mayChangeChain, let groupID = proposed.groupID,
+            let chain = regions.chainOfActiveRegion(at: now), chain != proposed.chainID,
+            peersThatMayChangeChain.isSuperset(of: raft.members.others(than: raft.id))
+        else { return }
+        let settings = GroupSettings(groupID: groupID, producers: proposed.producers, chainID: chain)
+        propose(Proposal(kind: .settings, payload: settings.encoded()), at: now)
+    }
+
     // MARK: - A new group
 
     /// Where a new group begins on an existing chain.
@@ -233,8 +247,10 @@ extension Replica {
     mutating func bootstrapIfNew(at now: Instant) {
         if options.awaitsBootstrap && pendingBootstrap == nil { return }
         if let proposed, proposed.groupID == nil {
+            let joined = options.startsActive ? nil : regions.chainOfActiveRegion(at: now)
             let settings = GroupSettings(
-                groupID: options.newGroupID, producers: options.producers, chainID: pendingBootstrap?.chainID)
+                groupID: options.newGroupID, producers: options.producers,
+                chainID: pendingBootstrap.map { joined ?? $0.chainID })
             propose(Proposal(kind: .settings, payload: settings.encoded()), at: now)
         }
         if let proposed, proposed.region.epoch == .unset {

@@ -14,13 +14,16 @@ public struct RegionReport: Hashable, Sendable {
     public var isOfFollower: Bool
     /// When a survivor last went on alone there, in milliseconds since 1970. This is not stored or passed on.
     public var survivedAt: Int64?
+    /// The chain in the region's log. This is not stored or passed on.
+    public var chainID: Checksum256?
     public var head: BlockID?
     /// The last block that the region inherited from another one; nil if unknown.
     public var inherited: BlockID?
 
     public init(
         name: String, epoch: Epoch, activity: RegionActivity, activatedEpoch: Epoch, isCurrent: Bool,
-        head: BlockID? = nil, inherited: BlockID? = nil, isOfFollower: Bool = false, survivedAt: Int64? = nil
+        head: BlockID? = nil, inherited: BlockID? = nil, isOfFollower: Bool = false, survivedAt: Int64? = nil,
+        chainID: Checksum256? = nil
     ) {
         self.name = name
         self.epoch = epoch
@@ -29,6 +32,7 @@ public struct RegionReport: Hashable, Sendable {
         self.isCurrent = isCurrent
         self.isOfFollower = isOfFollower
         self.survivedAt = survivedAt
+        self.chainID = chainID
         self.head = head
         self.inherited = inherited
     }

@@ -16,6 +16,7 @@ public struct RegionWatch: Sendable {
         /// When its leader was last asked, and said that the region is not active.
         var stoppedAt: Instant?
         var survivedAt: Int64?
+        public internal(set) var chainID: Checksum256?
     }
 
     /// This peer knows that no other region took over before this one began to run.
@@ -70,6 +71,7 @@ public struct RegionWatch: Sendable {
         if report.isCurrent, !report.isOfFollower, report.activity != .active { new.stoppedAt = now }
         new.report.isOfFollower = false
         new.survivedAt = [new.report.survivedAt.take(), heard[report.name]?.survivedAt].compactMap(\.self).max()
+        new.chainID = new.report.chainID.take() ?? heard[report.name]?.chainID
         if let known = heard[report.name] {
             new.at = max(known.at, now)
             if known.report.epoch > report.epoch {
@@ -88,6 +90,15 @@ public struct RegionWatch: Sendable {
             }
         }
         heard[report.name] = new
+    }
+
+    /// The chain of the regions that have just said that they are active; nil unless they name exactly one.
+    func chainOfActiveRegion(at now: Instant) -> Checksum256? {
+        let active = heard.values.filter {
+            $0.report.activity == .active && $0.currentAt.map { now.passed(since: $0) <= Self.reportAge } == true
+        }
+        let chains = Set(active.compactMap(\.chainID))
+        return chains.count == 1 ? chains.first : nil
     }
 
     /// The region that was activated later than this active one, and therefore replaces it.

@@ -55,6 +55,8 @@ public struct Replica: Sendable {
     public var nodeosFitness: [PeerID: NodeosFitness] = [:]
     /// What the linked peers report of their results.
     public var leadingRecords: [PeerID: LeadingRecord] = [:]
+    /// The linked peers that report `GroupState.mayChangeChain`.
+    public var peersThatMayChangeChain: Set<PeerID> = []
     /// New members that must not get their vote yet, because they lack links.
     public var poorlyLinkedLearners: Set<PeerID> = []
     public var returnCheck = ReturnCheck()
@@ -258,7 +260,7 @@ public struct Replica: Sendable {
         return RegionReport(
             name: name, epoch: region.epoch, activity: region.activity, activatedEpoch: region.activatedEpoch,
             isCurrent: isCurrent(at: now) && !isEndOpen, head: state.head?.block.id, inherited: region.inherited,
-            isOfFollower: raft.role != .leader, survivedAt: state.groupID?.survivedAt)
+            isOfFollower: raft.role != .leader, survivedAt: state.groupID?.survivedAt, chainID: state.chainID)
     }
 
     // MARK: - What happens
@@ -457,7 +459,9 @@ public struct Replica: Sendable {
         regions.updateConfirmation(state, term: raft.term, at: now)
         if isPresent(at: now) { regions.noticePresence(in: raft.term) }
         releaseLateBlocksOnProof(at: now)
-        guard !regions.others.isEmpty, raft.role == .leader, let proposed else { return }
+        guard !regions.others.isEmpty, raft.role == .leader else { return }
+        joinChainOfActiveRegion(at: now)
+        guard let proposed else { return }
         let region = proposed.region
         let wall = regions.wall(at: now)
         if let successor = regions.orphaningRegion(of: proposed) {

@@ -38,6 +38,7 @@ extension RegionReportDocument {
             paused: false, activatedEpoch: report.activatedEpoch, current: report.isCurrent, leaderID: -1, term: 0,
             head: report.head.map { BlockReference($0) }, inherited: report.inherited.map { BlockReference($0) })
         survivedAt = report.survivedAt.map(UTCInstant.init(unixMilliseconds:))
+        chainID = report.chainID?.description
     }
 
     /// What a peer tells the other regions; nil before its group has begun.
@@ -77,6 +78,7 @@ extension RegionReport {
             activatedEpoch: document.activatedEpoch,
             isCurrent: document.current, head: id(document.head),
             inherited: isShared ? base : id(document.inherited) ?? base,
-            isOfFollower: document.leaderID != document.peer, survivedAt: document.survivedAt?.unixMilliseconds)
+            isOfFollower: document.leaderID != document.peer, survivedAt: document.survivedAt?.unixMilliseconds,
+            chainID: document.chainID.flatMap { Checksum256(hex: $0) })
     }
 }

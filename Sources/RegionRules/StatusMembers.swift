@@ -15,6 +15,7 @@ extension StatusDocument.OtherRegion {
         self.init(
             name: name, ageMS: heard.map { Milliseconds(now - $0.at) },
             report: heard.map { RegionReportDocument($0.report, peer: $0.sourcePeer) })
+        report?.chainID = heard?.chainID?.description
         currentAgeMS = heard?.currentAt.map { Milliseconds(now - $0) }
     }
 }
@@ -33,6 +34,7 @@ extension StatusDocument.Production {
             epoch: region.epoch, paused: region.isPaused, pause: region.pause, canProduce: obstacle == nil,
             reason: obstacle,
             head: replica.state.head.map { .init(blockNum: $0.block.number, blockID: $0.block.id.hex) })
+        chainID = replica.state.chainID?.description
         looksForSurvivor = replica.looksForSurvivor(doesNodeosAnswer: nodeos?.answers ?? false, at: now)
         holdsLastBlock =
             nodeos?.holdsLastBlock ?? (!replica.isWitness && head != nil && replica.state.producers == .sole)

@@ -67,9 +67,7 @@ public struct GroupSetup: Sendable {
             notes[index].consent = nil
         }
         isUsable = !notes.contains { $0.severity == .error }
-        var check = NodeosConfigCheck()
-        check.reportsExposure = !choices.accepted.contains(.openAPI)
-        for machine in plan.machines { validate(machine, with: &check) }
+        validate(reportsExposure: !choices.accepted.contains(.openAPI))
         if isUsable, let error = findings.first(where: { $0.severity == .error }) {
             notes.append(
                 SetupNote(
@@ -138,19 +136,17 @@ public struct GroupSetup: Sendable {
         }
     }
 
-    private mutating func validate(_ machine: GroupPlan.Machine, with check: inout NodeosConfigCheck) {
-        let text = plan.configuration(of: machine, beside: nodeos[machine])
-        let result = ConfigurationLoader.load(
-            bytes: Array(text.utf8), file: "\(machine.name)/group.yaml", environment: [:], purpose: .tool)
-        var new = result.diagnostics.filter { $0.severity == .error }
-        if !new.isEmpty { isUsable = false }
-        // These come from the arguments, which are the same for all machines.
-        new.removeAll { error in findings.contains { $0.key == error.key && $0.message == error.message } }
-        if let ini = nodeos[machine]?.ini, var peer = result.configuration {
-            // These files do not exist yet, and those of an earlier setup must not be taken for them.
-            peer.nodeos.signer?.secretFile = nil
-            if peer.nodeos.p2p?.keyFile != nil { peer.nodeos.p2p?.keyFile = "" }
-            new += check.findings(in: Array(ini.text.utf8), file: "\(machine.name)/nodeos.ini", beside: peer).map {
+    private mutating func validate(reportsExposure: Bool) {
+        let files = plan.machines.map {
+            GroupValidation.Files(
+                name: $0.name, group: plan.configuration(of: $0, beside: nodeos[$0]), nodeos: nodeos[$0]?.text)
+        }
+        let validation = GroupValidation(files, reportsExposure: reportsExposure)
+        findings = validation.errorsOfPeers
+        if !findings.isEmpty { isUsable = false }
+        for (machine, found) in zip(plan.machines, validation.findingsOfNodeos) {
+            guard let ini = nodeos[machine]?.ini else { continue }
+            findings += found.map {
                 // The operator corrects the old file.
                 var finding = $0
                 let place = ini.place(ofLine: finding.line)
@@ -159,7 +155,7 @@ public struct GroupSetup: Sendable {
             }
         }
         // Several machines may have one file.
-        findings = (findings + new).uniqued { [$0.file, "\($0.line)", $0.key, $0.message] }
+        findings = findings.uniqued { [$0.file, "\($0.line)", $0.key, $0.message] }
     }
 
     // MARK: - Output

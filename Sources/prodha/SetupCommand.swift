@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import ArgumentParser
 import Checks
 import Configuration
@@ -33,7 +34,7 @@ struct SetupCommand: Command {
               prodha setup --remote-clients --queue amqps://bp@broker.example.net --queue-password pw.txt --queue-ca ca.pem
 
             Exit codes: 0 written, there already, or shown with --dry-run; 1 nothing was written, or a command of --start has failed; 3 the \
-            chain may need a key that --keep-key would remove; 64 usage; 69 the nodeos of \
+            chain may need a key that --keep-key would remove, or the region to remove is the active one; 64 usage; 69 the nodeos of \
             --nodeos-url does not answer; 74 the files cannot be written, or others are in their place; 78 nodeos's configuration cannot be used, or \
             needs an --accept.
             """)
@@ -133,7 +134,7 @@ struct SetupCommand: Command {
 
     @Option(
         help: ArgumentHelp(
-            "On a machine: take the members, regions, queue and access for clients from its archive into its group.yaml, and keep all else.",
+            "On a machine: take the members, regions, queue and access for clients from its archive into its group.yaml, and keep all edits.",
             valueName: "archive"), completion: .file(extensions: ["tar"]))
     var update: String?
 
@@ -249,17 +250,30 @@ struct SetupCommand: Command {
         }
         if let install, start { return try MachineStart(install, restartCommand: restart).run(isDryRun: dryRun) }
         if let install { return try ArchiveInstallation.run(install, isDryRun: dryRun) }
-        if let update { return try GroupFile.update(from: update) }
+        if let update {
+            return try GroupFile.update(from: update) { file in
+                statuses(of: .directory(file.directory, file, environment: Invocation.current.environment))
+            }
+        }
         var change = try FolderChange(SetupFolder(directory))
         (change.queue, change.admitsRemoteClients, change.outsideNodes) = (
             try queuePlan(), remoteClients, try endpoints()
         )
         if changesServices { change.changeServices() }
-        if let removeRegion { try change.removeRegion(removeRegion) }
+        if let removeRegion {
+            try change.removeRegion(removeRegion, statuses: change.peers.map(statuses) ?? [])
+        }
         if let addPeer { try change.addPeer(addPeer, witnesses: witness) }
         if let addRegion { try change.addRegion(addRegion, witnesses: witness) }
         if let removePeer { try change.removePeer(removePeer) }
         return try change.write(isDryRun: dryRun)
+    }
+
+    /// Those of the peers that answer.
+    private func statuses(of peers: PeerSource) -> [StatusDocument] {
+        let invocation = Invocation.current
+        let inspector = try? invocation.inspector(peers, timeout: invocation.defaultTimeout, CredentialChoice())
+        return inspector?.inspectAndWait().reports.compactMap(\.answer?.status) ?? []
     }
 
     private func queuePlan() throws -> QueuePlan? {

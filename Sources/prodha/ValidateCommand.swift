@@ -16,7 +16,8 @@ struct ValidateCommand: Command, SessionCommand {
         discussion: """
             Prints every finding at once, as file:line:column, with a suggestion. Several files are compared, too: \
             those of one region must agree on its peers and quorum, those of several on each other. With --live the \
-            peers that run are compared with the files and with each other. If the members of a group have changed \
+            peers that run are compared with the files and with each other, and every setting that differs is named, \
+            apart from those that each machine has for itself, such as addresses and paths. If the members of a group have changed \
             since a file was written, the lines for it are printed.
 
             With --nodeos-config the configuration of nodeos is checked for what does not work behind prodha's gates. \
@@ -163,6 +164,7 @@ struct ValidateCommand: Command, SessionCommand {
     /// Runs one check per region, using the first of its files that lists the peers.
     private func liveChecks(_ results: [LoadResult], _ environment: [String: String]) throws -> [LiveCheck] {
         var checks: [LiveCheck] = []
+        let whole = results.compactMap(\.configuration)
         for (file, result) in zip(files, results) {
             let forTools = ConfigurationLoader.load(file: file, environment: environment, purpose: .tool)
             guard let directory = result.directory ?? forTools.directory else { continue }
@@ -173,7 +175,12 @@ struct ValidateCommand: Command, SessionCommand {
             let inspector = try Invocation.current.inspector(
                 .directory(directory, result.configuration, environment: environment), timeout: timeout.duration,
                 credentials.choice)
-            checks.append(LiveCheck(directory, result.configuration, inspector.inspectAndWait()))
+            let (region, inspection) = (directory.regionName, inspector.inspectAndWait())
+            checks.append(
+                LiveCheck(
+                    directory, result.configuration, inspection,
+                    settings: inspector.settings(of: region, in: inspection),
+                    otherFiles: whole.filter { $0.regionName == region && $0.file != file }))
         }
         return checks
     }
@@ -210,7 +217,11 @@ struct ValidateCommand: Command, SessionCommand {
             try print("\(file.file): older than the members of the group (\(file.difference)); write instead:")
             try Invocation.current.print(file.lines, isJSON: false)
         }
-        if check.findings.isEmpty, check.outdated.isEmpty {
+        if !check.uncompared.isEmpty {
+            try print(
+                "\(check.region): the settings of \(peerNames(check.uncompared)) were not compared; "
+                    + "run this as root, or give an operator's token")
+        } else if check.findings.isEmpty, check.outdated.isEmpty {
             try print("\(check.region): what runs is what the file says")
         }
         if let timings = check.timings, !timings.isUrgent { try print("\(check.region): \(timings.text)") }

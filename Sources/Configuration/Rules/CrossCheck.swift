@@ -12,7 +12,8 @@ public enum CrossCheck {
         }
         let differences = files.flatMap { file in compare(file, with: files.first { $0.region == file.region } ?? file)
         }
-        return differences + (areForTheirPeers ? duplicates(files) : []) + compareRegions(files)
+        return differences + (areForTheirPeers ? duplicates(files) + sharedFinalizerKeys(files) : [])
+            + compareRegions(files)
     }
 
     private struct File {
@@ -111,6 +112,20 @@ public enum CrossCheck {
             return file.finding(
                 .warning, "self", "this file is for peer \(who), and so is \(other.name)",
                 "a peer must run once: two processes with one id would vote twice")
+        }
+    }
+
+    /// Reports files of different peers that name one finalizer key.
+    private static func sharedFinalizerKeys(_ files: [File]) -> [Diagnostic] {
+        var seen: [String: File] = [:]
+        return files.compactMap { file in
+            guard let key = file.configuration.nodeos.finalizer?.finalizerKey, let other = seen.add(file, for: key),
+                (other.region, other.configuration.selfID) != (file.region, file.configuration.selfID)
+            else { return nil }
+            return file.finding(
+                .error, "nodeos",
+                "nodeos.finalizer.finalizer_key is the same as in \(other.name): the votes stop with the machine that has it",
+                "write into each file the key of its own nodeos")
         }
     }
 

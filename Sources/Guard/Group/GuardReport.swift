@@ -60,18 +60,21 @@ package struct GuardReport: Hashable, Sendable {
     package var isAskingForHeads = false
     /// See `Replica.confirmedActivation`. Versions up to 0.3.0 report none.
     package var confirmedActivation: Epoch?
+    /// See `GroupState.mayChangeChain`. Versions up to 0.4.0 never report it.
+    package var mayChangeChain = false
 
     package init(
         nodeos: Nodeos?, chain: Chain?, record: LeadingRecord, announcedHeight: UInt32?, isStalling: Bool,
-        defersBlocks: Bool, isAskingForHeads: Bool, confirmedActivation: Epoch?
+        defersBlocks: Bool, isAskingForHeads: Bool, confirmedActivation: Epoch?, mayChangeChain: Bool
     ) {
-        self.isAskingForHeads = isAskingForHeads
+        (self.isAskingForHeads, self.mayChangeChain) = (isAskingForHeads, mayChangeChain)
         (self.isStalling, self.defersBlocks, self.confirmedActivation) = (isStalling, defersBlocks, confirmedActivation)
         (self.nodeos, self.chain, self.record, self.announcedHeight) = (nodeos, chain, record, announcedHeight)
     }
 
     package init(withoutNodeos replica: Replica, at now: Instant) {
         confirmedActivation = replica.confirmedActivation(at: now)
+        mayChangeChain = replica.state.mayChangeChain
         chain = Chain(acceptsOtherProducers: replica.options.producers == .several || replica.isWitness)
     }
 }
@@ -143,11 +146,14 @@ extension NodeosGuard {
 }
 
 extension Replica {
-    /// Keeps what the choice of a successor and the return gate need. A witness has no guard, and takes part in both.
+    /// Keeps what the choice of a successor, the return gate and a change of the chain need. A witness has no guard, and takes
+    /// part in all three.
     /// - Parameter report: nil if the link to that peer is down.
     package mutating func keep(_ report: GuardReport?, of peer: PeerID, at now: Instant) {
         hear(confirmedActivation: report?.confirmedActivation, from: peer, at: now)
         leadingRecords[peer] = report?.record
         nodeosFitness[peer] = report?.nodeos?.fitness
+        peersThatMayChangeChain.remove(peer)
+        if report?.mayChangeChain == true { peersThatMayChangeChain.insert(peer) }
     }
 }

@@ -65,7 +65,7 @@ extension NodeosAttachment {
         case .cannotStartAt(let height, let failure):
             logger.warning("the group cannot start at block \(height): \(failure)")
         case .finalizerIsActive:
-            logger.notice("the finalizer key of this peer's nodeos is active", metadata: finalizerKey)
+            logger.notice("the finalizer key in this peer's file is active", metadata: finalizerKey)
         case .finalizerWasNotActivated(let reason):
             logger.error("the finalizer key of this peer's nodeos was not activated: \(reason)", metadata: finalizerKey)
         }

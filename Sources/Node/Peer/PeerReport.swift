@@ -24,12 +24,14 @@ struct PeerReport {
     var isStalling = false
     var defersBlocks = false
     var isAskingForHeads = false
+    var mayChangeChain = false
     /// It follows `announcedHeight`.
     var confirmedActivation: Epoch?
 
     private static let (stallingBit, deferringBit, askingBit): (UInt8, UInt8, UInt8) = (1, 2, 4)
     /// The two bits from here on have the fitness of a nodeos that is not healthy.
     private static let fitnessShift: UInt8 = 3
+    private static let changeOfChainBit: UInt8 = 32
 
     typealias Chain = GuardReport.Chain
     typealias Nodeos = GuardReport.Nodeos
@@ -73,6 +75,7 @@ struct PeerReport {
         let fitness = nodeos.flatMap { $0.isHealthy ? nil : $0.fitness.rawValue } ?? 0
         let flags = [
             (isStalling, Self.stallingBit), (defersBlocks, Self.deferringBit), (isAskingForHeads, Self.askingBit),
+            (mayChangeChain, Self.changeOfChainBit),
         ]
         let bits = flags.reduce(fitness << Self.fitnessShift) { $1.0 ? $0 | $1.1 : $0 }
         let hasRecord = record != LeadingRecord() || announcedHeight != nil || bits != 0 || confirmedActivation != nil
@@ -128,7 +131,7 @@ extension PeerReport {
         record = LeadingRecord(failedInTerm: term == 0 ? nil : term, expectedLoss: loss)
         let bits = input.readInteger(as: UInt8.self) ?? 0
         (isStalling, defersBlocks) = (bits & Self.stallingBit != 0, bits & Self.deferringBit != 0)
-        isAskingForHeads = bits & Self.askingBit != 0
+        (isAskingForHeads, mayChangeChain) = (bits & Self.askingBit != 0, bits & Self.changeOfChainBit != 0)
         if nodeos?.isHealthy == false, let fitness = NodeosFitness(rawValue: bits >> Self.fitnessShift & 3) {
             nodeos?.fitness = min(fitness, .degraded)
         }

@@ -46,7 +46,7 @@ final class PeerReports {
             chain: ofGuard.chain, departures: leaders.departures.latest, record: ofGuard.record,
             announcedHeight: ofGuard.announcedHeight, isStalling: ofGuard.isStalling,
             defersBlocks: ofGuard.defersBlocks, isAskingForHeads: ofGuard.isAskingForHeads,
-            confirmedActivation: ofGuard.confirmedActivation)
+            mayChangeChain: ofGuard.mayChangeChain, confirmedActivation: ofGuard.confirmedActivation)
     }
 
     /// - Parameter peer: nil for all.

@@ -16,6 +16,8 @@ public struct LiveCheck: Hashable, Sendable {
     /// No peer returned a status, and at least one rejected the token.
     public var isDenied: Bool
     public private(set) var outdated: [OutdatedFile] = []
+    /// The peers that gave a status, but not their settings. Only what their status shows is compared.
+    public let uncompared: [Int]
     private let answers: [PeerAnswer]
     private let group: MembersDocument?
 
@@ -23,10 +25,16 @@ public struct LiveCheck: Hashable, Sendable {
     ///   - directory: the peers that the file lists.
     ///   - configuration: the whole file; nil when it does not say which peer it is for.
     ///   - inspection: the answers of that group's peers.
-    public init(_ directory: PeerDirectory, _ configuration: Configuration?, _ inspection: Inspection) {
+    ///   - settings: what those peers run with, by their ids.
+    ///   - otherFiles: further files of the region.
+    public init(
+        _ directory: PeerDirectory, _ configuration: Configuration?, _ inspection: Inspection,
+        settings: [Int: [String: JSONValue]] = [:], otherFiles: [Configuration] = []
+    ) {
         region = directory.regionName
         let reports = inspection.reports.filter { $0.target.region == directory.regionName }
         answers = reports.compactMap(\.answer)
+        uncompared = answers.map(\.id).filter { settings[$0] == nil }
         isReachable = !answers.isEmpty
         isDenied = !isReachable && reports.contains { $0.failure?.isDenial == true }
         group = reports.changedMembers
@@ -37,6 +45,13 @@ public struct LiveCheck: Hashable, Sendable {
                 "see prodha status")
         }
         for answer in answers { compare(answer, directory, configuration) }
+        let files = [configuration].compactMap(\.self) + otherFiles
+        let running = RunningSettings(running: settings, files: files, peers: directory.peers)
+        for (check, text) in settings.isEmpty ? [] : running.differences {
+            add(
+                check, nil, text,
+                "unless that is intended, correct the file on each machine, and reload or restart its peer")
+        }
         timings = TimingAdvice(answers.map(\.status))
         if let timings, timings.isUrgent {
             add(
@@ -93,7 +108,7 @@ public struct LiveCheck: Hashable, Sendable {
         if let finding = Check.files.finding(in: status, at: answer.at) {
             findings.append(finding)
         }
-        guard let configuration, configuration.selfID == id else { return }
+        guard let configuration, configuration.selfID == id, uncompared.contains(id) else { return }
         if let running = status.nodeos?.signer?.keys,
             case let written = configuration.nodeos.signer?.keys.map({ "\($0.publicKey)" }) ?? [],
             Set(running) != Set(written)
@@ -137,6 +152,7 @@ public struct LiveCheck: Hashable, Sendable {
     public var document: Tree {
         [
             "region": region, "reachable": isReachable, "timings": timings?.document, "outdated_files": outdated,
+            "settings_not_compared": uncompared,
             "findings": findings.map { finding -> Tree in
                 [
                     "severity": finding.level.rawValue, "check": finding.check.name, "peer": finding.peer,

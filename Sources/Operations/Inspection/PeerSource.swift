@@ -47,7 +47,7 @@ public struct PeerSource: Hashable, Sendable {
     var quorum: [String: Int] = [:]
     /// The CA of the APIs' certificates.
     var authorityFile: String?
-    var tokenFile: String?
+    package var tokenFile: String?
     var ports: PeerPorts?
 
     /// All peers of all regions in a configuration file.

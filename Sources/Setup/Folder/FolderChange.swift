@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Configuration
 import FoundationEssentials
 import Operations
@@ -15,6 +16,8 @@ public struct FolderChange {
     private let folder: SetupFolder
     private(set) var archives: [MachineArchive] = []
     private(set) var removed: [MachineArchive] = []
+    /// The archives before the change.
+    private var former: [MachineArchive] = []
     private var new: [GroupPlan.Machine] = []
     private var record: SetupRecord?
     private var summary: [String] = []
@@ -55,6 +58,9 @@ public struct FolderChange {
             (order.firstIndex(of: machine.region) ?? order.count, machine.id)
         }
         archives.sort { place($0.machine) < place($1.machine) }
+        // In a region that version 0.4.0 or an earlier one has added, a file can name the key of another machine.
+        for index in archives.indices { archives[index].nameOwnFinalizerKey() }
+        former = archives
     }
 
     var plan: GroupPlan {
@@ -119,8 +125,18 @@ public struct FolderChange {
         steps += (policy?.steps(in: folder.path) ?? finalizerSteps(of: named)) + [hintForClients]
     }
 
+    /// The peers, as the folder can reach them. Nil unless their APIs are on the network.
+    public var peers: PeerSource? {
+        guard var directory = archives.first?.configuration.directory, plan.regions.count > 1 else { return nil }
+        directory.apiAuthorityFile = folder.authority.file("ca.pem")
+        var source = PeerSource.directory(directory)
+        source.tokenFile = folder.authority.file(PrometheusFiles.token)
+        return source
+    }
+
     /// The region need not answer. The others stop asking it, so they no longer wait for it after an outage.
-    public mutating func removeRegion(_ name: String) throws(CommandError) {
+    /// - Parameter statuses: of the peers that answer.
+    public mutating func removeRegion(_ name: String, statuses: [StatusDocument] = []) throws(CommandError) {
         let leaving = (archives + removed).filter { $0.machine.region == name }
         guard !leaving.isEmpty else {
             throw .usage("\(folder.path) has no region \(name); it has \(enumeration(plan.regions.map(\.name)))")
@@ -128,13 +144,16 @@ public struct FolderChange {
         guard archives.contains(where: { $0.machine.region != name }) else {
             throw .usage("\(name) is the only region")
         }
+        let activity = ActiveRegion(statuses)
+        try activity.requireOther(than: [name])
         removed += archives.filter { $0.machine.region == name }
         archives.removeAll { $0.machine.region == name }
         summary = ["\(name) is in no archive of \(folder.path) any more"]
-        let warning = [
-            "Make sure that prodha status shows another region as active. If \(name) is, switch first: the others will not",
-            "hear it any more. Its machines have the producer's key, so erase them, or replace the key with prodha key.",
-        ]
+        let doubt =
+            "No peer has told which region is active. If \(name) is, switch first: the others will not hear it any more."
+        let warning =
+            (activity.name == nil ? [doubt] : [])
+            + ["The machines of \(name) have the producer's key, so erase them, or replace the key with prodha key."]
         proposePolicy()
         // The old policy must still reach its threshold when the new one is set.
         steps =
@@ -228,10 +247,13 @@ public struct FolderChange {
 
     private func installation(on machines: [GroupPlan.Machine]) -> [SetupStep] {
         let guarded = archives.filter { machines.contains($0.machine) && $0.hasNodeos }
-        let hint =
-            guarded.isEmpty
-            ? [] : [SetupStep(["A new nodeos needs the chain: start it from a snapshot or its genesis."])]
-        return [installation.preface] + machines.map { installation.step(for: $0) } + hint
+        let hints = [
+            "A new machine has none of the edits that were made on the others. Repeat those of config.ini and group.yaml there.",
+            "A new nodeos needs the chain. When all peers run, and it has none or another one, run there: prodha reinit"
+                + "\(plan.configOption)",
+        ]
+        return [installation.preface] + machines.map { installation.step(for: $0) }
+            + (guarded.isEmpty ? [] : [SetupStep(hints)])
     }
 
     private func finalizerSteps(of machines: [GroupPlan.Machine]) -> [SetupStep] {
@@ -289,14 +311,8 @@ public struct FolderChange {
                 outside: (new.contains(machine) ? outside : []) + (named.contains(machine) ? outsideNodes : []))
             archives[index].put(
                 .init(name: "tls/ca.pem", bytes: try folder.authority.read("ca.pem"), access: .everybody))
-            let errors = ConfigurationLoader.load(
-                bytes: Array((archives[index].text(of: MachineArchive.groupFile) ?? "").utf8),
-                file: "\(archives[index].machine.name)/group.yaml", environment: [:], purpose: .tool
-            ).diagnostics.filter { $0.severity == .error }
-            guard errors.isEmpty else {
-                throw .badConfiguration("the files would not be valid, so nothing was written", findings: errors)
-            }
         }
+        try GroupValidation.require(archives, replacing: former)
         if plan.hasReaderToken {
             let token = try folder.readerToken(isDryRun: isDryRun)
             for index in archives.indices where archives[index].text(of: token.name) == nil {

@@ -14,7 +14,8 @@ struct MachineArchive {
     /// Without the folder of a named group.
     private(set) var entries: [Tar.Entry]
     private(set) var groupName: String?
-    let configuration: Configuration
+    /// Follows every edit of `group.yaml` that leaves it valid.
+    private(set) var configuration: Configuration
     var machine: GroupPlan.Machine
 
     init(reading path: String) throws(CommandError) {
@@ -28,14 +29,16 @@ struct MachineArchive {
         for index in entries.indices { entries[index].name = String(entries[index].name.dropFirst(folder.count)) }
         self.entries = entries.filter { !$0.name.isEmpty }
         guard groupName.map(UsualFile.isGroupName) ?? true, !entries.contains(where: { $0.name.contains("..") }),
-            let configuration = ConfigurationLoader.load(
-                bytes: file.bytes, file: Self.groupFile, environment: [:], purpose: .tool
-            ).configuration, let peer = configuration.selfPeer
+            let configuration = Self.parsed(file.bytes), let peer = configuration.selfPeer
         else { throw foreign }
         self.configuration = configuration
         machine = GroupPlan.Machine(
             region: configuration.regionName, id: peer.id, address: peer.address, site: peer.site,
             isWitness: peer.isWitness, joins: configuration.joins)
+    }
+
+    private static func parsed(_ bytes: [UInt8]) -> Configuration? {
+        ConfigurationLoader.load(bytes: bytes, file: groupFile, environment: [:], purpose: .tool).configuration
     }
 
     func text(of name: String) -> String? {
@@ -50,6 +53,7 @@ struct MachineArchive {
     private mutating func edit(_ name: String, _ change: (String) -> String) {
         guard let index = entries.firstIndex(where: { $0.name == name }), let old = text(of: name) else { return }
         entries[index].bytes = Array(change(old).utf8)
+        if name == Self.groupFile { configuration = Self.parsed(entries[index].bytes) ?? configuration }
     }
 
     var nodeosText: String? { text(of: Self.nodeosFile) }
@@ -61,7 +65,6 @@ struct MachineArchive {
     var signingKeys: [KeyChange.Key] { configuration.nodeos.signer?.keys ?? [] }
     var service: ServiceRecord? { text(of: ServiceRecord.file).flatMap { ServiceRecord.decoded(Array($0.utf8)) } }
 
-    /// Only the entries change, and `configuration` does not.
     func applying(_ change: KeyChange) throws(CommandError) -> Self {
         guard let signer = configuration.nodeos.signer else { return self }
         let keys = try change.applied(to: signer.keys, of: "\(machine.name).tar", in: UsualFile.groupFolder(groupName))
@@ -84,8 +87,17 @@ struct MachineArchive {
     /// Gives a copy a finalizer key in place of its model's.
     mutating func add(_ key: FinalizerKeyPair) {
         edit(Self.nodeosFile) { $0 + "signature-provider = \(key.provider)\n" }
-        guard let former = configuration.nodeos.finalizer?.finalizerKey else { return }
-        edit(Self.groupFile) { $0.replacing(former, with: key.publicKey) }
+        nameOwnFinalizerKey()
+    }
+
+    /// Makes the peer activate the key of its own nodeos.
+    mutating func nameOwnFinalizerKey() {
+        let own = NodeosConfigFile.options(in: nodeosText ?? "").finalizerProviders.compactMap {
+            FinalizerKey(text: $0.publicKey)?.description
+        }
+        guard let named = configuration.nodeos.finalizer?.finalizerKey, !own.contains(named), let key = own.first
+        else { return }
+        edit(Self.groupFile) { $0.replacing(named, with: key) }
     }
 
     /// Where the group's other gates connect to this machine's.

@@ -8,9 +8,10 @@ import Vocabulary
 /// Unpacks a machine's archive. It replaces no file, so the files of two groups or machines never mix, and it can be
 /// repeated, also after an interruption.
 public enum ArchiveInstallation {
-    public static func run(_ path: String, in root: String = UsualFile.folder, isDryRun: Bool = false)
-        throws(CommandError) -> SetupReport
-    {
+    /// - Parameter precedesCopy: `nodeos.ini` may be copied over nodeos's `config.ini` next.
+    public static func run(
+        _ path: String, in root: String = UsualFile.folder, isDryRun: Bool = false, precedesCopy: Bool = true
+    ) throws(CommandError) -> SetupReport {
         let archive = try MachineArchive(reading: path)
         let folder = root + (archive.groupName.map { "/\($0)" } ?? "")
         guard access(root, W_OK | X_OK) == 0 else {
@@ -30,6 +31,11 @@ public enum ArchiveInstallation {
             throw .cannotWrite(
                 "nothing was installed, because \(path) differs from \(enumeration(others.map(\.name))); take a change of "
                     + "members with --update, one of keys with prodha key, or remove the files if no group uses them")
+        }
+        if precedesCopy, let file = editedConfigFile(of: archive) {
+            throw .cannotWrite(
+                "nothing was installed, because \(file) was edited after its installation from this archive, and is the copy that "
+                    + "counts; do not copy nodeos.ini over it, or remove it if you want the archive's")
         }
         let due = entries.filter { !isInPlace($0) }
         for entry in due where !isDryRun { try put(entry) }
@@ -56,6 +62,15 @@ public enum ArchiveInstallation {
             report.notes.append(SetupNote(.warning, at: SourcePlace(file: path), text))
         }
         return report
+    }
+
+    /// The `config.ini` of nodeos, if it has the secret of this archive's gate, but is no longer the archive's `nodeos.ini`.
+    private static func editedConfigFile(of archive: MachineArchive) -> String? {
+        guard let given = archive.nodeosText, let gate = archive.configuration.nodeos.signer?.listen,
+            let file = (archive.service?.nodeos ?? NodeosService()).configFile,
+            let text = try? InputFile(reading: file).text, let url = ProviderLines(text).url(ofGate: gate)
+        else { return nil }
+        return text != given && url == ProviderLines(given).url(ofGate: gate) ? file : nil
     }
 
     /// Keeps needrestart from restarting nodeos's unit. The package's own file knows a unit only by a nodeos among its

@@ -36,7 +36,7 @@ public struct MachineStart {
         let isFinished = isBehindItsGate ? try MachineShell.succeeds("systemctl is-enabled --quiet \(unit)") : false
         let service = isFinished ? nil : archive.service
         try MachineShell.run(service?.nodeos.precondition ?? [])
-        var report = try ArchiveInstallation.run(path, in: root, isDryRun: isDryRun)
+        var report = try ArchiveInstallation.run(path, in: root, isDryRun: isDryRun, precedesCopy: !isFinished)
         if isFinished, try MachineShell.succeeds("systemctl is-active --quiet \(unit)") {
             report.summary.append("\(unit) runs already")
             return report

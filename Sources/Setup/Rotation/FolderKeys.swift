@@ -106,10 +106,9 @@ public struct FolderKeys {
 
     private func draft(_ change: KeyChange, couldProduce: ([PublicKey]) -> Bool) throws(CommandError) -> Draft {
         var draft: Draft = ([], [])
-        for old in archives {
-            let new = try old.applying(change)
-            if !new.hasSameFiles(as: old) { draft.archives.append(new) }
-        }
+        let changed = try all.archives.map { old throws(CommandError) in try old.applying(change) }
+        try GroupValidation.require(changed, replacing: all.archives)
+        draft.archives = zip(changed, all.archives).filter { !$0.hasSameFiles(as: $1) }.map(\.0)
         for old in try folder.originals() {
             let text = change.applied(toPlain: old.text, couldProduce: couldProduce)
             if text != old.text { draft.originals.append(InputFile(name: old.name, text: text)) }

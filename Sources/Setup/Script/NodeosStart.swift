@@ -18,6 +18,12 @@ struct NodeosStart {
     init(script file: InputFile? = nil, arguments: String? = nil, configFile: String = "") throws(SetupNote) {
         let script = file.map { StartScript($0, at: $0.path, read: $0.neighbour) }
         let calls = script?.commands.filter { $0.nodeos != nil } ?? []
+        if let file, let template = script?.unit?.template {
+            throw SetupNote(
+                .error, at: SourcePlace(file: file.name),
+                "this is a template, and does not show its instance; save it under the unit's whole name, and give that file: "
+                    + "systemctl cat \(template)INSTANCE > \(template)INSTANCE.service")
+        }
         if let file, let script { try check(script, file, calls: calls) }
         if let arguments {
             commandLine = try read(arguments: arguments)

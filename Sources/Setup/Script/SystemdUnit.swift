@@ -24,13 +24,31 @@ struct SystemdUnit {
     init?(_ file: InputFile) {
         guard !file.text.hasPrefix("#!") else { return nil }
         (settings, self.file) = (Self.settings(in: file.text), file.name)
-        // `systemctl cat` begins with the path.
-        let heading = file.text.prefix { !$0.isNewline }
-        path = heading.hasPrefix("# /") && heading.hasSuffix(".service") ? String(heading.dropFirst(2)) : file.name
+        path = Self.path(of: file)
         guard settings.contains(where: { $0.name == "ExecStart" }) || file.text.contains("[Container]") else {
             return nil
         }
     }
+
+    /// `systemctl cat` begins with the path, which for an instance is that of its template. The instance is then in the name under
+    /// which the operator has saved the text, or in the path of a drop-in.
+    private static func path(of file: InputFile) -> String {
+        let headings = file.text.split(whereSeparator: \.isNewline).filter { $0.hasPrefix("# /") }.map {
+            $0.dropFirst(2)
+        }
+        guard file.text.hasPrefix("# /"), let first = headings.first, first.hasSuffix(".service") else {
+            return file.name
+        }
+        guard first.hasSuffix("@.service") else { return String(first) }
+        let template = String(first.dropLast(".service".count))
+        let instance = ([file.name[...]] + headings).flatMap { $0.split(separator: "/") }.lazy.compactMap { part in
+            part.wholeMatch(of: /(.*?@)(.+)\.service(?:\.d)?/).flatMap { $0.1 == template.lastPathPart ? $0.2 : nil }
+        }
+        return "\(template)\(instance.first ?? "").service"
+    }
+
+    /// The name of a template whose instance is not known, like `nodeos@`.
+    var template: String? { path.hasSuffix("@.service") ? String(path.lastPathPart.dropLast(".service".count)) : nil }
 
     /// A continued value keeps its backslashes and line breaks, so that each word has its own line.
     static func settings(in text: String) -> [Setting] {

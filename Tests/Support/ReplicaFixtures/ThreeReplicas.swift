@@ -118,10 +118,12 @@ final class Trio {
 
     /// A trio whose peer 0 leads, and may produce if the region is active.
     static func serving(
-        startsActive: Bool = true, awaitsBootstrap: Bool = false, witnesses: Set<PeerID> = [], limits: Limits = Limits()
+        startsActive: Bool = true, awaitsBootstrap: Bool = false, otherRegions: [String] = [],
+        witnesses: Set<PeerID> = [], limits: Limits = Limits()
     ) throws -> Trio {
         let trio = try Trio(
-            startsActive: startsActive, awaitsBootstrap: awaitsBootstrap, witnesses: witnesses, limits: limits)
+            startsActive: startsActive, awaitsBootstrap: awaitsBootstrap, otherRegions: otherRegions,
+            witnesses: witnesses, limits: limits)
         trio.elect(0)
         trio.lead(for: .milliseconds(1500))
         return trio

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Keys
 import Testing
 
 @testable import Configuration
@@ -96,5 +97,18 @@ import Testing
 
     @Test func filesMayShareASelfIfTheCommandLineOverridesIt() {
         #expect(CrossCheck.findings([file(1), file(1)], areForTheirPeers: false) == [])
+    }
+
+    @Test func twoPeersMustNotNameOneFinalizerKey() throws {
+        func files(_ bytes: UInt8...) throws -> [LoadResult] {
+            try zip(1..., bytes).map { id, byte in
+                var result = file(id)
+                let key = try #require(FinalizerKey(bytes: Array(repeating: byte, count: 96)))
+                result.configuration?.nodeos.finalizer = .init(finalizerKey: key.description)
+                return result
+            }
+        }
+        #expect(CrossCheck.findings(try files(1, 2, 3)) == [])
+        expect(try files(1, 2, 1), .error, in: "east-3.json", line: 1, "nodeos", "the same as in east-1.json")
     }
 }

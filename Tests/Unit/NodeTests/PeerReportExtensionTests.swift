@@ -48,12 +48,14 @@ import Testing
         #expect([clean, failed].map { PeerReport(encoded: $0.encoded())?.record } == [LeadingRecord(), failed.record])
     }
 
-    @Test(arguments: 0..<8) func eachFlagArrivesByItself(flags: Int) throws {
+    @Test(arguments: 0..<16) func eachFlagArrivesByItself(flags: Int) throws {
         let sent = PeerReport(
             chain: .init(acceptsOtherProducers: true), isStalling: flags & 1 != 0, defersBlocks: flags & 2 != 0,
-            isAskingForHeads: flags & 4 != 0)
+            isAskingForHeads: flags & 4 != 0, mayChangeChain: flags & 8 != 0)
         let got = try #require(PeerReport(encoded: sent.encoded()))
-        #expect([got.isStalling, got.defersBlocks, got.isAskingForHeads] == [1, 2, 4].map { flags & $0 != 0 })
+        #expect(
+            [got.isStalling, got.defersBlocks, got.isAskingForHeads, got.mayChangeChain]
+                == [1, 2, 4, 8].map { flags & $0 != 0 })
     }
 
     @Test(arguments: [NodeosFitness.unusable, .faulty, .degraded, .healthy])

@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import ProducerHA
 import Raft
 import Testing
 
+@testable import ProducerHA
 @testable import ReplicaFixtures
 
 /// Where a new group beside nodeos begins.
@@ -88,5 +88,68 @@ import Testing
         trio.shutDown(0)
         trio.deliver()
         #expect(trio.replicas[1...].contains { $0.raft.role == .leader })
+    }
+
+    // MARK: - The chain of the active region
+
+    private func east(_ activity: RegionActivity = .active, name: String = "east", on chain: Checksum256?)
+        -> RegionReport
+    {
+        RegionReport(name: name, epoch: 1, activity: activity, activatedEpoch: 1, isCurrent: true, chainID: chain)
+    }
+
+    private func newRegion() throws -> Trio {
+        try Trio.serving(startsActive: false, awaitsBootstrap: true, otherRegions: ["east", "north"])
+    }
+
+    /// It has begun on the chain of empty nodeos.
+    private func misledRegion() throws -> Trio {
+        let trio = try newRegion()
+        trio.bootstrap(0, .init(chainID: .zero, base: nil))
+        trio.lead(for: .milliseconds(200))
+        trio.replicas[0].peersThatMayChangeChain = [PeerID(1), PeerID(2)]
+        return trio
+    }
+
+    private func chains(of trio: Trio, hearing reports: RegionReport...) -> [Checksum256?] {
+        for report in reports { trio.replicas[0].regions.hear(report, from: PeerID(4), at: trio.now) }
+        for report in reports { trio.hear(report, at: 0) }
+        trio.lead(for: .milliseconds(200))
+        return trio.replicas.map(\.state.chainID)
+    }
+
+    @Test func aNewRegionBeginsOnTheChainOfTheActiveOne() throws {
+        let trio = try newRegion()
+        trio.hear(east(on: chain), at: 0)
+        trio.bootstrap(0, .init(chainID: .zero, base: nil))
+        #expect(chains(of: trio) == [chain, chain, chain])
+    }
+
+    @Test func aRegionThatWasNeverActiveChangesToTheChainOfTheActiveOne() throws {
+        #expect(chains(of: try misledRegion(), hearing: east(on: chain)) == [chain, chain, chain])
+    }
+
+    @Test func theChainStaysWhileAMemberMayRunAnOlderVersion() throws {
+        let trio = try misledRegion()
+        trio.replicas[0].peersThatMayChangeChain = [PeerID(1)]
+        #expect(chains(of: trio, hearing: east(on: chain)) == [.zero, .zero, .zero])
+    }
+
+    @Test func onlyAPresentAndUndisputedActiveRegionNamesTheChain() throws {
+        let unchanged: [Checksum256?] = [.zero, .zero, .zero]
+        #expect(chains(of: try misledRegion(), hearing: east(.standby, on: chain)) == unchanged)
+        #expect(chains(of: try misledRegion(), hearing: east(on: nil)) == unchanged)
+        #expect(chains(of: try misledRegion(), hearing: east(on: chain).asSecondHand) == unchanged)
+        let third = Checksum256.sha256([1])
+        #expect(chains(of: try misledRegion(), hearing: east(on: chain), east(name: "north", on: third)) == unchanged)
+    }
+
+    @Test func aRegionThatHasBeenActiveKeepsItsChain() throws {
+        let trio = try misledRegion()
+        for activity in [RegionActivity.active, .standby] {
+            #expect(trio.change(0, activity: activity))
+            trio.lead(for: .milliseconds(200))
+        }
+        #expect(chains(of: trio, hearing: east(on: chain)) == [.zero, .zero, .zero])
     }
 }

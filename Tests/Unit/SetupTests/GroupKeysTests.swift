@@ -66,25 +66,14 @@ import Testing
     }
 }
 
-/// A script stands in for spring-util: it prints in the same form, but its keys have no arithmetic behind them.
 @Suite struct FinalizerKeysTests {
-    private static let keys = (0..<9).compactMap { FinalizerKey(bytes: Array(repeating: $0, count: 96))?.description }
+    private static let keys = SpringUtil.standInKeys
     private let scratch: Scratch
     private let tool: SpringUtil
 
     init() throws {
         scratch = try Scratch()
-        let script = """
-            #!/bin/bash
-            keys=(\(Self.keys.joined(separator: " ")))
-            case "$*" in
-            "bls create key --to-console") echo >> "$0.made"; n=$(wc -l < "$0.made"); echo "Private key: PVT_BLS_$n" ;;
-            "bls create pop --file "*) n=$(tr -dc 0-9 < "$5") ;;
-            *) exit 1 ;;
-            esac
-            echo "Public key: ${keys[n]}"; echo "Proof of Possession: SIG_BLS_$n"
-            """
-        tool = SpringUtil(program: try scratch.write("spring-util", script))
+        tool = try .standIn(in: scratch)
     }
 
     private func outcome(_ choose: (inout GroupSetup.Choices) -> Void) throws -> Outcome {

@@ -2,6 +2,7 @@
 
 import Configuration
 import Foundation
+import Keys
 import Testing
 import Vocabulary
 
@@ -76,6 +77,23 @@ extension GroupSetup {
 extension SpringUtil {
     /// So that a test does not depend on what is installed.
     static let missing = SpringUtil(program: "/nonexistent/spring-util")
+
+    static let standInKeys = (0..<64).compactMap { FinalizerKey(bytes: Array(repeating: $0, count: 96))?.description }
+
+    /// A script that prints in the same form, from the second key on. Its keys have no arithmetic behind them.
+    static func standIn(in scratch: Scratch) throws -> SpringUtil {
+        let script = """
+            #!/bin/bash
+            keys=(\(standInKeys.joined(separator: " ")))
+            case "$*" in
+            "bls create key --to-console") echo >> "$0.made"; n=$(wc -l < "$0.made"); echo "Private key: PVT_BLS_$n" ;;
+            "bls create pop --file "*) n=$(tr -dc 0-9 < "$5") ;;
+            *) exit 1 ;;
+            esac
+            echo "Public key: ${keys[n]}"; echo "Proof of Possession: SIG_BLS_$n"
+            """
+        return SpringUtil(program: try scratch.write("spring-util", script))
+    }
 }
 
 /// A folder that is removed with this object.

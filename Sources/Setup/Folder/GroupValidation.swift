@@ -1,0 +1,64 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Checks
+import Configuration
+import Operations
+
+/// Checks the files of a group before they are written, as `prodha validate` would: each machine's pair, and all against each other.
+struct GroupValidation {
+    struct Files {
+        /// Like `east-2`.
+        var name: String
+        var group: String
+        /// Nil without a nodeos.
+        var nodeos: String?
+    }
+
+    /// Those with which a peer would not run, or would not fit the others.
+    private(set) var errorsOfPeers: [Diagnostic] = []
+    /// Errors and warnings, for each machine in its order.
+    private(set) var findingsOfNodeos: [[Diagnostic]] = []
+
+    /// - Parameter reportsExposure: false if the operator has accepted a producer API on the network.
+    init(_ machines: [Files], reportsExposure: Bool = true) {
+        let results = machines.map {
+            ConfigurationLoader.load(
+                bytes: Array($0.group.utf8), file: "\($0.name)/\(MachineArchive.groupFile)", environment: [:],
+                purpose: .tool)
+        }
+        // Most errors come from the arguments, which are the same for all machines.
+        errorsOfPeers = (results.flatMap(\.diagnostics) + CrossCheck.findings(results)).filter { $0.severity == .error }
+            .uniqued { [$0.key, $0.message] }
+        var check = NodeosConfigCheck()
+        check.reportsExposure = reportsExposure
+        findingsOfNodeos = zip(machines, results).map { machine, result in
+            guard let text = machine.nodeos, var peer = result.configuration else { return [] }
+            // These files are not in place yet, and those of an earlier setup must not be taken for them.
+            peer.nodeos.signer?.secretFile = nil
+            if peer.nodeos.p2p?.keyFile != nil { peer.nodeos.p2p?.keyFile = "" }
+            return check.findings(
+                in: Array(text.utf8), file: "\(machine.name)/\(MachineArchive.nodeosFile)", beside: peer)
+        }
+    }
+
+    /// Throws unless the archives may replace the former ones. An error in nodeos's options that those have, too, was accepted
+    /// when the folder was made.
+    static func require(_ archives: [MachineArchive], replacing former: [MachineArchive]) throws(CommandError) {
+        func validation(_ all: [MachineArchive]) -> Self {
+            Self(
+                all.map {
+                    Files(
+                        name: $0.machine.name, group: $0.text(of: MachineArchive.groupFile) ?? "", nodeos: $0.nodeosText
+                    )
+                })
+        }
+        let (old, new) = (validation(former), validation(archives))
+        let accepted = Set(old.errorsOfNodeos.map(\.key))
+        let errors = new.errorsOfPeers + new.errorsOfNodeos.filter { !accepted.contains($0.key) }
+        guard errors.isEmpty else {
+            throw .badConfiguration("the files would not be valid, so nothing was written", findings: errors)
+        }
+    }
+
+    private var errorsOfNodeos: [Diagnostic] { findingsOfNodeos.joined().filter { $0.severity == .error } }
+}
