@@ -143,7 +143,8 @@ let layers: [Target] = [
             "API", "Antelope", "ChainFiles", "Checks", "Configuration", "HTTP", "Keys", "NodeosAPI", "Operations",
             "POSIX", "Vocabulary",
             product("Crypto", "swift-crypto"), product("SwiftASN1", "swift-asn1"),
-            product("X509", "swift-certificates"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
+            product("X509", "swift-certificates"), product("NIOConcurrencyHelpers", "swift-nio"),
+            product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
         ], resources: [.embedInCode("../../Config/alerts.yaml")]),
     .target(
         name: "Lab",

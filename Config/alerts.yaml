@@ -139,6 +139,14 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.instance }} does not answer"
           action: "the group has one peer less to lose: bring it back"
+      # Only a region that keeps snapshots has this series. The timer makes one every six to eight hours.
+      - alert: ProdhaSnapshotOld
+        expr: min by (job, region) (prodha_kept_snapshot_age_seconds) > 24 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: the newest snapshot of nodeos in region {{ $labels.region }} is {{ $value | humanizeDuration }} old"
+          action: "enable the timer prodha-snapshot@ on each machine with a nodeos; if it is enabled, prodha doctor and its journal say why it makes none"
       - alert: ProdhaLeaderChanges
         expr: sum by (job, region) (prodha:recent_elections) > 3
         labels: {severity: warning}

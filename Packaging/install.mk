@@ -17,7 +17,7 @@ LICENSEDIR ?= $(DOCDIR)
 # The program to install.
 PROGRAM ?= .build-static/prodha
 
-UNITS := $(wildcard Config/*.service Config/*.timer)
+UNITS := $(wildcard Config/*.service Config/*.timer Config/*.path)
 WEBHOOK := Packaging/notify-webhook
 SYSTEM := $(UNITS) Config/prodha.sysusers Config/prodha.tmpfiles Config/prodha.needrestart
 

@@ -20,6 +20,12 @@ extension StatusDocument {
         @Nullable public var nodeosDisks: [Disk]?
         /// `nodeos.disk_threshold`, in percent.
         @Nullable public var diskThreshold: Int?
+        /// `nodeos.disk_reserve_gb`. Absent unless it is set.
+        public var diskReserveGibibytes: Int?
+        /// Absent unless a system unit with such a limit runs nodeos.
+        public var stopLimit: StopLimit?
+        /// Absent unless the state lies in a folder of `nodeos.data_dirs` that the peer can see.
+        public var stateFile: StateFile?
         /// The path of the configuration file, for remedies.
         @Nullable public var file: String?
         @Nullable public var links: [PeerLink]?
@@ -152,6 +158,16 @@ extension StatusDocument {
             self.freeBytes = freeBytes
             self.totalBytes = totalBytes
         }
+    }
+
+    /// nodeos's `shared_memory.bin`.
+    public struct StateFile: Codable, Hashable, Sendable {
+        /// What it takes of its disk, which is less than its size.
+        public var bytes: UInt64
+        /// It lies on a tmpfs, so nodeos has nothing to write when it ends.
+        public var inMemory: Bool
+
+        public init(bytes: UInt64, inMemory: Bool) { (self.bytes, self.inMemory) = (bytes, inMemory) }
     }
 
     /// How the files on the disk differ from what the peer runs with.

@@ -45,7 +45,7 @@ public struct SnapshotsDocument: Document {
         @Nullable public var blockID: String?
         /// Set when it has failed.
         @Nullable public var problem: String?
-        /// The file that nodeos has written, if the peer was not permitted to delete it.
+        /// Up to version 0.4.0: the file that nodeos has written, if the peer was not permitted to delete it.
         @Nullable public var leftOver: String?
 
         public init() {}
@@ -61,6 +61,8 @@ public struct SnapshotsDocument: Document {
     @Nullable public var creation: Creation?
     /// Whether `prodha snapshot` is making one on the peer's machine. Absent up to version 0.4.0.
     public var claimed: Bool?
+    /// The number of the user that the peer runs as. Absent up to version 0.4.0.
+    public var user: UInt32?
 
     public init(folder: String, chainID: String?, snapshots: [KeptSnapshot], creation: Creation?) {
         self.folder = folder
@@ -106,12 +108,31 @@ public struct ReinitResult: Document {
     }
 }
 
+/// Why the last runs of `prodha snapshot` on a machine have made none.
+public struct SnapshotFailure: Codable, Hashable, Sendable {
+    /// That of the last run.
+    public var problem: String
+    /// The last run was refused, because the group needed that nodeos.
+    public var refused: Bool
+    /// The times of the first and of the last of these runs.
+    public var since: UTCInstant
+    public var at: UTCInstant
+
+    public init(problem: String, refused: Bool, since: UTCInstant, at: UTCInstant) {
+        (self.problem, self.refused, self.since, self.at) = (problem, refused, since, at)
+    }
+}
+
 extension StatusDocument {
     /// The snapshots of nodeos that the peer keeps.
     public struct Snapshots: Codable, Hashable, Sendable {
         public var count: Int
         /// The time of the newest one's block.
         @Nullable public var newest: UTCInstant?
+        /// When `prodha snapshot` asked nodeos. Present until that command has ended.
+        public var writingSince: UTCInstant?
+        /// Absent unless the last run of that command has made no snapshot.
+        public var failure: SnapshotFailure?
 
         public init(count: Int, newest: UTCInstant?) {
             self.count = count

@@ -17,11 +17,14 @@ public struct BlockFile: Sendable {
     /// A magic number, the block's id and the size of the content.
     private static let historyHeadBytes: UInt64 = 8 + 32 + 8
 
-    public let first: UInt32
+    /// The first block that nodeos can read.
+    public private(set) var first: UInt32
     public private(set) var last = BlockID.zero
     /// nodeos discards its older blocks by itself.
     public let isPruned: Bool
     private let kind: Kind
+    /// The index keeps the positions of pruned blocks.
+    private let firstIndexed: UInt32
     private let log: OpenFile
     private let index: OpenFile?
     /// Where the last whole entry ends.
@@ -46,6 +49,7 @@ public struct BlockFile: Sendable {
             else { throw damaged }
             (first, isPruned) = (BlockID(id).blockNumber, magic >> 16 & 1 == 1)
         }
+        firstIndexed = first
         // A pruned log ends with its number of entries.
         let (size, indexed) = (log.size - (isPruned ? 4 : 0), (index?.size ?? 0) / 8)
         let starts = (0..<min(indexed, UInt64(Self.longestWalk))).lazy.compactMap { [index] in
@@ -53,6 +57,10 @@ public struct BlockFile: Sendable {
         }
         guard let tail = entry(endingAt: size) ?? starts.compactMap(entry(endingAt:)).first else { throw damaged }
         (last, end) = (tail.id, tail.end)
+        if isPruned, end == size, let count = log.number(at: size, as: UInt32.self) {
+            guard count > 0, count - 1 <= last.blockNumber - first else { throw damaged }
+            first = last.blockNumber - (count - 1)
+        }
         var entry = tail
         while indexedPosition(of: entry.id.blockNumber) != entry.start {
             unindexed.append(entry.start)
@@ -80,7 +88,7 @@ public struct BlockFile: Sendable {
     /// nodeos does not start with a block log whose end is torn or differs from that of its index.
     public var needsRepair: Bool { isTorn || !unindexed.isEmpty || index?.size != 8 * count }
 
-    private var count: UInt64 { UInt64(last.blockNumber - first) + 1 }
+    private var count: UInt64 { UInt64(last.blockNumber - firstIndexed) + 1 }
     private var isTorn: Bool { end + (isPruned ? 4 : 0) != log.size }
 
     /// A pruned log would also need its number of entries, which only nodeos knows.
@@ -114,7 +122,7 @@ public struct BlockFile: Sendable {
     private static func indexPath(of path: String) -> String { path.dropLast("log".count) + "index" }
 
     private func indexedPosition(of number: UInt32) -> UInt64? {
-        index?.number(at: 8 * UInt64(number - first), as: UInt64.self)
+        index?.number(at: 8 * UInt64(number - firstIndexed), as: UInt64.self)
     }
 
     private func entry(endingAt end: UInt64) -> (id: BlockID, start: UInt64, end: UInt64)? {
@@ -140,27 +148,5 @@ public struct BlockFile: Sendable {
                 try? BlockHeader(parsingPrefixOf: log.bytes(at: start, count: $0)).id
             }.first
         }
-    }
-}
-
-/// nodeos's `shared_memory.bin`.
-public enum StateDatabase: Hashable, Sendable {
-    case missing
-    case clean
-    /// nodeos has ended without writing it.
-    case dirty
-    /// A nodeos holds its lock, in whichever container and under whichever name it runs.
-    case inUse
-
-    /// The flag follows the magic number (`db_header` in chainbase's `environment.hpp`).
-    public init(at path: String) {
-        guard let file = try? OpenFile(reading: path) else {
-            self = .missing
-            return
-        }
-        var lock = flock()
-        lock.l_type = Int16(F_WRLCK)
-        let isLocked = fcntl(file.descriptor, F_GETLK, &lock) == 0 && lock.l_type != Int16(F_UNLCK)
-        self = isLocked ? .inUse : file.number(at: 8, as: UInt8.self) == 0 ? .clean : .dirty
     }
 }

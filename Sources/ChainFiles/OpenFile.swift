@@ -28,6 +28,8 @@ public final class OpenFile: Sendable {
         try self.init(path, flags: O_RDWR | O_CREAT | O_EXCL)
     }
 
+    public convenience init(updating path: String) throws(ChainFileError) { try self.init(path, flags: O_RDWR) }
+
     init(_ path: String, flags: Int32) throws(ChainFileError) {
         // Opening a pipe would wait for its other end.
         let descriptor = open(path, flags | O_CLOEXEC | O_NONBLOCK, 0o640)
@@ -88,6 +90,24 @@ public final class OpenFile: Sendable {
         guard fdatasync(descriptor) == 0 else { throw .cannot("write", path) }
     }
 
+    /// A state's file is as large as `chain-state-db-size-mb`, and most of it may be holes. They stay holes.
+    public func copySparsely(to target: OpenFile, progress: (UInt64) -> Void) throws(ChainFileError) {
+        // Linux's SEEK_DATA and SEEK_HOLE.
+        let (data, hole): (Int32, Int32) = (3, 4)
+        var (offset, copied) = (off_t(0), UInt64(0))
+        while case let start = lseek(descriptor, offset, data), start >= 0 {
+            let part = bytes(at: UInt64(start), count: max(0, min(lseek(descriptor, start, hole) - start, 1 << 20)))
+            guard !part.isEmpty else { throw .cannot("read", path) }
+            try target.write(part, at: UInt64(start))
+            target.beginSync(of: UInt64(start)..<UInt64(start + part.count))
+            (offset, copied) = (start + part.count, copied + UInt64(part.count))
+            progress(copied)
+        }
+        guard errno == ENXIO else { throw .cannot("read", path) }
+        try target.truncate(to: size)
+        try target.sync()
+    }
+
     func truncate(to size: UInt64) throws(ChainFileError) {
         guard ftruncate(descriptor, off_t(size)) == 0 else { throw .cannot("write", path) }
     }
@@ -105,43 +125,4 @@ public func fileNames(in folder: String) -> [String] {
         if name != ".", name != ".." { names.append(name) }
     }
     return names.sorted()
-}
-
-/// The file system that holds a path, or would hold it.
-public struct DiskRoom: Hashable, Sendable {
-    /// What stays free at least, for nodeos's next blocks and the peer's log.
-    private static let reserve: UInt64 = 64 << 20
-
-    public var device: UInt64
-    public var freeBytes: UInt64
-    public var totalBytes: UInt64
-
-    public init(device: UInt64, freeBytes: UInt64, totalBytes: UInt64) {
-        (self.device, self.freeBytes, self.totalBytes) = (device, freeBytes, totalBytes)
-    }
-
-    /// - Parameter path: an absolute one.
-    public init(of path: String) throws(ChainFileError) {
-        var (parts, status, space) = (path.split(separator: "/"), stat(), statvfs())
-        var place: String { "/" + parts.joined(separator: "/") }
-        while stat(place, &status) != 0, !parts.isEmpty { parts.removeLast() }
-        guard statvfs(place, &space) == 0 else { throw .cannot("measure the disk of", path) }
-        let unit = UInt64(space.f_frsize)
-        self.init(
-            device: UInt64(status.st_dev), freeBytes: UInt64(space.f_bavail) &* unit,
-            totalBytes: UInt64(space.f_blocks) &* unit)
-    }
-
-    /// How many bytes can be written before nodeos stops itself.
-    /// - Parameter threshold: nodeos's `resource-monitor-space-threshold`, in percent.
-    public func usableBytes(threshold: Int) -> UInt64 {
-        let kept = totalBytes / 100 * UInt64(100 - min(max(threshold, 0), 100)) + Self.reserve
-        return freeBytes - min(freeBytes, kept)
-    }
-}
-
-/// "12 MiB", rounded up.
-public func sizeText(_ bytes: UInt64) -> String {
-    let (shift, unit) = bytes < 10 << 30 ? (20, "MiB") : (30, "GiB")
-    return "\(bytes == 0 ? 0 : (bytes - 1) >> shift + 1) \(unit)"
 }

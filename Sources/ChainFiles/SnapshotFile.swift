@@ -51,7 +51,7 @@ public struct SnapshotFile: Sendable {
     public func isOf(chain: Checksum256) -> Bool { globalProperties.firstRange(of: chain.bytes) != nil }
 
     /// In every format the block's id stands directly before its header, which hashes to that id.
-    private static func header(in state: [UInt8]) -> BlockHeader? {
+    static func header(in state: [UInt8]) -> BlockHeader? {
         // An id begins with its number. The previous block's id follows the header's time, producer and confirmations.
         let (idBytes, previousOffset) = (32, 32 + 4 + 8 + 2)
         func number(at index: Int) -> UInt32 { state[index..<index + 4].reduce(0) { $0 << 8 | UInt32($1) } }

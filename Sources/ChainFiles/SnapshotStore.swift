@@ -5,21 +5,25 @@ import Antelope
 import Glibc
 import POSIX
 
-/// The snapshots of nodeos in a peer's data directory: `snapshot-ID.bin`, and its `KeptSnapshot` as `snapshot-ID.json`.
+/// The snapshots of nodeos that a peer keeps: `snapshot-ID.bin`, and its `KeptSnapshot` as `snapshot-ID.json`.
 /// The record is written last and deleted first, so every listed snapshot is whole.
 public struct SnapshotStore: Sendable {
     /// The most snapshots that can be kept.
     public static let capacity = 100
-    private static let longestRecord = 4096
+    private static let longestRecord = 16 << 10
 
     public let folder: String
 
     public init(folder: String) { self.folder = folder }
 
-    public init(dataDirectory: String) {
-        let whole = realpath(dataDirectory, nil)
-        defer { free(whole) }
-        folder = (whole.map { String(cString: $0) } ?? dataDirectory) + "/snapshots"
+    /// - Parameter chosen: `nodeos.kept_snapshots_dir`.
+    public init(dataDirectory: String, chosen: String? = nil) {
+        func whole(_ path: String) -> String {
+            let resolved = realpath(path, nil)
+            defer { free(resolved) }
+            return resolved.map { String(cString: $0) } ?? path
+        }
+        folder = chosen.map(whole) ?? whole(dataDirectory) + "/snapshots"
     }
 
     public func path(of block: BlockID) -> String { "\(folder)/snapshot-\(block.hex).bin" }
@@ -47,40 +51,38 @@ public struct SnapshotStore: Sendable {
         }
     }
 
-    /// - Parameter threshold: see `DiskRoom.usableBytes`.
-    public func requireRoom(for bytes: UInt64, threshold: Int) throws(ChainFileError) {
-        let usable = try DiskRoom(of: folder).usableBytes(threshold: threshold)
-        guard bytes <= usable else {
-            throw ChainFileError(
-                "a snapshot needs \(sizeText(bytes)) in \(folder), and only \(sizeText(usable)) can be used; free some space"
-            )
-        }
-    }
-
-    /// Copies a file that nodeos has written. The caller deletes the original.
+    /// Copies a file that nodeos has written.
     public func add(
-        _ source: OpenFile, chain: Checksum256, isRequested: Bool, threshold: Int, progress: (UInt64) -> Void = { _ in }
+        _ source: OpenFile, chain: Checksum256, isRequested: Bool, progress: (UInt64) -> Void = { _ in }
     ) throws(ChainFileError) -> KeptSnapshot {
         let content = try SnapshotFile(source)
         guard content.isOf(chain: chain) else { throw ChainFileError("\(source.path) is of another chain") }
-        try requireRoom(for: source.size, threshold: threshold)
         let lock = try lock()
         defer { close(lock) }
-        let (part, target) = ("\(folder)/incomplete", path(of: content.block))
-        unlink(part)
-        defer { unlink(part) }
-        var writer = SnapshotWriter(to: try OpenFile(creating: part))
+        let target = path(of: content.block)
+        unlink(partPath)
+        defer { unlink(partPath) }
+        var writer = SnapshotWriter(to: try OpenFile(creating: partPath))
         try writer.append(contentsOf: source, progress: progress)
         let record = KeptSnapshot(
             blockNum: content.block.blockNumber, blockID: content.block.hex, blockTime: content.blockTime,
             chainID: chain.description, format: content.format, bytes: writer.bytes, sha256: try writer.finish(),
             requested: isRequested)
-        guard rename(part, target) == 0 else { throw .cannot("write", target) }
-        let file = try OpenFile(creating: part)
-        try file.write(record.json(), at: 0)
-        try file.sync()
-        guard rename(part, Self.recordPath(of: target)) == 0, fsync(lock) == 0 else { throw .cannot("write", target) }
+        guard rename(partPath, target) == 0 else { throw .cannot("write", target) }
+        try replace(Self.recordPath(of: target), with: record.json())
+        guard fsync(lock) == 0 else { throw .cannot("write", target) }
         return record
+    }
+
+    private var partPath: String { "\(folder)/incomplete" }
+
+    /// It also deletes what an interrupted copy has left.
+    private func replace(_ path: String, with bytes: [UInt8]) throws(ChainFileError) {
+        unlink(partPath)
+        let file = try OpenFile(creating: partPath)
+        try file.write(bytes, at: 0)
+        try file.sync()
+        guard rename(partPath, path) == 0 else { throw .cannot("write", path) }
     }
 
     /// Deletes all but the newest `count` of those that `isCounted` selects, and any file that never got its record.
@@ -120,7 +122,33 @@ public struct SnapshotStore: Sendable {
 
     private var claimPath: String { "\(folder)/.claim" }
 
-    /// The daemon and `prodha snapshot` both write here.
+    private var attemptPath: String { "\(folder)/.attempt" }
+
+    /// Nil before the first one.
+    public var attempt: SnapshotAttempt? {
+        try? SnapshotAttempt(json: OpenFile(reading: attemptPath).bytes(at: 0, count: Self.longestRecord))
+    }
+
+    /// Only the holder of the claim may call this.
+    public func record(_ attempt: SnapshotAttempt) throws(ChainFileError) {
+        try replace(attemptPath, with: attempt.json())
+    }
+
+    public var evidence: StatusDocument.Snapshots {
+        let kept = snapshots
+        var evidence = StatusDocument.Snapshots(count: kept.count, newest: kept.first?.blockTime)
+        // The claim is taken before the record is written, and released after it. So a command that was not seen at either
+        // end of this reading has really ended.
+        let (wasClaimed, attempt) = (isClaimed, attempt)
+        if attempt?.outcome == .running, wasClaimed || isClaimed {
+            evidence.writingSince = attempt?.at
+        } else {
+            evidence.failure = attempt?.failure
+        }
+        return evidence
+    }
+
+    /// A peer of version 0.4.0 writes here without a claim.
     private func lock() throws(ChainFileError) -> Int32 {
         guard mkdir(folder, 0o750) == 0 || errno == EEXIST else { throw .cannot("write", folder) }
         let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)

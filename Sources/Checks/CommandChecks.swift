@@ -63,7 +63,7 @@ extension Check {
         case "safety": .alarm
         case "log": .peerBehind
         case "peers_answer", "local_peer": .peerMissing
-        case "nodeos_answers", "nodeos_fits", "nodeos_branch", "nodeos_head": .nodeosNotReady
+        case "snapshot_pause", "nodeos_answers", "nodeos_fits", "nodeos_branch", "nodeos_head": .nodeosNotReady
         case "signer": .signerFailed
         case "clock": .clocksDiffer
         default: self

@@ -101,10 +101,10 @@ public enum Margin {
     /// nodeos's time arrives with a delay, so a small difference means nothing, and a late clock even less.
     static let nodeosClock = -5000.0...1000.0
     public static let certificate = Milliseconds(14 * 86_400_000)
-    /// nodeos's default `resource-monitor-space-threshold`, in percent.
-    public static let diskThreshold = 90
-    /// How many percent earlier the warning comes, as in nodeos's own log.
-    static let diskWarning = 5
+    /// For how long the alerts allow a nodeos to be busy with a snapshot. The largest chain's takes up to an hour to write.
+    static let snapshotPause = Milliseconds(2 * 3_600_000)
+    /// The timer runs at least twice in this time.
+    static let snapshotRuns = Milliseconds(16 * 3_600_000)
     /// nodeos's default `chain-state-db-guard-size-mb`: it stops when less is free.
     static let stateGuardBytes: UInt64 = 128 << 20
     /// With this many links to nodes outside the group, one more may fail.

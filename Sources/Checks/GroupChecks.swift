@@ -6,7 +6,9 @@ import API
 
 extension Check {
     public static let ofGroup: [Check] =
-        [oneGroup, oneProcess] + surveyed + chain + redundancy + [regionLoss, replicationLag, snapshots, queueSize]
+        [oneGroup, oneProcess] + surveyed + chain + redundancy + [
+            regionLoss, replicationLag, snapshots, snapshotRuns, queueSize,
+        ]
 
     /// Peers that lose their data begin a group of their own if they are a quorum and reach nobody who has it.
     private static let oneGroup = Check(
@@ -275,7 +277,7 @@ extension Check {
             "successor", .fault, label: "no successor", promise: "a peer besides the leader is ready to take over",
             remedy: "correct the findings of the followers: prodha doctor",
             alert: Alert("ProdhaNoSuccessor", "critical"),
-            explainedBy: [Cause(scope: .eachInvolved, checks: nil)]
+            explainedBy: [.eachInvolved("snapshot_pause"), Cause(scope: .eachInvolved, checks: nil)]
         ) { facts in
             facts.withEvidence { _ in
                 let leader = facts.status.raft.leaderID

@@ -8,7 +8,9 @@ extension Check {
     static let p2p: [Check] = [p2pNode, p2pLinks, p2pPeers, p2pFork, p2pGate]
 
     /// nodeos closes the links of a node whose clock is wrong, and a gate has no links without its nodeos.
-    private static let ofLostLinks = ["peers_answer", "running", "nodeos_answers", "nodeos_fits", "clock", "p2p_node"]
+    private static let ofLostLinks = [
+        "peers_answer", "running", "snapshot_pause", "nodeos_answers", "nodeos_fits", "clock", "p2p_node",
+    ]
 
     private static let ofSilentRegion = Cause(scope: .hostsOfSources, checks: ["regions_answer"])
 
@@ -16,7 +18,7 @@ extension Check {
         "p2p_node", .fault, label: "p2p port closed", promise: "the gate reaches nodeos's p2p port",
         remedy:
             "on {host}, write nodeos's p2p-listen-endpoint into nodeos.p2p.node in {file}, then: systemctl restart {service}",
-        alert: Alert("ProdhaP2PNodeUnreached"), explainedBy: [.own("nodeos_fits")]
+        alert: Alert("ProdhaP2PNodeUnreached"), explainedBy: [.own("snapshot_pause", "nodeos_fits")]
     ) { facts in
         facts.withGate { _, chain in
             chain.unreachedNode.map { .its("gate cannot connect to nodeos's p2p port, \($0)") } ?? .passed

@@ -131,11 +131,11 @@ extension Check {
     public static let nodeosAnswers = Check(
         "nodeos_answers", .fault, label: "nodeos down", promise: "nodeos answers",
         remedy:
-            "on {host}, start nodeos; if it hangs, \(restartUnlessBusy); if it runs, correct nodeos.http in {file}, then: systemctl restart {service}. "
-            + "If nodeos does not start, its log says why: for example a full disk or a full state database. After a crash "
-            + "or a power failure its database is dirty; then run: prodha reinit{config}",
+            "on {host}, after a crash or a power failure: prodha reinit{config}. Otherwise start nodeos; if it does not start, its log says why, "
+            + "such as a full disk or a full state database. If it hangs, \(restartUnlessBusy). "
+            + "If it runs, correct nodeos.http in {file}, then: systemctl restart {service}",
         alert: Alert("ProdhaNodeosDown"),
-        explainedBy: [.own("disk_space", "state_space")]
+        explainedBy: [.own("snapshot_pause", "disk_space", "state_space")]
     ) { facts in
         guard let nodeos = facts.status.nodeos else { return .skipped("no nodeos is attached") }
         return nodeos.reachable
@@ -165,7 +165,7 @@ extension Check {
     }
 
     private static let nodeos: [Check] = [
-        nodeosAnswers,
+        snapshotPause, nodeosAnswers,
         Check(
             "nodeos_fits", .fault, label: "wrong nodeos",
             promise: "nodeos is of a supported version, and on the chain of the group and of the active region",
@@ -213,7 +213,8 @@ extension Check {
             explainedBy: [
                 .split,
                 .own(
-                    "nodeos_fits", "clock", "p2p_node", "disk_writes", "in_quorum", "p2p_links", "nodeos_branch", "log"),
+                    "snapshot_pause", "nodeos_fits", "clock", "p2p_node", "disk_writes", "in_quorum", "p2p_links",
+                    "nodeos_branch", "log"),
             ]
         ) { facts in
             facts.withChain { nodeos, chain in
@@ -298,7 +299,8 @@ extension Check {
         Check(
             "finalizer_votes", .fault, label: "no votes arrive", promise: "the other finalizers' votes arrive",
             remedy: "link nodeos to nodes that pass votes on, which need vote-threads",
-            alert: Alert("ProdhaNoFinalizerVotes"), explainedBy: [.own("clock", "p2p_links", "nodeos_head")]
+            alert: Alert("ProdhaNoFinalizerVotes"),
+            explainedBy: [.own("snapshot_pause", "clock", "p2p_links", "nodeos_head")]
         ) { facts in
             facts.withChain { _, chain in
                 if chain.obstacle == .nodeosWithoutVotes || chain.blocksWithoutVotes ?? 0 > Margin.votes {
@@ -333,7 +335,8 @@ extension Check {
             alert: Alert("ProdhaNodeosUnwell"),
             explainedBy: [
                 .own(
-                    "nodeos_fits", "clock", "signer", "producer_key", "disk_writes", "p2p_node", "finalizer_votes",
+                    "snapshot_pause", "nodeos_fits", "clock", "signer", "producer_key", "disk_writes", "p2p_node",
+                    "finalizer_votes",
                     "production_test")
             ]
         ) { facts in
@@ -342,7 +345,7 @@ extension Check {
                 return nodeos.condition == .well && !chain.steady ? .its("nodeos hangs or makes no block") : .passed
             }
         },
-        productionTest, spareTested, diskSpace, stateSpace,
+        productionTest, spareTested, diskSpace, stateSpace, stopTimeout,
         Check(
             "certificates", .warning, label: "certificate",
             promise: "the certificates and their authorities are valid for 14 more days",

@@ -56,7 +56,9 @@ extension Check {
         remedy:
             "a forced switch would lose these blocks; check the p2p links between the regions, and the load of the nodeos",
         alert: Alert("ProdhaReplicationLag", after: "30s"),
-        explainedBy: [Cause(scope: .eachInvolved, checks: nil), .anywhere("region_switch")]
+        explainedBy: [
+            .eachInvolved("snapshot_pause"), Cause(scope: .eachInvolved, checks: nil), .anywhere("region_switch"),
+        ]
     ) { $0.lagOutcome }
 }
 

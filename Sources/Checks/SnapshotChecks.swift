@@ -19,4 +19,62 @@ extension Check {
         let age = Double(facts.now.unixMilliseconds - newest.time.unixMilliseconds)
         return .failed("the newest snapshot of nodeos is \(span(age)) old, and peer \(newest.peer) keeps it")
     }
+
+    /// The leader always refuses, so refusals count only while no other machine of the region makes a snapshot.
+    static let snapshotRuns = Check(
+        "snapshot_runs", .warning, label: "snapshots fail",
+        promise: "the last prodha snapshot has not failed on any machine, nor has it refused on all for 16 hours",
+        remedy: "correct that, and run on that machine: prodha snapshot",
+        alert: Alert("ProdhaSnapshotsFail", after: "10m")
+    ) { facts in
+        func isRecent(_ time: UTCInstant?) -> Bool {
+            time.map { Double(facts.now.unixMilliseconds - $0.unixMilliseconds) < Margin.snapshotRuns.value } ?? false
+        }
+        let isCovered = facts.all.contains { isRecent($0.evidence?.snapshots?.newest) }
+        return Outcome(
+            facts.all.sorted { $0.peer.id < $1.peer.id }.compactMap { status in
+                guard let failure = status.evidence?.snapshots?.failure, isRecent(failure.at) else { return nil }
+                let lasted = Double(failure.at.unixMilliseconds - failure.since.unixMilliseconds)
+                guard !failure.refused || !isCovered && lasted >= Margin.snapshotRuns.value else { return nil }
+                let verb = failure.refused ? "has refused for \(span(lasted))" : "has failed"
+                return Symptom(
+                    "prodha snapshot \(verb) on peer \(status.peer.id): \(failure.problem)",
+                    remedy: facts.whereabouts(of: status.peer.id).fill(
+                        "correct that, and run on {host}: prodha snapshot{config}"),
+                    relation: .unrelated)
+            })
+    }
+
+    /// The cause of whatever else a nodeos fails meanwhile, because it does nothing else.
+    public static let snapshotPause = Check(
+        "snapshot_pause", .fault, label: "writes snapshot", promise: "nodeos is not busy with a snapshot",
+        remedy: "wait until it has finished and caught up; the alerts allow that for two hours", alert: nil
+    ) { facts in
+        guard let time = facts.snapshotTime, let nodeos = facts.status.nodeos else { return .passed }
+        let chain = facts.status.liveChain
+        guard nodeos.condition != .well || chain?.steady != true || chain?.lagBlocks != nil else { return .passed }
+        let remedy =
+            "on {host}, read nodeos's log; it answers only when the snapshot's block is irreversible, so check the chain, too"
+        return .failed(
+            Symptom(
+                .its, "nodeos is busy with a snapshot, for \(span(time)) so far",
+                remedy: facts.isInSnapshotPause ? nil : remedy, isExpected: facts.isInSnapshotPause))
+    }
+
+    /// Whose pause for a snapshot keeps a check's alert silent.
+    public enum SnapshotAllowance: Sendable { case ownPeer, anyPeer }
+
+    public var snapshotAllowance: SnapshotAllowance? {
+        let scopes = causes.filter { $0.checks?.contains("snapshot_pause") == true }.map(\.scope)
+        return scopes.isEmpty ? nil : scopes.allSatisfy { $0 == .own } ? .ownPeer : .anyPeer
+    }
+}
+
+extension Facts {
+    /// In milliseconds: for how long this peer's nodeos has been making a snapshot, or catching up after it.
+    fileprivate var snapshotTime: Double? {
+        status.evidence?.snapshots?.writingSince.map { Double(now.unixMilliseconds - $0.unixMilliseconds) }
+    }
+
+    public var isInSnapshotPause: Bool { snapshotTime.map { $0 < Margin.snapshotPause.value } ?? false }
 }

@@ -2,13 +2,13 @@
 
 import API
 
-// The checks that warn before nodeos stops itself for lack of room.
+// The checks that warn before nodeos stops itself for lack of room, or is killed for lack of time.
 
 extension Check {
     static let diskSpace = Check(
         "disk_space", .warning, label: "disk nearly full",
         promise:
-            "the disks of data_dir and nodeos.data_dirs are more than five percentage points below the share at which nodeos stops",
+            "the disks of data_dir and of nodeos are more than five percentage points below the share at which nodeos stops, or as far from its absolute limit as nodeos demands",
         remedy: "free some space on that disk", alert: Alert("ProdhaDiskNearlyFull")
     ) { facts in
         facts.withEvidence { evidence in
@@ -45,14 +45,34 @@ extension Check {
                 relation: hasStopped ? .usual : .harmless
             ).from(["the chain's state"]))
     }
+
+    static let stopTimeout = Check(
+        "stop_timeout", .warning, label: "stop too short",
+        promise: "systemd gives nodeos the time to write its state at 100 MB/s when it is stopped",
+        remedy: "on {host}, set TimeoutStopSec=infinity in nodeos's unit",
+        alert: Alert("ProdhaStopTimeoutShort", after: "10m")
+    ) { facts in
+        facts.withEvidence { evidence in
+            guard let limit = evidence.stopLimit else { return .skipped("no unit with a limit is known") }
+            let used = evidence.chain?.stateDatabase.map(\.usedBytes) ?? evidence.stateFile?.bytes ?? 0
+            guard let shortage = limit.shortage(forWriting: evidence.stateFile?.inMemory == true ? 0 : used) else {
+                return .passed
+            }
+            return .failed(Symptom(shortage, remedy: "on {host}: \(limit.remedy)", relation: .harmless))
+        }
+    }
 }
 
 private func size(_ bytes: UInt64) -> String { bytes < 10 << 30 ? "\(bytes >> 20) MiB" : "\(bytes >> 30) GiB" }
 
 extension StatusDocument.Disk {
+    public var usedBytes: UInt64 { totalBytes - min(freeBytes, totalBytes) }
+
     /// In percent, rounded down.
-    fileprivate var share: Int {
-        Int(Double(totalBytes - min(freeBytes, totalBytes)) * 100 / Double(max(1, totalBytes)))
+    fileprivate var share: Int { Int(Double(usedBytes) * 100 / Double(max(1, totalBytes))) }
+
+    fileprivate func hasReached(_ limit: DiskLimit) -> Bool {
+        if case .percent(let most) = limit { share >= most } else { freeBytes < limit.reserve(of: totalBytes) }
     }
 
     fileprivate func looksLike(_ other: Self) -> Bool { totalBytes == other.totalBytes && share == other.share }
@@ -68,17 +88,20 @@ extension Facts {
                     "on {host}, write a directory of that disk which the service can see into nodeos.data_dirs in {file}, then: systemctl reload {service}",
                 severity: .note)
         }
-        let threshold = min(max(status.evidence?.diskThreshold ?? Margin.diskThreshold, Margin.diskWarning), 100)
-        let limit = threshold - Margin.diskWarning
-        guard disk.share >= limit else { return nil }
         let stopsNodeos = holdsChain && status.nodeos != nil
-        let hasStoppedNodeos = stopsNodeos && disk.share >= threshold && status.nodeos?.reachable == false
+        let limit = DiskLimit(
+            percent: status.evidence?.diskThreshold,
+            gibibytes: stopsNodeos ? status.evidence?.diskReserveGibibytes : nil)
+        guard disk.hasReached(limit.warning) else { return nil }
+        let hasStoppedNodeos = stopsNodeos && disk.hasReached(limit) && status.nodeos?.reachable == false
+        let goal =
+            if case .percent = limit { "is less than \(limit.warning.text) full" } else { "has \(limit.warning.text)" }
         let hasStoppedProdha = holdsStore && disk.share >= 99 && status.evidence?.diskBlocked == true
         return Symptom(
             .its,
             "disk of \(path) is \(disk.share) % full, with \(size(disk.freeBytes)) free"
-                + (stopsNodeos ? "; nodeos stops itself at \(threshold) %" : ""),
-            remedy: "on {host}, free space on that disk until it is less than \(limit) % full"
+                + (stopsNodeos ? "; nodeos stops itself at \(limit.text)" : ""),
+            remedy: "on {host}, free space on that disk until it \(goal)"
                 + (holdsStore ? ", but remove nothing in \(path)" : "")
                 + (hasStoppedNodeos ? "; then start nodeos" : ""),
             label: hasStoppedProdha || disk.freeBytes < 1 << 20 ? "disk full" : nil,

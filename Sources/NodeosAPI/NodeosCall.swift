@@ -71,8 +71,9 @@ extension NodeosCall<Void> {
 
 extension NodeosCall<String> {
     /// The path of the new file. nodeos does nothing else while it writes, and answers when the block is irreversible.
+    /// That can take hours, so only the end of the connection ends the wait.
     public static var createSnapshot: Self {
-        Self(api: .producer, name: "create_snapshot", timeout: .hours(1)) { json in
+        Self(api: .producer, name: "create_snapshot", timeout: .hours(365 * 24)) { json in
             var scanner = JSONScanner(json)
             guard let path = try scanner.strings(named: "snapshot_name")["snapshot_name"] else {
                 throw NodeosFailure.garbage("it names no file")

@@ -120,7 +120,7 @@ public struct GroupSetup: Sendable {
                 continue
             }
             var own = GuardedNodeos(files[index], addresses: addresses, plan: plan, choices: choices)
-            own.dataFolder = services[machine.name]?.dataFolder
+            own.service = services[machine.name]
             if addresses.ownsFile { own.noteFinalizerKeys(owner: owners[index], isOnlyFile: isOnlyFile) }
             if own.ini.isRefused { notes += own.ini.notes } else { all.append(own) }
         }

@@ -115,13 +115,7 @@ struct ActOptions: ParsableArguments {
         let environment = Invocation.current.environment
         let user = ["SUDO_USER", "LOGNAME", "USER"].lazy.compactMap { environment[$0] }.first { !$0.isEmpty }
         let account = getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) }
-        return "\(user ?? account ?? "uid \(getuid())")@\(hostName)"
-    }
-
-    static var hostName: String {
-        var name = [CChar](repeating: 0, count: 256)
-        guard gethostname(&name, name.count - 1) == 0 else { return "" }
-        return String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        return "\(user ?? account ?? "uid \(getuid())")@\(Invocation.hostName)"
     }
 }
 

@@ -46,8 +46,9 @@ struct KeyOptions: ParsableArguments {
     )
     var selfID: Int?
 
-    @Option(help: ArgumentHelp("How long to wait for nodeos or the chain, up to 300s.", valueName: "time"))
-    var wait = Timeout(MachineKeys.usualWait)
+    @Option(
+        help: ArgumentHelp("How long to wait for nodeos to catch up, or for the chain (90s, 1h).", valueName: "time"))
+    var wait = WaitingTime(MachineKeys.usualWait)
 
     func carryOut(
         _ target: TargetOptions, restart: String? = nil, isForced: Bool = false,

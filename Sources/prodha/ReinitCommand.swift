@@ -13,13 +13,15 @@ struct ReinitCommand: ClientCommand {
             it against the chain. Then it stops nodeos, loads the snapshot, starts nodeos with its own unit or script, \
             and waits until it has caught up. It shows its plan and asks first.
 
-            It deletes nothing: what it replaces is moved aside, a block log that fits stays, and safety.dat is not \
-            touched. After an interruption, repeat it.
+            What it replaces is moved aside, a block log that fits stays, and safety.dat is not touched. It deletes only a \
+            dirty state whose disk has no room for a second one, and the plan then says so. It waits for as long as nodeos \
+            is at work. After an interruption, repeat it: it continues where it has stopped.
 
             Examples:
               prodha reinit --dry-run
               prodha reinit --from west/2 --yes
-              prodha reinit --from snapshot.bin --nodeos-url http://10.0.0.9:8888
+              prodha reinit --from snapshot.bin.zst --nodeos-url https://api.example.org
+              curl -fL https://example.org/latest.tar.gz | prodha reinit --from - --yes
 
             Exit codes: 0 restored, nothing to do, or shown with --dry-run; 1 the start script is missing; 3 refused, \
             nothing was changed; 6 begun and not finished, repeat the command; 64 usage; 69 a peer does not answer; 74 a \
@@ -28,7 +30,7 @@ struct ReinitCommand: ClientCommand {
 
     @Option(
         help: ArgumentHelp(
-            "A peer, as ID, REGION/ID or host, or a snapshot file. Default: a kept snapshot, else a new one from a follower or a standby.",
+            "A peer, as ID, REGION/ID or host, or a snapshot file, also as .zst, .gz or .tar.gz, or - for standard input. Default: a kept snapshot, else a new one from a follower or a standby.",
             valueName: "peer|file"), completion: .file())
     var from: String?
 
@@ -49,7 +51,7 @@ struct ReinitCommand: ClientCommand {
 
     @Flag(
         help:
-            "For the systemd timer: restore only a nodeos that has ended with a dirty database, once, and send an event."
+            "For the systemd timer: restore only a nodeos that has ended with a dirty, missing or unusable state, once, and send an event."
     )
     var ifDirty = false
 
@@ -81,8 +83,10 @@ struct ReinitCommand: ClientCommand {
     var restart: String?
 
     @Option(
-        help: ArgumentHelp("How long nodeos may take to answer, or make no progress, up to 300s.", valueName: "time"))
-    var wait = Timeout(Reinit.Options().wait)
+        help: ArgumentHelp(
+            "Give up if nodeos takes longer to answer, or makes no progress for so long (90s, 1h). Default: no limit while it is at work, and 5m without progress.",
+            valueName: "time"))
+    var wait: WaitingTime?
 
     @OptionGroup var own: OwnPeerOptions
 
@@ -90,22 +94,21 @@ struct ReinitCommand: ClientCommand {
 
     func validate() throws {
         if ifDirty, dryRun || force { throw ValidationError("--if-dirty excludes --dry-run and --force") }
+        if from == Reinit.standardInput, !yes, !dryRun {
+            throw ValidationError(
+                "with --from -, standard input has the snapshot and cannot confirm the plan; give --yes")
+        }
     }
 
     func execute() throws {
         var options = Reinit.Options()
-        (options.from, options.nodeosURL, options.wait) = (from, nodeosUrl, wait.duration)
+        (options.from, options.nodeosURL, options.wait) = (from, nodeosUrl, wait?.duration)
         (options.nodeosConfig, options.nodeosCommand) = (nodeosConfig, nodeosCommand)
         (options.stop, options.restart, options.isForced) = (stop, restart, force)
         (options.allowsLeader, options.replacesBlockLog) = (allowLeader, replaceBlockLog)
         let peer = try own.resolved()
         options.selfID = peer.id
-        let line = ProgressLine()
-        defer { line.clear() }
         let reinit = try Reinit(file: peer.file, options: options, inspector: peer.inspector, who: ActOptions.whoami())
-        {
-            if $0.isEmpty { line.clear() } else { line.show($0) }
-        }
         let report: ReinitReport? =
             if ifDirty {
                 try reinit.runIfDirty(show: target.show)
@@ -117,7 +120,6 @@ struct ReinitCommand: ClientCommand {
                 }
             }
         guard let report else { return }
-        line.clear()
         try target.print(target.output.text(table: report.text, document: report.document, tsv: report.text))
     }
 

@@ -71,9 +71,9 @@ struct RestartCommand: ClientCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How long to wait for a spare's production test, or without progress of nodeos, up to 300s.",
+            "How long to wait for a spare's production test, or without progress of nodeos (90s, 1h).",
             valueName: "time"))
-    var wait = Timeout(MachineRestart.Options().wait)
+    var wait = WaitingTime(MachineRestart.Options().wait)
 
     @OptionGroup var own: OwnPeerOptions
 
@@ -96,7 +96,6 @@ struct RestartCommand: ClientCommand {
         defer { line.clear() }
         let restart = try MachineRestart(
             file: peer.file, options: options, inspector: peer.inspector, who: ActOptions.whoami(),
-            host: ActOptions.hostName,
             validate: { id, nodeosFile throws(CommandError) in
                 do { return try ValidateCommand.findings(in: peer.file, peer: id, nodeosFile: nodeosFile) } catch {
                     throw .usage(Self.message(for: error))

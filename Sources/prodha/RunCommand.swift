@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import ArgumentParser
 import Configuration
 import Glibc
@@ -74,7 +75,8 @@ struct RunCommand: ParsableCommand {
         let file = try file()
         guard let configuration = load(file) else { throw ExitCode.badConfiguration }
         let code = Daemon.run(
-            configuration, environment: environment, versions: Build.versions, overrides: overrides
+            configuration, environment: environment, versions: Build.versions, overrides: overrides,
+            stopLimit: { StopLimit(ofNodeosBeside: file) }
         ) { load(file) }
         throw ExitCode(code)
     }

@@ -10,17 +10,18 @@ struct SnapshotCommand: ClientCommand, SessionCommand {
         commandName: "snapshot",
         abstract: "Make a snapshot of this machine's nodeos, or list the kept ones.",
         discussion: """
-            The peer keeps the snapshot in its data directory, and serves it to `prodha reinit` on any machine. Run it as \
-            root. nodeos does nothing else while it writes, so the command refuses on the leader, and wherever the group \
-            would lose blocks or votes. It waits, for up to three hours, while another nodeos of the region writes one. \
-            The timer prodha-snapshot@ID.timer runs it every six hours.
+            The peer keeps the snapshot in its data directory or in nodeos.kept_snapshots_dir, and serves it to `prodha reinit` \
+            on any machine. Run it as root. nodeos does nothing else while it writes, so the command refuses on the leader, and \
+            wherever the group would lose blocks or votes. It asks nodeos only if all disks have room, and deletes nodeos's \
+            own file. It waits, for up to three hours, while another nodeos of the region writes one. The timer \
+            prodha-snapshot@ID.timer runs it every six hours.
 
             Examples:
               prodha snapshot --keep 5
               prodha snapshot --list
 
             Exit codes: 0 done; 3 refused, nothing was changed; 64 usage; 69 the peer or nodeos does not answer; 74 a file \
-            cannot be written; 77 the peers refuse the token; 78 a file cannot be used.
+            cannot be written, or a disk has no room; 77 the peers refuse the token; 78 a file cannot be used; 130 interrupted.
             """)
 
     @Flag(help: "List the snapshots of all peers, and make none.")
@@ -29,8 +30,15 @@ struct SnapshotCommand: ClientCommand, SessionCommand {
     @Option(help: ArgumentHelp("How many of the newest snapshots this peer keeps.", valueName: "count"))
     var keep = KeptSnapshots.usualCount
 
-    @Flag(help: "Make it at once, even if that costs blocks or votes.")
+    @Flag(
+        help:
+            "Make it at once, even if that costs blocks or votes. A first snapshot then needs room for a quarter of the state, and not for all of it."
+    )
     var force = false
+
+    /// For the peer, and for prodha-snapshot-request@.service: the file with the peer's request.
+    @Option(help: .private)
+    var requested: String?
 
     @OptionGroup var own: OwnPeerOptions
 
@@ -50,9 +58,11 @@ struct SnapshotCommand: ClientCommand, SessionCommand {
     }
 
     private func make() throws -> KeptSnapshots {
-        let (peer, line) = (try own.resolved(), ProgressLine())
-        defer { line.clear() }
-        return try KeptSnapshots.make(
-            file: peer.file, selfID: peer.id, keeping: keep, isForced: force, peer.inspector, progress: line.show)
+        if let requested {
+            let file = try own.targetOfGroup().config ?? usualFile()
+            return try KeptSnapshots.make(file: file, selfID: own.instance.flatMap { Int($0) }, request: requested)
+        }
+        let peer = try own.resolved()
+        return try KeptSnapshots.make(file: peer.file, selfID: peer.id, keeping: keep, isForced: force, peer.inspector)
     }
 }

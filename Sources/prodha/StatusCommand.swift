@@ -28,9 +28,8 @@ struct StatusCommand: ClientCommand, SessionCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Wait up to this long (90s, 5m) for exit code 0, then show the last answers once.", valueName: "time"),
-        transform: Self.waitingTime)
-    var wait: Duration?
+            "Wait up to this long (90s, 5m) for exit code 0, then show the last answers once.", valueName: "time"))
+    var wait: WaitingTime?
 
     @Flag(name: .shortAndLong, help: "Show everything, even if the findings then do not fit the terminal.")
     var all = false
@@ -38,15 +37,6 @@ struct StatusCommand: ClientCommand, SessionCommand {
     /// The terminal's rows, less those of the prompt and of the command or the title of a watch.
     private var height: Int? {
         all ? nil : Invocation.current.terminal.size.flatMap { $0.rows > 2 ? $0.rows - 2 : nil }
-    }
-
-    /// A plain number means seconds, as for `--timeout`.
-    private static func waitingTime(_ text: String) throws -> Duration {
-        if let short = Timeout(argument: text) { return short.duration }
-        guard let seconds = UInt32(text).map(Int64.init) ?? PastTime.duration(text[...]) else {
-            throw ValidationError("give a time such as 90s, 5m or 1h")
-        }
-        return .seconds(seconds)
     }
 
     func validate() throws {
@@ -59,7 +49,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
         let inspector = try target.inspector()
         let report = target.report(of: ClusterView.self)
         guard watch else {
-            let view = wait.map { survey(inspector, untilWellWithin: $0) } ?? inspector.survey()
+            let view = wait.map { survey(inspector, untilWellWithin: $0.duration) } ?? inspector.survey()
             try target.print(report.text(view, height: height))
             throw ExitCode(view.exitCode)
         }

@@ -113,6 +113,21 @@ struct Timeout: ExpressibleByArgument {
     var defaultValueDescription: String { milliseconds % 1000 == 0 ? "\(milliseconds / 1000)s" : "\(milliseconds)ms" }
 }
 
+/// A time on the command line that may be long: like `Timeout`, or as 5m or 1h.
+struct WaitingTime: ExpressibleByArgument {
+    let duration: Duration
+
+    init(_ duration: Duration) { self.duration = duration }
+
+    init?(argument: String) {
+        let seconds = UInt32(argument).map(Int64.init) ?? PastTime.duration(argument[...])
+        guard let duration = Timeout(argument: argument)?.duration ?? seconds.map(Duration.seconds) else { return nil }
+        self.duration = duration
+    }
+
+    var defaultValueDescription: String { Timeout(duration).defaultValueDescription }
+}
+
 extension OutputFormat: ExpressibleByArgument {}
 
 /// The TLS options: the trusted authority and the client certificate.

@@ -29,6 +29,7 @@ extension Configuration {
         let later = [
             "amqp.root_cert_file": amqp?.tls?.rootFile, "amqp.cert_file": amqp?.tls?.certificateFile,
             "amqp.key_file": amqp?.tls?.keyFile, "on_change": onChange.first,
+            "nodeos.kept_snapshots_dir": nodeos.keptSnapshotsDirectory,
         ]
         let all: [(String, String)] =
             namedFiles.map { ($0.key, $0.path) } + later.compactMap { key, path in path.map { (key, $0) } }

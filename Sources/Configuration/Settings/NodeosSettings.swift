@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Keys
 import Vocabulary
 
@@ -90,10 +91,14 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
     public var dataDirectories: [String] = []
     /// In percent.
     public var diskThreshold: Int?
+    public var diskReserveGibibytes: Int?
+    public var keptSnapshotsDirectory: String?
     public var testsProduction = true
     public var p2p: P2P?
     public var signer: Signer?
     public var finalizer: Finalizer?
+
+    public var diskLimit: DiskLimit { DiskLimit(percent: diskThreshold, gibibytes: diskReserveGibibytes) }
 
     static let keys: [FileKey<NodeosSettings>] = [
         FileKey("http", \.http, .nodeosURL, "The HTTP API of the local nodeos, with chain_api and producer_api."),
@@ -105,11 +110,18 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
             "The producers whose blocks the group guards, on a chain with other producers, too."),
         FileKey(
             "data_dirs", \.dataDirectories, .list(of: .text("path", like: "/var/lib/nodeos")), is: .reloaded,
-            "A directory on each disk that nodeos writes to, so that prodha warns before nodeos stops for lack of room."
+            "nodeos's data directory, then those of its folders that options put elsewhere, so that prodha warns before nodeos stops for lack of room."
         ),
         FileKey(
             "disk_threshold", \.diskThreshold, .integer(6...99, unit: "percent"), is: .reloaded, defaultText: "90",
             "How full a disk is when nodeos stops itself: its `resource-monitor-space-threshold`."),
+        FileKey(
+            "disk_reserve_gb", \.diskReserveGibibytes, .integer(1...1_000_000, unit: "GiB"), is: .reloaded,
+            "Its `resource-monitor-space-absolute-gb`, which takes the place of the percentage."),
+        FileKey(
+            "kept_snapshots_dir", \.keptSnapshotsDirectory, .text("path", like: "/srv/prodha-snapshots"),
+            defaultText: "the folder snapshots in data_dir",
+            "Where the peer keeps snapshots of nodeos. It must belong to the peer's user."),
         FileKey(
             "production_test", \.testsProduction, .flag, is: .reloaded,
             "Whether a spare nodeos has to show, once a day and after each start, that it would produce."),

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Configuration
 import Glibc
 import Logging
@@ -32,10 +33,12 @@ public struct Daemon {
     /// - Parameters:
     ///   - versions: those of this build. Others are only for tests.
     ///   - overrides: those with which `configuration` was loaded.
+    ///   - stopLimit: reads that of nodeos's unit. It may block.
     ///   - reload: reads the configuration file again. Returns nil if it has errors, after reporting them.
     public static func run(
         _ configuration: Configuration, environment: [String: String], versions: Versions = .current,
-        overrides: ConfigurationLoader.Overrides = .init(), reload: () -> Configuration?
+        overrides: ConfigurationLoader.Overrides = .init(), stopLimit: @escaping @Sendable () -> StopLimit? = { nil },
+        reload: () -> Configuration?
     ) -> Int32 {
         let logger = makeLogger(configuration)
         umask(0o027)
@@ -91,7 +94,7 @@ public struct Daemon {
                     eventLoop: eventLoop, settings: settings, replica: recovery.replica,
                     store: thread, logger: logger)
                 receiver.value = node
-                let origin = FileProbe.Origin(overrides: overrides, environment: environment)
+                let origin = FileProbe.Origin(overrides: overrides, environment: environment, stopLimit: stopLimit)
                 let services = try Services(node, security: security, nodeos: attachment, origin: origin)
                 return NIOLoopBound(services, eventLoop: eventLoop)
             }.wait()

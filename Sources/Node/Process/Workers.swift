@@ -22,8 +22,6 @@ struct Workers {
     private static let lossLoop = startLoop(named: "losses")
     /// Reads the kept snapshots for other machines. It starts with the first job.
     static let snapshotLoop = startLoop(named: "snapshots")
-    /// Waits for a new snapshot and copies it, which takes minutes. It starts with the first job.
-    static let snapshotCopyLoop = startLoop(named: "copies")
 
     /// Runs `work` on the thread for losses, in the order of the calls. The result arrives on `loop`.
     static func forLosses<Value: Sendable>(on loop: any EventLoop, _ work: @escaping @Sendable () throws -> Value)

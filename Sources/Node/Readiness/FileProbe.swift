@@ -16,6 +16,7 @@ struct FileProbe: Sendable {
     struct Origin: Sendable {
         var overrides = ConfigurationLoader.Overrides()
         var environment: [String: String] = [:]
+        var stopLimit: @Sendable () -> StopLimit? = { nil }
     }
 
     struct Input: Hashable, Sendable {
@@ -26,6 +27,9 @@ struct FileProbe: Sendable {
         var reloads: Int
     }
 
+    /// Between two readings of nodeos's unit, whose files can lie in many folders.
+    private static let unitInterval = Duration.seconds(10)
+
     private let origin: Origin
     private(set) var files: StatusDocument.Files?
     private(set) var authorities: [StatusDocument.Certificate] = []
@@ -33,6 +37,9 @@ struct FileProbe: Sendable {
     private(set) var brokerCertificate: StatusDocument.Certificate?
     private(set) var disk: StatusDocument.Disk?
     private(set) var nodeosDisks: [StatusDocument.Disk] = []
+    private(set) var stateFile: StatusDocument.StateFile?
+    private(set) var stopLimit: StopLimit?
+    private var unitReadAt: ContinuousClock.Instant?
     private(set) var snapshots: StatusDocument.Snapshots?
     /// See `AptSettings.automaticReboot`.
     private(set) var automaticReboot: String?
@@ -45,12 +52,23 @@ struct FileProbe: Sendable {
 
     mutating func run(_ input: Input) {
         disk = Self.disk(of: input.running.dataDirectory) ?? disk
-        nodeosDisks = input.running.nodeos.dataDirectories.map {
-            Self.disk(of: $0) ?? .init(freeBytes: 0, totalBytes: 0, path: $0)
+        let nodeos = input.running.nodeos
+        let layout = nodeos.dataDirectories.first.map { NodeosLayout(data: $0) }
+        let listed = nodeos.dataDirectories.map { Self.disk(of: $0) ?? .init(freeBytes: 0, totalBytes: 0, path: $0) }
+        // A usual folder may be a link or a mount point. It need not exist.
+        nodeosDisks = (layout?.watched ?? []).compactMap(Self.disk).reduce(into: listed) { disks, disk in
+            if !disks.contains(where: { Self.device(of: $0) == Self.device(of: disk) }) { disks.append(disk) }
         }
-        if input.running.nodeos.http != nil {
-            let kept = SnapshotStore(dataDirectory: input.running.dataDirectory).snapshots
-            snapshots = .init(count: kept.count, newest: kept.first?.blockTime)
+        if nodeos.http != nil {
+            snapshots =
+                SnapshotStore(dataDirectory: input.running.dataDirectory, chosen: nodeos.keptSnapshotsDirectory)
+                .evidence
+            if unitReadAt.map({ .now - $0 > Self.unitInterval }) ?? true {
+                (stopLimit, unitReadAt) = (origin.stopLimit(), .now)
+                let states =
+                    [layout].compactMap(\.self) + nodeos.dataDirectories.dropFirst().map(NodeosLayout.init(state:))
+                stateFile = states.lazy.compactMap(\.measuredStateFile).first
+            }
         }
         let ofApt = AptSettings.filesOfUnattendedUpgrades
         if case let stamps = ofApt.map(Self.stamp), stamps != stampsOfApt {
@@ -85,6 +103,11 @@ struct FileProbe: Sendable {
         else { return nil }
         let unit = UInt64(space.f_frsize)
         return .init(freeBytes: UInt64(space.f_bavail) &* unit, totalBytes: UInt64(space.f_blocks) &* unit, path: path)
+    }
+
+    private static func device(of disk: StatusDocument.Disk) -> dev_t? {
+        var status = stat()
+        return stat(disk.path ?? "", &status) == 0 ? status.st_dev : nil
     }
 
     private func compare(_ input: Input, stamps: inout [String: [Int]]) -> StatusDocument.Files? {

@@ -30,6 +30,9 @@ extension PeerSnapshot {
         evidence.disk = probes.files.disk
         evidence.nodeosDisks = probes.files.nodeosDisks
         evidence.diskThreshold = configuration.nodeos.diskThreshold
+        evidence.diskReserveGibibytes = configuration.nodeos.diskReserveGibibytes
+        evidence.stopLimit = probes.files.stopLimit
+        evidence.stateFile = probes.files.stateFile
         evidence.file = configuration.file
         evidence.links = links.sorted { $0.key < $1.key }.map { peer, link in
             let problem = link.address == nil ? link.lastFailure.map { printable($0, limit: 300) } : nil

@@ -31,6 +31,14 @@ extension Scrape {
             Metric("prodha_unit_info", "1, with this peer's systemd unit as a label.") {
                 $0.status.evidence.map { UnitInfo(unit: $0.service) }
             },
+            Metric(
+                "prodha_snapshot_pause", "1 while nodeos makes a snapshot, for two hours at most.", \.isInSnapshotPause),
+            Metric("prodha_kept_snapshot_age_seconds", "The age of the newest snapshot of nodeos that this peer keeps.")
+            { facts in
+                facts.status.evidence?.snapshots?.newest.map {
+                    Duration.milliseconds(max(0, facts.now.unixMilliseconds - $0.unixMilliseconds))
+                }
+            },
             Metric("prodha_replication_lag_blocks", "In a standby: blocks of the active region that it lacks.") {
                 $0.replicationLag?.blocks
             },

@@ -3,7 +3,7 @@
 import API
 import Antelope
 import ChainFiles
-import Checks
+import Glibc
 import HTTP
 import NIOCore
 import NodeosAPI
@@ -19,7 +19,9 @@ struct SnapshotAPI: APISection {
 
     init(group: any Group, attachment: NodeosAttachment?, live: LiveSettings) {
         (self.group, self.attachment, self.live) = (group, attachment, live)
-        store = SnapshotStore(dataDirectory: group.settings.atStart.dataDirectory)
+        store = SnapshotStore(
+            dataDirectory: group.settings.atStart.dataDirectory,
+            chosen: live.configuration.nodeos.keptSnapshotsDirectory)
         maker = SnapshotMaker(group, store: store)
     }
 
@@ -33,14 +35,17 @@ struct SnapshotAPI: APISection {
         ]
     }
 
-    private func list() -> Answer<SnapshotsDocument> {
-        let (chain, creation) = (group.replica.state.chainID?.description, maker.creation)
-        return Workers.snapshotLoop.submit { [store] in
-            var list = SnapshotsDocument(
-                folder: store.folder, chainID: chain, snapshots: store.snapshots, creation: creation)
-            list.claimed = store.isClaimed
-            return .document(list)
-        }.hop(to: group.eventLoop)
+    /// - Parameter first: gets what the store shows, before the answer is made.
+    private func list(first: @escaping (SnapshotMaker.Reading) -> Void = { _ in }) -> Answer<SnapshotsDocument> {
+        Workers.snapshotLoop.submit { [store] in (SnapshotMaker.Reading(of: store), store.snapshots) }
+            .hop(to: group.eventLoop).assumeIsolated().map { reading, snapshots in
+                first(reading)
+                var list = SnapshotsDocument(
+                    folder: store.folder, chainID: group.replica.state.chainID?.description, snapshots: snapshots,
+                    creation: maker.creation(after: reading))
+                (list.claimed, list.user) = (reading.isClaimed, geteuid())
+                return .document(list)
+            }.nonisolated()
     }
 
     private func blockID(_ request: Request) throws -> Answer<BlockIDDocument> {
@@ -62,18 +67,14 @@ struct SnapshotAPI: APISection {
     }
 
     private func create(_ body: SnapshotRequest, _ act: OperatorAct) throws -> Answer<SnapshotsDocument> {
-        guard let attachment, attachment.status.isReachable, attachment.nodeosGuard.isSteady(at: Clock.now()),
-            let chain = attachment.status.chainID
-        else {
+        guard let attachment, attachment.status.isReachable, attachment.nodeosGuard.isSteady(at: Clock.now()) else {
             throw Rejection(.snapshotRefused, "this peer has no healthy nodeos; nothing was done")
         }
         // The caller has chosen a follower, but leadership may have moved since.
         guard !group.isLeader || group.replica.state.region.activity != .active || body.allowLeader == true else {
             throw Rejection(.snapshotRefused, "this peer leads, so a snapshot would cost blocks; nothing was done")
         }
-        let threshold = live.configuration.nodeos.diskThreshold ?? Margin.diskThreshold
-        maker.begin(with: attachment.client.api, chain: chain, threshold: threshold, act)
-        return list()
+        return list { maker.begin(act, file: live.configuration.file, $0) }
     }
 
     private func report(_ result: ReinitResult, _: OperatorAct) -> Answer<ReinitResult> {

@@ -4,6 +4,7 @@ import API
 import Configuration
 import Glibc
 import NIOCore
+import NIOPosix
 import Names
 import Transport
 
@@ -58,7 +59,7 @@ struct PeerPorts: Hashable, Sendable {
         }
     }
 
-    private static func isOfThisMachine(_ address: SocketAddress) -> Bool {
+    fileprivate static func isOfThisMachine(_ address: SocketAddress) -> Bool {
         let descriptor = socket(address.protocol.rawValue, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { return false }
         defer { close(descriptor) }
@@ -190,5 +191,17 @@ extension PeerPorts {
     private static func uncallable(_ report: StatusReply, _ why: String) -> StatusReply {
         let text = "its API listens on loopback only, and \(why); run this on another machine of the group"
         return StatusReply(target: report.target, outcome: .failure(.cannotBeCalled(text)))
+    }
+}
+
+extension Configuration {
+    /// The peers whose addresses this machine has. It blocks while their names are looked up.
+    package var peersOfThisMachine: [Peer] {
+        let eventLoop = MultiThreadedEventLoopGroup.singleton.next()
+        let lookUps = peers.map {
+            NameResolver.shared.addresses(
+                of: HostPort(host: $0.address.host, port: 0), within: .seconds(2), on: eventLoop)
+        }
+        return zip(peers, lookUps).filter { (try? $1.wait().preferred).map(PeerPorts.isOfThisMachine) == true }.map(\.0)
     }
 }

@@ -57,6 +57,12 @@ public struct Invocation: Sendable {
         if isatty(STDIN_FILENO) == 1, errorTerminal.kind != .none { ask = Self.askOnTerminal }
     }
 
+    package static var hostName: String {
+        var name = [CChar](repeating: 0, count: 256)
+        guard gethostname(&name, name.count - 1) == 0 else { return "" }
+        return String(decoding: name.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    }
+
     /// Whether the operator has stopped the command.
     public var isStopped: Bool { shouldStop() }
     /// A console whose format is JSON prints one document per line.
@@ -75,6 +81,11 @@ public struct Invocation: Sendable {
     /// Makes ^C set `isStopped`, as it always does in the console.
     public func stopsOnInterrupt() {
         if ownsProcess { Interruptions.endWaiting() }
+    }
+
+    /// Takes `stopsOnInterrupt` back.
+    public func endsOnInterruptAgain() {
+        if ownsProcess { Interruptions.release() }
     }
 
     /// Makes ^C the normal end of a command that runs for ever. In the console, the command must check `isStopped`.

@@ -14,13 +14,13 @@ extension Inspector {
         try answer(of: peer, send(Endpoints.snapshots, to: peer, timeoutMS: Self.questionTimeoutMS))
     }
 
-    /// The answers of those peers that give one.
-    package func blockIDs(at number: UInt32, of peers: [PeerTarget]) -> [(peer: PeerTarget, ids: BlockIDDocument)] {
-        let calls = peers.map {
-            send(Endpoints.blockID, query: "num=\(number)", to: $0, timeoutMS: Self.questionTimeoutMS)
-        }
-        return zip(peers, calls).compactMap { peer, call in
-            (try? answer(of: peer, call) as BlockIDDocument).map { (peer, $0) }
+    /// Asks the peers side by side, and returns the answers in their order.
+    package func ask<Answer: Document>(_ endpoint: ReadEndpoint<Answer>, query: String? = nil, of peers: [PeerTarget])
+        -> [Result<Answer, CommandError>]
+    {
+        let calls = peers.map { send(endpoint, query: query, to: $0, timeoutMS: Self.questionTimeoutMS) }
+        return zip(peers, calls).map { peer, call in
+            Result { () throws(CommandError) -> Answer in try answer(of: peer, call) }
         }
     }
 

@@ -23,6 +23,16 @@ public struct Account: Hashable, Sendable, Codable {
         (user, group) = (status.st_uid, status.st_gid)
     }
 
+    /// Of the link itself, if the file is one.
+    init?(owningLink path: String) {
+        var status = stat()
+        guard lstat(path, &status) == 0 else { return nil }
+        (user, group) = (status.st_uid, status.st_gid)
+    }
+
+    init(user: uid_t) { (self.user, group) = (user, getpwuid(user)?.pointee.pw_gid ?? user) }
+
+    var name: String { getpwuid(user).map { String(cString: $0.pointee.pw_name) } ?? "\(user)" }
     var home: String? { getpwuid(user).map { String(cString: $0.pointee.pw_dir) } }
 
     /// Runs `body` with the user's real and effective ids and groups. The saved id stays root's, for the way back. A

@@ -17,6 +17,11 @@ public enum ArchiveInstallation {
         guard access(root, W_OK | X_OK) == 0 else {
             throw .cannotWrite("cannot write \(root): \(errorText()); install the package, and run this as root")
         }
+        if let own = OwnMachine(archive.configuration, named: nil).peer(insteadOf: archive.machine.id) {
+            throw .usage(
+                "\(path) is for \(archive.machine.name), and this machine, \(Invocation.hostName), has the address of "
+                    + "\(archive.machine.region)-\(own); install that archive here")
+        }
         var entries =
             (archive.groupName == nil ? [] : [Tar.Entry(name: "", bytes: [], access: .folder)]) + archive.entries
         // The archives of version 0.1.0 may lack this entry.

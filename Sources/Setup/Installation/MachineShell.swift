@@ -17,8 +17,8 @@ enum MachineShell {
         }
     }
 
-    /// Longer than nodeos may take to stop.
-    static let timeout = Duration.seconds(NodeosService.stopTimeout + 60)
+    /// For a command that only asks something. Any other may be waiting for nodeos, and has no limit.
+    private static let questionTimeout = Duration.seconds(60)
     private static let interval: useconds_t = 10_000
     /// What a pipe holds. The command's output is read after its end.
     private static let longestOutput = 64 << 10
@@ -26,7 +26,7 @@ enum MachineShell {
     /// Shows each command and its output on standard error, and stops at the first that fails.
     static func run(_ commands: [ShellCommand]) throws(CommandError) {
         for command in commands {
-            guard try wait(for: begin(command), command) else { throw failure("`\(command)` has failed") }
+            guard try wait(for: begin(command), command, atMost: nil) else { throw failure("`\(command)` has failed") }
         }
     }
 
@@ -65,13 +65,19 @@ enum MachineShell {
         }
     }
 
-    private static func wait(for job: Job, _ command: ShellCommand) throws(CommandError) -> Bool {
-        let deadline = ContinuousClock.now + timeout
+    private static func wait(for job: Job, _ command: ShellCommand, atMost limit: Duration? = questionTimeout)
+        throws(CommandError) -> Bool
+    {
+        let (begun, waiting) = (ContinuousClock.now, Waiting())
+        defer { waiting.end() }
         while true {
             if let hasSucceeded = job.result() { return hasSucceeded }
-            guard ContinuousClock.now < deadline, !Invocation.current.isStopped else {
+            let time = ContinuousClock.now - begun
+            guard limit.map({ time < $0 }) ?? true, !Invocation.current.isStopped else {
                 throw failure("`\(command)` still runs, as process \(job.id)")
             }
+            // Until then, the command's own output is not disturbed.
+            if time > .seconds(2) { waiting.show("`\(command)` still runs") }
             usleep(interval)
         }
     }

@@ -36,6 +36,9 @@ public struct MachineStart {
         let isFinished = isBehindItsGate ? try MachineShell.succeeds("systemctl is-enabled --quiet \(unit)") : false
         let service = isFinished ? nil : archive.service
         try MachineShell.run(service?.nodeos.precondition ?? [])
+        // An earlier run has restarted it, and it may have spent an hour on reading its state since.
+        let isRestarted = service != nil && hasInstalledFile
+        if !isRestarted, restartCommand == nil { try service?.nodeos.requireTimeToStop() }
         var report = try ArchiveInstallation.run(path, in: root, isDryRun: isDryRun, precedesCopy: !isFinished)
         if isFinished, try MachineShell.succeeds("systemctl is-active --quiet \(unit)") {
             report.summary.append("\(unit) runs already")
@@ -48,16 +51,19 @@ public struct MachineStart {
         let enable: [ShellCommand] = ["systemctl enable --now \(unit)"]
         report.isChanged = true
         guard !isDryRun else {
-            report.steps = [SetupStep(["It would run:"], on: archive.machine, install + (restarting ?? []) + enable)]
+            report.steps = [
+                SetupStep(
+                    ["It would run:"], on: archive.machine, (isRestarted ? [] : install + (restarting ?? [])) + enable)
+            ]
             return report
         }
-        if let turn = service?.turn, mayProduce(at: turn.url) {
+        if !isRestarted, let turn = service?.turn, mayProduce(at: turn.url) {
             var end = TurnEnd(of: Set(turn.producers))
             try end.wait(asking: turn.url)
         }
-        try MachineShell.run(install)
+        if !isRestarted { try MachineShell.run(install) }
         do {
-            try restart?.run(restarting ?? [])
+            if isRestarted { try restart?.resume() } else { try restart?.run(restarting ?? []) }
         } catch {
             throw CommandError(
                 "\(error), and repeat this command. \(unit) was not started", name: error.name, exitCode: error.exitCode
@@ -75,6 +81,15 @@ public struct MachineStart {
         if isBehindItsGate { return head.map { $0.ageMS < Self.liveHead } ?? false }
         let processes = archive.service?.nodeos.configFile.flatMap { try? NodeosProcess.all(reading: $0) } ?? []
         return head != nil || !processes.isEmpty
+    }
+
+    /// Whether the running nodeos has read the archive's file, and has no option that leads past the gates.
+    private var hasInstalledFile: Bool {
+        guard let file = archive.service?.nodeos.configFile,
+            (try? NodeosConfigFile.text(of: file)) == archive.nodeosText,
+            let now = restart?.look(), now.bypass == nil
+        else { return false }
+        return !now.processes.isEmpty && now.processes.allSatisfy { NodeosProcess(id: $0).isNewer(than: file) }
     }
 
     /// True without a nodeos.

@@ -1,12 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import ChainFiles
 import FoundationEssentials
 import Operations
 import POSIX
+import Vocabulary
 
 /// A nodeos on this machine that no service manager knows. Its `config.ini` tells it from those of other chains.
 public struct NodeosProcess {
-    public static let timeout = NodeosService.stopTimeout
     private static let interval = Duration.milliseconds(20)
 
     public let id: pid_t
@@ -22,25 +23,75 @@ public struct NodeosProcess {
         return all.filter { $0.configFile.flatMap(identity) == wanted }
     }
 
-    /// Asks it to end, and waits. It is never killed, because that would leave its database dirty.
+    /// Asks it to end, and waits for as long as that takes. It is never killed, because that would leave its database dirty.
     public func stop() throws(CommandError) {
         guard kill(id, SIGTERM) == 0 || errno == ESRCH else {
             throw CommandError(
                 "cannot stop process \(id): \(errorText()); run this as root", name: "not_stopped", exitCode: 1)
         }
-        let deadline = ContinuousClock.now + .seconds(Self.timeout)
+        let waiting = Waiting()
+        defer { waiting.end() }
         while isRunning {
-            guard ContinuousClock.now < deadline, !Invocation.current.isStopped else {
+            guard !Invocation.current.isStopped else {
                 throw CommandError(
                     "process \(id) has not ended yet; see nodeos's log, and repeat this", name: "not_stopped",
                     exitCode: 1)
             }
+            waiting.show("nodeos, process \(id), ends and writes its state")
             Pause.until(.now + Self.interval)
         }
     }
 
-    /// A zombie has released its files and ports.
-    private var isRunning: Bool { read("stat").split(separator: ")").last.map { !$0.hasPrefix(" Z") } ?? false }
+    /// A zombie has released its files and ports, once its other threads have ended.
+    var isRunning: Bool {
+        // The state comes first, and the number of threads is the 18th field (proc_pid_stat(5)).
+        let fields = statistics
+        return fields.count > 17 && (fields[0] != "Z" || fields[17] != "1")
+    }
+
+    private var statistics: [Substring] { read("stat").split(separator: ")").last?.split(separator: " ") ?? [] }
+
+    /// Whether it was started after the last change of the file, and so has read what is there now.
+    func isNewer(than file: String) -> Bool {
+        var (status, wall) = (stat(), timespec())
+        guard let ticks = statistics.dropFirst(19).first.flatMap({ Double($0) }), stat(file, &status) == 0,
+            let seconds = Double(Self.read("/proc/uptime").prefix { $0 != " " }),
+            clock_gettime(CLOCK_REALTIME, &wall) == 0
+        else { return false }
+        func time(_ value: timespec) -> Double { Double(value.tv_sec) + Double(value.tv_nsec) / 1e9 }
+        // The kernel counts in hundredths of a second.
+        return seconds - ticks / Double(sysconf(Int32(_SC_CLK_TCK))) < time(wall) - time(status.st_ctim) + 0.02
+    }
+
+    /// What it has in memory or has swapped out.
+    var memoryBytes: UInt64 {
+        read("status").matches(of: /(?:VmRSS|VmSwap|HugetlbPages):\s*(\d+) kB/).compactMap { UInt64($0.1) }.reduce(0, +)
+            << 10
+    }
+
+    /// The nodeos that serves this address. Nil if its process cannot be seen.
+    static func serving(_ url: ServiceURL) -> Self? {
+        func rows(_ table: String) -> [[Substring]] {
+            read("/proc/self/net/\(table)").split(separator: "\n").map { $0.split(separator: " ") }
+        }
+        let port = ":" + padded(url.endpoint.port, 4, radix: 16).uppercased()
+        let bytes = url.endpoint.host.split(separator: ".").compactMap { UInt8($0) }
+        let host = bytes.reversed().map { padded($0, 2, radix: 16) }.joined().uppercased()
+        // 0A is a listening socket, and a zero address is that of all interfaces.
+        let inodes =
+            url.unixSocket.map { path in rows("unix").filter { $0.count > 7 && $0[7] == path }.map { $0[6] } }
+            ?? (rows("tcp") + rows("tcp6")).filter {
+                $0.count > 9 && $0[3] == "0A" && $0[1].hasSuffix(port)
+                    && (bytes.count != 4 || $0[1].hasSuffix(host + port) || $0[1].hasSuffix("00000000" + port))
+            }.map { $0[9] }
+        let sockets = Set(inodes.map { "socket:[\($0)]" })
+        return all.first { process in
+            process.commandLine != nil
+                && fileNames(in: "/proc/\(process.id)/fd").contains {
+                    sockets.contains(process.target(of: "fd/\($0)") ?? "")
+                }
+        }
+    }
 
     /// Nil if it is no nodeos.
     var commandLine: NodeosCommandLine? {
@@ -52,11 +103,11 @@ public struct NodeosProcess {
 
     /// As a path that is right here even if the process has other mounts. Nil if it is no nodeos.
     var configFile: String? {
-        guard let commandLine else { return nil }
-        let home = read("environ").split(separator: "\0").first { $0.hasPrefix("HOME=") }.map {
-            String($0.dropFirst(5))
-        }
-        return commandLine.configFile(home: home).map { "/proc/\(id)/\($0.hasPrefix("/") ? "root" : "cwd/")\($0)" }
+        commandLine?.configFile(home: home).map { "/proc/\(id)/\($0.hasPrefix("/") ? "root" : "cwd/")\($0)" }
+    }
+
+    var home: String? {
+        read("environ").split(separator: "\0").first { $0.hasPrefix("HOME=") }.map { String($0.dropFirst(5)) }
     }
 
     /// Its paths are those of a container.
@@ -70,8 +121,10 @@ public struct NodeosProcess {
     }
 
     /// Empty if the process has ended.
-    private func read(_ name: String) -> String {
-        guard let file = fopen("/proc/\(id)/\(name)", "re") else { return "" }
+    private func read(_ name: String) -> String { Self.read("/proc/\(id)/\(name)") }
+
+    private static func read(_ path: String) -> String {
+        guard let file = fopen(path, "re") else { return "" }
         defer { fclose(file) }
         var bytes = [UInt8](repeating: 0, count: 128 << 10)
         let count = fread(&bytes, 1, bytes.count, file)

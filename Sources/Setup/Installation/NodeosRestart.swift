@@ -21,7 +21,10 @@ struct NodeosRestart {
 
     enum Verdict: Equatable {
         case restarted
+        /// nodeos or the command is at work. A main network's nodeos needs up to an hour to end or to start.
         case waiting(String)
+        /// Nothing can be seen at work. It has failed unless that changes within `NodeosRestart.usualWait`.
+        case unproven(String)
         /// It has failed unless that changes within `NodeosRestart.grace`.
         case doubtful(String)
         case pastTheGates(String)
@@ -29,33 +32,37 @@ struct NodeosRestart {
 
     enum CommandState { case running, succeeded, failed }
 
-    /// For nodeos to answer, after the command has ended. It may have to read its whole state first.
-    static let usualWait = Duration.seconds(300)
+    private static let usualWait = Duration.seconds(300)
     /// For a script's background job or a supervisor to start the process.
     private static let grace = Duration.seconds(15)
+    /// A supervisor that starts a failing nodeos again and again would otherwise be waited for without end.
+    private static let mostEnds = 3
     /// A producer that is restarted between two turns must not wait for this command.
     private static let interval = Duration.milliseconds(50)
 
-    var wait = usualWait
+    /// The operator's limit for the time after the command's end.
+    var wait: Duration?
     var look: () -> Sighting
     /// Called if the new nodeos is past the gates.
     var stop: () throws(CommandError) -> Void = {}
 
     /// - Parameter hasBeenSilent: nodeos has not answered at some time since `before`.
     static func verdict(before: Sighting, now: Sighting, hasBeenSilent: Bool, command: CommandState) -> Verdict {
-        func unless(_ isPatient: Bool, _ text: String) -> Verdict { isPatient ? .waiting(text) : .doubtful(text) }
         guard now.processes.isDisjoint(with: before.processes) else {
-            return unless(command != .failed, "the former nodeos still runs")
+            // One that no longer answers is writing its state.
+            if command == .running || !now.answers { return .waiting("the former nodeos still runs") }
+            return (command == .failed ? Verdict.doubtful : Verdict.unproven)("the former nodeos still runs")
         }
         let isHidden = before.processes.isEmpty && before.answers
         guard !now.processes.isEmpty || before.processes.isEmpty && now.answers else {
-            return unless(command == .running || isHidden, "no nodeos runs")
+            return (command == .running ? Verdict.waiting : isHidden ? Verdict.unproven : Verdict.doubtful)(
+                "no nodeos runs")
         }
         guard !now.processes.isEmpty || hasBeenSilent || command == .succeeded else {
-            return unless(command == .running, "the former nodeos still answers")
+            return (command == .running ? Verdict.waiting : Verdict.doubtful)("the former nodeos still answers")
         }
         if let bypass = now.bypass { return .pastTheGates(bypass) }
-        return now.answers ? .restarted : .waiting("nodeos does not answer")
+        return now.answers ? .restarted : .waiting("nodeos runs, and does not answer yet")
     }
 
     /// - Parameter commands: the last one starts nodeos, and may even stay. Each other one must succeed.
@@ -63,30 +70,51 @@ struct NodeosRestart {
         guard let last = commands.last else { return }
         let before = look()
         try MachineShell.run(Array(commands.dropLast()))
-        let job = try MachineShell.begin(last)
-        var (hasBeenSilent, command) = (!before.answers, CommandState.running)
-        var (deadline, doubtEnd) = (ContinuousClock.now + MachineShell.timeout, ContinuousClock.Instant?.none)
+        try watch(try MachineShell.begin(last), of: "`\(last)`", before: before)
+    }
+
+    /// Waits for the nodeos that an interrupted command has started.
+    func resume() throws(CommandError) { try watch(nil, of: "the earlier start", before: Sighting()) }
+
+    private func watch(_ job: MachineShell.Job?, of cause: String, before: Sighting) throws(CommandError) {
+        let waiting = Waiting()
+        defer { waiting.end() }
+        var (hasBeenSilent, command) = (!before.answers, job == nil ? CommandState.succeeded : .running)
+        var (commandEnd, last) = (ContinuousClock.now, (verdict: Verdict.restarted, since: ContinuousClock.now))
+        var (started, ends) = (Set<pid_t>(), 0)
         while true {
-            if command == .running, let hasSucceeded = job.result() {
-                (command, deadline) = (hasSucceeded ? .succeeded : .failed, .now + wait)
+            if command == .running {
+                (command, commandEnd) = (job?.result().map { $0 ? .succeeded : .failed } ?? .running, .now)
             }
             let now = look()
             hasBeenSilent = hasBeenSilent || !now.answers
-            let obstacle: String
-            switch Self.verdict(before: before, now: now, hasBeenSilent: hasBeenSilent, command: command) {
+            if !started.isEmpty, started.isDisjoint(with: now.processes) { ends += 1 }
+            started = now.processes.subtracting(before.processes)
+            let verdict = Self.verdict(before: before, now: now, hasBeenSilent: hasBeenSilent, command: command)
+            if verdict != last.verdict { last = (verdict, .now) }
+            var (obstacle, limit): (String, Duration?)
+            switch verdict {
             case .restarted: return
             case .pastTheGates(let how):
+                waiting.end()
                 try stop()
                 throw Self.failure(
-                    "`\(last)` has started a nodeos that is not behind the gates: \(how). Correct the script or unit")
-            case .waiting(let text): (obstacle, doubtEnd) = (text, nil)
-            case .doubtful(let text): (obstacle, doubtEnd) = (text, doubtEnd ?? .now + Self.grace)
+                    "\(cause) has started a nodeos that is not behind the gates: \(how). Correct the script or unit")
+            case .waiting(let text): (obstacle, limit) = (text, nil)
+            case .unproven(let text): (obstacle, limit) = (text, wait ?? Self.usualWait)
+            case .doubtful(let text): (obstacle, limit) = (text, Self.grace)
             }
-            guard ContinuousClock.now < min(deadline, doubtEnd ?? deadline), !Invocation.current.isStopped else {
+            if ends >= Self.mostEnds, command != .running {
+                (obstacle, limit) = ("nodeos has ended \(ends) times", .zero)
+            }
+            let deadlines = [limit.map { last.since + $0 }, wait.map { commandEnd + $0 }].compactMap(\.self)
+            let isLate = command != .running && deadlines.contains { .now >= $0 }
+            guard !isLate, !Invocation.current.isStopped else {
                 throw Self.failure(
-                    "after `\(last)`\(command == .failed ? ", which has failed" : ""), \(obstacle). See nodeos's log. If "
+                    "after \(cause)\(command == .failed ? ", which has failed" : ""), \(obstacle). See nodeos's log. If "
                         + "nodeos needs another command, give that to --restart")
             }
+            waiting.show(obstacle)
             Pause.until(.now + Self.interval)
         }
     }
@@ -98,7 +126,7 @@ struct NodeosRestart {
 
 extension NodeosRestart {
     /// - Parameter isGuarded: the group may produce, so a nodeos that has started past the gates is stopped at once.
-    init(configFile: String, settings: NodeosSettings, isGuarded: Bool, wait: Duration = usualWait) {
+    init(configFile: String, settings: NodeosSettings, isGuarded: Bool, wait: Duration? = nil) {
         func processes() -> [NodeosProcess] { (try? NodeosProcess.all(reading: configFile)) ?? [] }
         self.init(wait: wait) {
             let found = processes()

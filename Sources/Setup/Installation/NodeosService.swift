@@ -24,13 +24,15 @@ struct NodeosService: Hashable, Sendable, Codable {
         case unknown
     }
 
-    /// In seconds. nodeos writes its state when it ends, which can take minutes.
-    static let stopTimeout = 600
+    /// A week, in seconds, because Podman before 4.7 cannot wait without a limit. nodeos writes its state when it ends.
+    static let stopTimeout = 604_800
 
     /// Setup has seen no script or unit.
     var isAssumed = true
     var configFile: String? = "/etc/nodeos/config.ini"
     var dataFolder: String?
+    /// The options for folders that stay on the command line, such as `blocks-dir`.
+    var folderOptions: [String: String]?
     var user: String? = "nodeos"
     var manager = Manager.unit(name: "nodeos", owner: nil)
     /// The options that the operator must remove from the command line.

@@ -19,6 +19,7 @@ struct PeerFiles {
 extension PeerFiles {
     init(group path: String, selfID: Int?, nodeos nodeosPath: String?) throws(CommandError) {
         (configuration, folder) = try Self.load(path, selfID: selfID)
+        try configuration.requireNodeos()
         let known = try ServiceRecord.read(in: folder)?.nodeos ?? NodeosService()
         let file = nodeosPath ?? known.configFile ?? ""
         service = file == known.configFile ? known : nil
@@ -38,8 +39,20 @@ extension PeerFiles {
         if let other { throw .badConfiguration("nodeos, process \(other.id), does not read \(file); \(remedy)") }
     }
 
-    /// Fails on a machine without a nodeos.
+    /// Fails for another machine's peer.
     static func load(_ path: String, selfID: Int?) throws(CommandError) -> (Configuration, folder: String) {
+        let (configuration, folder) = try read(path, selfID: selfID)
+        let named = selfID == nil ? configuration.selfID : (try? read(path, selfID: nil))?.0.selfID
+        if let own = OwnMachine(configuration, named: named).peer(insteadOf: configuration.selfID) {
+            throw .usage(
+                "this machine, \(Invocation.hostName), is that of peer \(own), and the command acts only on the machine "
+                    + "that it runs on; run it on the machine of peer \(configuration.selfID), or give --self \(own)")
+        }
+        return (configuration, folder)
+    }
+
+    /// For a command that the peer itself has started.
+    static func read(_ path: String, selfID: Int?) throws(CommandError) -> (Configuration, folder: String) {
         let result = ConfigurationLoader.load(
             file: path, overrides: .init(selfID: selfID), environment: [:], purpose: .tool)
         guard let configuration = result.configuration, let folder = InputFile(name: path, text: "").path?.parentFolder
@@ -47,9 +60,6 @@ extension PeerFiles {
             throw .badConfiguration(
                 result.hasErrors ? "\(path) cannot be used" : "\(path) does not say which peer this is; give --self",
                 findings: result.diagnostics)
-        }
-        guard configuration.nodeos.http != nil else {
-            throw .usage("\(path) has no nodeos.http; run this on a machine that has a nodeos")
         }
         return (configuration, folder)
     }
@@ -63,5 +73,11 @@ extension PeerFiles {
             throw .refused("another prodha key or prodha reinit runs on this machine; wait for its end")
         }
         return descriptor
+    }
+}
+
+extension Configuration {
+    func requireNodeos() throws(CommandError) {
+        if nodeos.http == nil { throw .usage("\(file) has no nodeos.http; run this on a machine that has a nodeos") }
     }
 }

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import ChainFiles
 import Checks
 import Configuration
 import FoundationEssentials
@@ -17,10 +16,6 @@ public struct ServiceSandbox {
         var folder: String?
     }
 
-    /// In systemd's order of precedence.
-    private static let unitFolders = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].map {
-        "\($0)/systemd/system"
-    }
     private static let homeFolders = ["/home", "/root", "/run/user"]
     private static let temporaryFolders = ["/tmp", "/var/tmp"]
     private static let privilegedPorts = 1..<1024
@@ -37,18 +32,9 @@ public struct ServiceSandbox {
         return unit.flatMap { installed(as: String($0.dropLast(".service".count))) }
     }
 
-    /// Nil if this machine has no such unit. It reads the files, because the peer may not be able to ask systemd.
+    /// Nil if this machine has no such unit.
     public static func installed(as name: String) -> Self? {
-        let names = ["\(name).service", "prodha@.service"]
-        let files = names.flatMap { name in unitFolders.map { "\($0)/\(name)" } }
-        guard let fragment = files.first(where: { access($0, F_OK) == 0 }) else { return nil }
-        var dropIns: [String: String] = [:]
-        for folder in unitFolders.flatMap({ folder in names.map { "\(folder)/\($0).d" } }).reversed() {
-            for file in fileNames(in: folder) where file.hasSuffix(".conf") { dropIns[file] = "\(folder)/\(file)" }
-        }
-        let paths = [fragment] + dropIns.sorted { $0.key < $1.key }.map(\.value)
-        let text = paths.compactMap { try? InputFile(reading: $0).text }.joined(separator: "\n")
-        return SystemdUnit(InputFile(name: names[0], text: text)).map { Self(name: name, unit: $0) }
+        SystemdUnit.installed(name).map { Self(name: name, unit: $0) }
     }
 
     /// A warning, because the peer may be started in another way. Nil if the unit allows all, or if the file has errors.
@@ -82,9 +68,9 @@ public struct ServiceSandbox {
     func obstacles(to configuration: Configuration, from folder: String) -> [Obstacle] {
         let data = configuration.dataDirectory
         let socket = configuration.apiUnixSocket.map { [(key: "api.unix_socket", path: $0.path.parentFolder)] } ?? []
-        // The kept snapshots may be a link to another disk.
-        let written = [(key: "data_dir", path: data), (key: "data_dir", path: "\(data)/snapshots")] + socket
-        let all = configuration.readPaths + written
+        let written = [(key: "data_dir", path: data)] + socket
+        // The kept snapshots may be a link to another disk. The peer only reads them.
+        let all = configuration.readPaths + written + [(key: "data_dir", path: "\(data)/snapshots")]
         let start = unit["WorkingDirectory"].isEmpty ? folder : unit.workingFolder ?? folder
         var found: [Obstacle] = []
         for (key, path) in all {

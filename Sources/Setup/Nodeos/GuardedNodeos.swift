@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
+import ChainFiles
 import Checks
 import Configuration
 import Keys
@@ -35,8 +37,8 @@ struct GuardedNodeos: Sendable {
     var addresses: MachineAddresses
     var http = NodeosHTTPServer.usual
     var producerHTTP: HostPort?
-    /// On the machine, if the command line shows it.
-    var dataFolder: String?
+    /// What its script or unit has shown.
+    var service: NodeosService?
     var links = GateLinks()
     /// `nodeos.finalizer`, if the leader is to activate its finalizer key.
     var activation: (finalizerKey: String, settings: FinalizerKeys.Activation)?
@@ -260,11 +262,25 @@ struct GuardedNodeos: Sendable {
     private static let linkKeyFile = "p2p.key"
     private static func keyFile(_ index: Int) -> String { index == 0 ? "bp.key" : "bp-\(index + 1).key" }
 
-    /// The folders whose disks prodha watches for nodeos, without those that its unit hides from it.
-    private var measuredFolders: [String] {
-        let named = ["blocks-dir", "state-dir", "state-history-dir"].map { ini.options.last($0)?.value }
-        return ([dataFolder] + named).compactMap { $0?.resolved(in: nil) }
-            .filter { !["/home", "/root", "/tmp", "/var/tmp"].contains(where: $0.isWithin) }.uniqued()
+    /// The lines about the disks that prodha watches for nodeos. The peer finds the usual folders by itself, and its unit
+    /// hides some places from it.
+    private var diskLines: [String] {
+        let named = (service?.folderOptions ?? [:]).map { NodeosOption(name: $0.key, value: $0.value) }
+        let (options, data) = (EffectiveOptions(file: ini.text, commandLine: named), service?.dataFolder ?? "")
+        let usual = NodeosLayout(data: data).watched.dropFirst()
+        let folders = options.layout(data: data).watched.filter {
+            $0.hasPrefix("/") && !usual.contains($0)
+                && !["/home", "/root", "/tmp", "/var/tmp"].contains(where: $0.isWithin)
+        }
+        let lines = folders.isEmpty ? [] : ["  data_dirs: [\(folders.map { quoted($0) }.joined(separator: ", "))]"]
+        return switch NodeosLayout.writtenLimit(options.value) {
+        case .percent(let share)
+        where options.value("resource-monitor-space-threshold") != nil && (6...99).contains(share):
+            lines + ["  disk_threshold: \(share)"]
+        case .reserve(let bytes) where (1...1_000_000).contains(bytes >> 30):
+            lines + ["  disk_reserve_gb: \(bytes >> 30)"]
+        default: lines
+        }
     }
 
     /// The lines below `nodeos:` in prodha's file, which is in `folder`.
@@ -275,12 +291,7 @@ struct GuardedNodeos: Sendable {
         var lines = ["  http: \(quoted("http://\(http)"))"]
         if let producerHTTP { lines.append("  producer_http: \(quoted("http://\(producerHTTP)"))") }
         if let producers { lines.append("  producers: \(list(producers))") }
-        if !measuredFolders.isEmpty { lines.append("  data_dirs: \(list(measuredFolders))") }
-        if let percent = ini.options.last("resource-monitor-space-threshold").flatMap({ Int($0.value) }),
-            (6...99).contains(percent)
-        {
-            lines.append("  disk_threshold: \(percent)")
-        }
+        lines += diskLines
         lines += ["  p2p:", "    node: \(quoted("\(links.node)"))"]
         if let first = links.listeners.first {
             let value = links.listeners.count == 1 ? quoted("\(first)") : list(links.listeners)

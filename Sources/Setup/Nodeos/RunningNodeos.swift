@@ -124,6 +124,12 @@ public struct RunningNodeos: Hashable, Sendable {
         return try? send(.blockInfo(at: number), to: url).id
     }
 
+    /// What the state takes of its database. Nil without `db_size_api_plugin`.
+    static func usedState(_ settings: NodeosSettings) -> UInt64? {
+        [settings.http, settings.producerHTTP].compactMap(\.self).lazy.compactMap { try? send(.databaseSize(), to: $0) }
+            .first.map { $0.totalBytes - $0.freeBytes }
+    }
+
     /// Returns the path of the new file.
     static func createSnapshot(_ settings: NodeosSettings) throws(CommandError) -> String {
         guard let url = settings.producerHTTP ?? settings.http else { throw .usage("there is no nodeos.http") }

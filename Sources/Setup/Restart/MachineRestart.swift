@@ -166,10 +166,10 @@ public struct MachineRestart {
 extension MachineRestart {
     /// - Parameter who: the operator, for the group's history.
     public init(
-        file: String, options: Options, inspector: Inspector, who: String, host: String, validate: @escaping Validation,
+        file: String, options: Options, inspector: Inspector, who: String, validate: @escaping Validation,
         progress: @escaping @Sendable (String) -> Void
     ) throws(CommandError) {
-        let (configuration, folder) = try Self.load(file, selfID: options.selfID)
+        let (configuration, folder) = try PeerFiles.load(file, selfID: options.selfID)
         let hasNodeos = configuration.nodeos.http != nil
         let restartsNodeos = hasNodeos && options.subject != .peer
         guard restartsNodeos || options.subject != .nodeos && options.whileStopped == nil else {
@@ -183,7 +183,7 @@ extension MachineRestart {
             } else { nil }
         let id = configuration.selfID
         let plan = RestartPlan(
-            host: host, region: configuration.regionName, id: id, folder: folder,
+            host: Invocation.hostName, region: configuration.regionName, id: id, folder: folder,
             unit: UsualFile.service(of: "\(folder)/\(file.lastPathPart)", peer: id),
             isWitness: configuration.peers.contains { $0.id == id && $0.isWitness },
             nodeos: restartsNodeos ? try RestartPlan.Nodeos(files?.service, options) : nil, options)
@@ -193,28 +193,13 @@ extension MachineRestart {
             }
         }
         let peer = RunningOwnPeer(
-            id: id, settings: configuration.nodeos, nodeosFile: files?.nodeos.name, wait: options.wait,
+            id: id, settings: configuration.nodeos, nodeosFile: files?.nodeos.name,
             inspector: inspector, who: who, purpose: .restart, progress: progress)
+        if restartsNodeos, options.stop == nil, options.restart == nil, !options.isForced {
+            try files?.service?.requireTimeToStop()
+        }
         self.init(
             plan: plan, peer: peer, options: options,
             validate: { () throws(CommandError) in try validate(id, files?.nodeos.name) }, progress: progress)
-    }
-
-    /// `PeerFiles` needs a nodeos, which a witness lacks.
-    private static func load(_ file: String, selfID: Int?) throws(CommandError) -> (Configuration, folder: String) {
-        func load(_ id: Int?) -> LoadResult {
-            ConfigurationLoader.load(file: file, overrides: .init(selfID: id), environment: [:], purpose: .tool)
-        }
-        let result = load(load(nil).configuration?.selfID ?? selfID)
-        guard let configuration = result.configuration, let folder = InputFile(name: file, text: "").path?.parentFolder
-        else {
-            throw .badConfiguration(
-                result.hasErrors ? "\(file) cannot be used" : "\(file) does not say which peer this is; give --self",
-                findings: result.diagnostics)
-        }
-        guard selfID ?? configuration.selfID == configuration.selfID else {
-            throw .usage("this machine has peer \(configuration.selfID); run the command on the machine that is meant")
-        }
-        return (configuration, folder)
     }
 }

@@ -71,7 +71,6 @@ struct RunningOwnPeer: OwnPeer {
     let settings: NodeosSettings
     /// Nil if nodeos is left alone.
     let nodeosFile: String?
-    let wait: Duration
     let inspector: Inspector
     let who: String
     let purpose: MaintenancePurpose
@@ -157,6 +156,6 @@ struct RunningOwnPeer: OwnPeer {
     func restartNodeos(with commands: [ShellCommand]) throws(CommandError) {
         guard let nodeosFile else { return }
         progress("")
-        try NodeosRestart(configFile: nodeosFile, settings: settings, isGuarded: true, wait: wait).run(commands)
+        try NodeosRestart(configFile: nodeosFile, settings: settings, isGuarded: true).run(commands)
     }
 }

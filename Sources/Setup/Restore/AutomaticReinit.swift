@@ -8,7 +8,7 @@ import Vocabulary
 
 /// `prodha reinit --if-dirty`, which a systemd timer runs as root. The daemon takes no part but to publish the result.
 enum AutomaticReinit {
-    /// What has been done about the present dirty database. It is forgotten when nodeos answers again.
+    /// What has been done about the present unusable state. It is forgotten when nodeos answers again.
     enum Mark: String {
         /// The plan was refused. That has changed nothing, and other machines may still be booting, so it is made again.
         case refused
@@ -16,7 +16,8 @@ enum AutomaticReinit {
     }
 
     static func isDue(state: StateDatabase, isInMaintenance: Bool, mark: Mark?) -> Bool {
-        state == .dirty && !isInMaintenance && mark != .tried
+        // After a power failure, a state on a tmpfs is missing.
+        state != .clean && state != .inUse && !isInMaintenance && mark != .tried
     }
 }
 
@@ -44,9 +45,10 @@ extension Reinit {
         let report: ReinitReport
         do throws(CommandError) {
             let isInMaintenance = own.region.maintenance.contains { $0.peer == own.id }
-            guard
-                AutomaticReinit.isDue(state: data(of: try launch()).state, isInMaintenance: isInMaintenance, mark: mark)
-            else { return nil }
+            guard AutomaticReinit.isDue(state: try Site(self).state, isInMaintenance: isInMaintenance, mark: mark)
+            else {
+                return nil
+            }
             report = try run { lines throws(CommandError) in
                 try note(.tried)
                 hasBegun = true
@@ -59,7 +61,7 @@ extension Reinit {
             throw error
         }
         unlink(markFile)
-        try publish(restored: true, "nodeos had a dirty database. " + report.lines.joined(separator: " "))
+        try publish(restored: true, "nodeos could not start with its state. " + report.lines.joined(separator: " "))
         return report
     }
 }

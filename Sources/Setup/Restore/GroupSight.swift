@@ -11,14 +11,21 @@ import Vocabulary
 struct GroupSight {
     /// A nodeos with an older head is behind, or its chain has stopped. Its snapshot would not become irreversible.
     static let liveHead = Milliseconds(30_000)
-    /// The findings that a restore can end.
-    private static let checksOfNodeos = ["nodeos_answers", "nodeos_fits", "nodeos_branch", "nodeos_head"]
+    /// A busy nodeos falls behind for a moment, which is no reason to restore it, nor to do without it.
+    static let settleTime = Duration.seconds(10)
+    private static let interval = Duration.milliseconds(250)
+    /// The findings about nodeos's blocks.
+    private static let checksOfNodeos = [
+        "snapshot_pause", "nodeos_answers", "nodeos_fits", "nodeos_branch", "nodeos_head",
+    ]
 
     struct Member {
         var peer: RestoreFacts.Peer
         var id: Int
         var status: StatusDocument
         var region: RegionView
+        /// No blocks are made until an operator resumes the sole producer.
+        var isChainPaused: Bool
 
         /// Why it could not take over, apart from what only its operator or its turn can change.
         var faults: [Finding] {
@@ -35,12 +42,21 @@ struct GroupSight {
             return status.nodeos?.condition == .well ? nil : "nodeos is not at the head of the chain"
         }
 
+        var isOffTheChain: Bool { [.diverged, .wrongChain].contains(status.nodeos?.condition) }
         var isLive: Bool { status.liveChain?.headAgeMS.map { $0 < GroupSight.liveHead } ?? false }
         var head: UInt32? { status.nodeos?.reachable == true ? status.nodeos?.head?.blockNum : nil }
 
-        /// Nil if its nodeos could not make a snapshot of the chain.
+        /// Why its nodeos could not make a snapshot of the chain. nodeos finishes one when its block is irreversible.
+        var obstacleToSnapshot: String? {
+            if let nodeosFault { return nodeosFault }
+            if isChainPaused {
+                return "production is paused, so a snapshot would not become irreversible before prodha resume"
+            }
+            return isLive ? nil : "the chain has stopped, so a snapshot would not become irreversible"
+        }
+
         var maker: RestoreFacts.Maker? {
-            guard nodeosFault == nil, isLive else { return nil }
+            guard obstacleToSnapshot == nil else { return nil }
             return .init(
                 peer: peer, isProducer: status.raft.role == .leader && status.production.regionActive,
                 risk: region.risk(ofRestartingNodeosOf: id))
@@ -54,17 +70,21 @@ struct GroupSight {
     /// The region that has continued the chain, among those that answer.
     private let authority: String?
 
-    init(_ inspector: Inspector, peer id: Int) throws(CommandError) {
-        let view = inspector.clusterView()
+    init(_ inspector: Inspector, _ configuration: Configuration) throws(CommandError) {
+        let (view, id) = (inspector.clusterView(), configuration.selfID)
+        let statuses = view.regions.flatMap(\.peers).compactMap(\.status)
+        let isPaused =
+            statuses.contains { $0.production.regionActive && $0.production.paused }
+            && !statuses.contains { $0.evidence?.chain?.amongOthers == true }
         self.view = view
         members = view.regions.flatMap { region in
             region.peers.compactMap { peer in
                 guard let status = peer.status else { return nil }
-                let distance = region.name != view.regions[0].name ? 2 : status.peer.id != id ? 1 : 0
+                let distance = status.peer.region != configuration.regionName ? 2 : status.peer.id != id ? 1 : 0
                 let name = view.regions.count > 1 ? "\(peer.name) of \(region.label)" : peer.name
                 return Member(
                     peer: .init(target: peer.report.target, name: name, distance: distance), id: status.peer.id,
-                    status: status, region: region)
+                    status: status, region: region, isChainPaused: isPaused)
             }
         }
         guard let own = members.first(where: { $0.peer.distance == 0 }) else {
@@ -80,6 +100,21 @@ struct GroupSight {
             }?.name
     }
 
+    /// Looks until `fault` is nil, or has lasted for `settleTime`.
+    static func settled(
+        _ inspector: Inspector, _ configuration: Configuration, _ waiting: Waiting, fault: (Self) -> String?
+    )
+        throws(CommandError) -> Self
+    {
+        let deadline = ContinuousClock.now + settleTime
+        while true {
+            let sight = try Self(inspector, configuration)
+            guard let fault = fault(sight), ContinuousClock.now < deadline else { return sight }
+            waiting.show("watching whether this lasts: \(fault)")
+            Pause.until(.now + interval)
+        }
+    }
+
     /// Why no other nodeos than the leader's could make a snapshot, although one answers.
     var faultOfSpares: String? {
         let spares = members.filter { $0.peer.distance > 0 && $0.head != nil && $0.maker?.isProducer != true }
@@ -89,10 +124,33 @@ struct GroupSight {
 
     /// A peer of this region whose nodeos is writing a snapshot. This machine's claim does not count.
     func snapshotWriter(_ inspector: Inspector) -> Member? {
-        members.filter { $0.region.name == own.region.name && $0.status.nodeos != nil }.first { member in
-            let list = try? inspector.snapshots(of: member.peer.target)
-            return list?.creation?.running == true || list?.claimed == true && member.id != own.id
-        }
+        let near = members.filter { $0.peer.distance == 1 && $0.status.nodeos != nil }
+        return zip(near, inspector.ask(Endpoints.snapshots, of: near.map(\.peer.target))).first { _, answer in
+            let list = try? answer.get()
+            return list?.creation?.running == true || list?.claimed == true
+        }?.0
+    }
+
+    /// The heights at which a forced switch may have orphaned blocks of each member's region, by that member's records.
+    func lostHeights(of asked: [Member], _ inspector: Inspector) -> [RestoreFacts.Peer: LostHeights] {
+        let suspects = asked.filter { $0.region.superseded != nil || $0.status.production.keptLosses != nil }
+        let answers = inspector.ask(Endpoints.loss, of: suspects.map(\.peer.target))
+        return Dictionary(zip(suspects, answers).map { ($0.peer, LostHeights(try? $1.get().records)) }) { $1 }
+    }
+
+    /// Whether the schedule has other producers. Nil if no nodeos can tell.
+    var hasOtherProducers: Bool? {
+        if members.contains(where: { $0.status.evidence?.chain?.amongOthers == true }) { return true }
+        return members.contains { $0.nodeosFault == nil && $0.isLive } ? false : nil
+    }
+
+    /// The active region answers, so its log says where a sole producer's chain ends.
+    var hasActiveRegion: Bool { view.regions.contains { $0.isActive == true } }
+
+    /// The highest block for which another nodeos of the continued chain vouches.
+    var irreversibleHeight: UInt32 {
+        members.filter { isAuthority($0) && $0.peer.distance > 0 && $0.nodeosFault == nil }
+            .compactMap(\.status.nodeos?.lastIrreversibleBlockNum).max() ?? 0
     }
 
     func isAuthority(_ member: Member) -> Bool { member.region.name == authority }
@@ -119,9 +177,9 @@ struct GroupSight {
 
     /// - Parameter outside: a nodeos that the operator trusts.
     func testimonies(at number: UInt32, _ inspector: Inspector, outside: ServiceURL?) -> [RestoreFacts.Testimony] {
-        let answers = inspector.blockIDs(at: number, of: members.map(\.peer.target))
-        let ofPeers = members.flatMap { member -> [RestoreFacts.Testimony] in
-            guard let ids = answers.first(where: { $0.peer == member.peer.target })?.ids else { return [] }
+        let answers = inspector.ask(Endpoints.blockID, query: "num=\(number)", of: members.map(\.peer.target))
+        let ofPeers = zip(members, answers).flatMap { member, answer -> [RestoreFacts.Testimony] in
+            guard let ids = try? answer.get() else { return [] }
             // The log of a superseded region has orphaned blocks.
             let inLog = isAuthority(member) ? ids.inLog : nil
             return [(inLog, false), (member.peer.distance > 0 ? ids.inNodeos : nil, true)].compactMap {

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Configuration
 import FoundationEssentials
 import Operations
 import POSIX
@@ -8,17 +7,12 @@ import Vocabulary
 
 /// How the operator's nodeos is run: enough to find its data, and to run it once with a snapshot.
 struct NodeosLaunch: Hashable, Codable {
-    struct Option: Hashable, Codable {
-        var name: String
-        var value: String
-    }
-
     var program: String
     var configFolder: String
     var dataFolder: String
     var account: Account
     /// Those of the command line that `SnapshotLoader` passes on. None of them has a key.
-    var options: [Option]
+    var options: [NodeosOption]
 
     private static let remedy = "give --nodeos-command the program and its arguments, as `ps -o args=` shows them"
 
@@ -90,14 +84,6 @@ struct NodeosLaunch: Hashable, Codable {
             throw .usage("the command that starts nodeos does not name \(files.nodeos.name); \(Self.remedy)")
         }
         (self.program, configFolder, dataFolder, self.account) = (program, config, data, account)
-        options = passed.map { Option(name: $0.name, value: $0.value) }.uniqued()
-    }
-
-    /// All options of nodeos. As there, the command line overrides the file, and adds to its lists.
-    func settings(with file: InputFile) -> [Option] {
-        let written = NodeosConfigFile.options(in: file.text).entries.map { Option(name: $0.name, value: $0.value) }
-        return written.filter { entry in
-            NodeosOptions.known[entry.name]?.isList == true || !options.contains { $0.name == entry.name }
-        } + options
+        options = passed.map { NodeosOption(name: $0.name, value: $0.value) }.uniqued()
     }
 }

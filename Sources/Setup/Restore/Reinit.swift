@@ -5,7 +5,6 @@ import Antelope
 import ChainFiles
 import Checks
 import Configuration
-import FoundationEssentials
 import NodeosAPI
 import Operations
 import POSIX
@@ -13,8 +12,9 @@ import Vocabulary
 
 /// `prodha reinit`: restores this machine's nodeos from a snapshot.
 ///
-/// nodeos is stopped only when a verified snapshot lies on its disk. Each later step renames files or makes new ones, and
-/// each run plans from the files as they are. So a run that was killed needs only to be repeated.
+/// nodeos is stopped only when it has accepted the loader's options, and a verified snapshot lies on its disk. Each run
+/// plans from the files as they are, and continues a copy, a load or a start. So a run that was killed needs only to be
+/// repeated. This file plans and fetches; ReinitSteps.swift changes nodeos.
 public struct Reinit {
     public struct Options: Sendable {
         public var selfID: Int?
@@ -25,8 +25,8 @@ public struct Reinit {
         /// Shell commands, in place of the recorded or usual ones.
         public var stop: String?
         public var restart: String?
-        /// For nodeos to answer, and for its next block while it catches up.
-        public var wait = Duration.seconds(300)
+        /// The operator's limit for nodeos to answer, and for its next block while it catches up.
+        public var wait: Duration?
         public var isForced = false
         public var allowsLeader = false
         public var replacesBlockLog = false
@@ -34,44 +34,57 @@ public struct Reinit {
         public init() {}
     }
 
-    /// A restore that has begun to change nodeos.
-    private struct Pending: Codable {
-        var launch: NodeosLaunch
-        /// Only starting nodeos and waiting for it are left.
-        var isLoaded = false
+    /// This machine's nodeos: how it is run, and its files.
+    struct Site {
+        let launch: NodeosLaunch
+        let data: NodeosData
+        let loader: SnapshotLoader
+        let version: NodeosVersion?
+
+        var folder: RestoreFolder { loader.folder }
+        var state: StateDatabase { data.state(for: version) }
+        var versionText: String? { version.map { "\($0.family) \($0.major)" } }
+        var optionsDigest: String {
+            Checksum256.sha256(
+                Array((SnapshotLoader.configuration(loader.options, socket: "") + "\(versionText ?? "")").utf8)
+            ).description
+        }
+
+        init(_ reinit: Reinit) throws(CommandError) {
+            launch = try NodeosLaunch.find(
+                reinit.files, command: reinit.options.nodeosCommand, earlier: reinit.pending?.launch)
+            let options = EffectiveOptions(file: reinit.files.nodeos.text, commandLine: launch.options)
+            data = NodeosData(layout: options.layout(data: launch.dataFolder))
+            loader = SnapshotLoader(
+                launch: launch, options: options, folder: RestoreFolder(data.layout, account: launch.account))
+            version = try loader.version()
+        }
     }
 
+    /// The value of `--from` for standard input.
+    public static let standardInput = "-"
     /// Leap 4 and 5 read no later format.
     private static let newestFormatOfLeap: UInt32 = 6
     /// How many sources are tried.
     private static let attempts = 3
-    /// For the findings that are not about nodeos's blocks, such as a link that is still being made.
-    private static let settleTime = Duration.seconds(10)
-    private static let interval = Duration.milliseconds(250)
 
     let files: PeerFiles
     let inspector: Inspector
     let who: String
-    private let options: Options
+    let options: Options
+    let waiting = Waiting()
     private let outside: ServiceURL?
-    /// Receives what is waited for, and an empty text before other output.
-    private let progress: (String) -> Void
 
-    public init(file: String, options: Options, inspector: Inspector, who: String, progress: @escaping (String) -> Void)
-        throws(CommandError)
-    {
+    public init(file: String, options: Options, inspector: Inspector, who: String) throws(CommandError) {
         files = try PeerFiles(group: file, selfID: options.selfID, nodeos: options.nodeosConfig)
         do { outside = try options.nodeosURL.map(ServiceURL.init(parsing:)) } catch {
             throw .usage("--nodeos-url: \(error)")
         }
-        (self.options, self.inspector, self.who, self.progress) = (options, inspector, who, progress)
+        (self.options, self.inspector, self.who) = (options, inspector, who)
     }
 
-    private var pendingFile: String { "\(files.folder)/reinit.pending" }
-    private var pending: Pending? {
-        contents(ofFile: pendingFile).flatMap { try? JSONDecoder().decode(Pending.self, from: Data($0)) }
-    }
-    private var supply: SnapshotSupply { SnapshotSupply(inspector: inspector, who: who, progress: progress) }
+    var pending: PendingRestore? { PendingRestore.read(in: files.folder) }
+    private var supply: SnapshotSupply { SnapshotSupply(inspector: inspector, who: who, progress: waiting.show) }
     private var consent: RestorePlan.Consent {
         .init(
             isForced: options.isForced, allowsLeader: options.allowsLeader, replacesBlockLog: options.replacesBlockLog)
@@ -79,117 +92,138 @@ public struct Reinit {
 
     var processes: [NodeosProcess] { (try? NodeosProcess.all(reading: files.nodeos.name)) ?? [] }
     var answers: Bool { files.configuration.nodeos.http.flatMap { try? RunningNodeos.info(at: $0) } != nil }
-    func sight() throws(CommandError) -> GroupSight { try GroupSight(inspector, peer: files.configuration.selfID) }
-
-    func launch() throws(CommandError) -> NodeosLaunch {
-        try NodeosLaunch.find(files, command: options.nodeosCommand, earlier: pending?.launch)
-    }
-
-    func data(of launch: NodeosLaunch) -> NodeosData {
-        NodeosData(folder: launch.dataFolder, settings: launch.settings(with: files.nodeos))
-    }
+    var isAmongOthers: Bool { files.configuration.nodeos.producers != .all }
+    func sight() throws(CommandError) -> GroupSight { try GroupSight(inspector, files.configuration) }
 
     /// - Parameter confirm: gets the lines of the plan, and throws unless it may be carried out. Nil for a dry run.
     public func run(confirm: (([String]) throws(CommandError) -> Void)?) throws(CommandError) -> ReinitReport {
         let lock = try PeerFiles.lock(files.folder)
-        defer { close(lock) }
-        let launch = try launch()
+        defer {
+            close(lock)
+            waiting.end()
+        }
+        let site = try Site(self)
         guard let start = options.restart.map({ [ShellCommand(stringLiteral: $0)] }) ?? files.service?.laterRestart
         else {
             throw .usage("give --restart the command that starts the nodeos of \(files.nodeos.name)")
         }
         let stop = options.stop.map { [ShellCommand(stringLiteral: $0)] } ?? files.service?.halt ?? []
-        let (data, loader) = (data(of: launch), SnapshotLoader(launch: launch))
-        if pending?.isLoaded == true, data.state == .clean || !processes.isEmpty || answers {
-            let lines = ["An earlier run has loaded the snapshot. Plan: start nodeos, and wait until it has caught up."]
-            guard let confirm else { return ReinitReport(outcome: .wouldBegin, lines: lines) }
-            try confirm(lines)
-            return try finish(launch, start: start, ReinitReport(outcome: .done, lines: []))
+        let heading = "This is the nodeos of \(files.configuration.machineText)."
+        if let rest = try unfinishedSteps(site) {
+            guard let confirm else { return ReinitReport(outcome: .wouldBegin, lines: [heading, rest]) }
+            try confirm([heading, rest])
+            return try finish(site, start: start, ReinitReport(outcome: .done, lines: []))
         }
-        let newestFormat = try loader.version()?.family == .leap ? Self.newestFormatOfLeap : nil
+        // A snapshot that was read from a pipe is the only thing that a dry run has written.
+        let hadCopy = site.folder.offer() != nil
+        defer { if confirm == nil, !hadCopy, site.folder.offer() != nil { site.folder.remove() } }
         var (failed, failure) = (Set<RestorePlan.Source>(), CommandError?.none)
-        for _ in 0..<Self.attempts {
-            let sight = try settledSight()
-            let stock = try supply.stock(sight, from: options.from, isAmongOthers: isAmongOthers, outside: outside)
-            var facts = facts(sight, data, newestFormat: newestFormat)
-            facts.offers = stock.offers.filter { !failed.contains(.existing($0)) }
+        for attempt in 0..<Self.attempts {
+            let sight = try GroupSight.settled(inspector, files.configuration, waiting) {
+                (answers ? $0.own.nodeosFault : nil) ?? (namedFile == nil ? $0.faultOfSpares : nil)
+            }
+            waiting.end()
+            guard try RestorePlan.isNeeded(facts(sight, site), consent) else {
+                if confirm != nil {
+                    PendingRestore.remove(in: files.folder)
+                    site.folder.remove()
+                }
+                let line = "nodeos is healthy, so nothing was changed; --force restores it all the same"
+                return ReinitReport(outcome: .unchanged, lines: [heading, line], isReady: sight.own.faults.isEmpty)
+            }
+            if attempt == 0 { try requireLoadable(site) }
+            var stock = try supply.stock(sight, from: namedFile == nil ? options.from : nil, outside: outside)
+            if let file = namedFile {
+                if let failure { throw failure }
+                stock = .init(chain: stock.chain, offers: [try offer(in: file, of: stock.chain, site)], makers: [])
+            }
+            // Unpacking may have taken an hour.
+            var facts = facts(namedFile == nil ? sight : try self.sight(), site)
+            facts.offers = offers(in: stock, site).filter { !failed.contains(.existing($0.withoutCopy)) }
             facts.makers = stock.makers.filter { !failed.contains(.new($0)) }
-            facts.isSourceNamed = options.from != nil
-            let decided: RestorePlan?
-            do { decided = try RestorePlan.decide(facts, consent) } catch {
+            (facts.obstacles, facts.isSourceNamed) = (stock.obstacles, options.from != nil)
+            let plan: RestorePlan
+            do { plan = try decide(facts, sight, site) } catch {
                 failure?.description +=
                     "; without that source, \(error.description.trimmingPrefix(CommandError.unchanged))"
                 throw failure ?? error
             }
-            guard let plan = decided else {
-                if confirm != nil { unlink(pendingFile) }
-                let line = "nodeos is healthy, so nothing was changed; --force restores it all the same"
-                return ReinitReport(outcome: .unchanged, lines: [line], isReady: sight.own.faults.isEmpty)
-            }
-            try requireRoom(for: plan.source, sight, launch)
-            progress("")
-            var lines = plan.lines(facts, dataFolder: launch.dataFolder, stop: stop, start: start)
-            // A nodeos that fails to load a snapshot leaves a database that is marked as clean.
-            if pending != nil, facts.nodeos == .ended(.clean) {
-                lines[0] = "An earlier run has not loaded its snapshot."
-            }
-            guard let confirm else { return ReinitReport(outcome: .wouldBegin, plan: plan, lines: lines) }
-            try confirm(lines)
+            var lines = plan.lines(facts, dataFolder: site.launch.dataFolder, stop: stop, start: start)
+            if isLeftByFailedLoad(site) { lines[0] = "An earlier run has not loaded its snapshot." }
+            guard let confirm else { return ReinitReport(outcome: .wouldBegin, plan: plan, lines: [heading] + lines) }
+            try confirm([heading] + lines)
             if options.restart == nil { try MachineShell.run(files.service?.precondition ?? []) }
-            try loader.reset()
             let fetched: (offer: RestoreFacts.Offer, note: String?)
             do throws(CommandError) {
-                fetched = try fetch(plan.source, of: stock.chain, with: loader, newestFormat: newestFormat)
+                defer { waiting.end() }
+                fetched = try fetch(plan.source, of: stock.chain, site)
             } catch {
-                loader.remove()
-                progress("")
+                // What has arrived from a peer that no longer answers is kept for the next run.
+                if error.exitCode != OutcomeKind.unreachable.exitCode { site.folder.remove() }
                 Invocation.current.sink.writeError(line: "this source has failed: \(error)")
-                failed.insert(plan.source)
+                if case .existing(let offer) = plan.source {
+                    failed.insert(.existing(offer.withoutCopy))
+                } else {
+                    failed.insert(plan.source)
+                }
                 failure = error
                 continue
             }
-            let done = try replace(with: fetched.offer, of: stock.chain, loader, stop: stop, confirmed: plan)
+            let done = try replace(with: fetched.offer, of: stock.chain, site, stop: stop, confirmed: plan)
             let summary =
                 ["Restored nodeos with \(fetched.offer.text)."] + done.fateLines + [fetched.note].compactMap(\.self)
-            return try finish(launch, start: start, ReinitReport(outcome: .done, plan: done, lines: summary))
+            return try finish(site, start: start, ReinitReport(outcome: .done, plan: done, lines: summary))
         }
         throw failure ?? .refused("no source has delivered a snapshot")
     }
 
     // MARK: - Planning
 
-    private var isAmongOthers: Bool { files.configuration.nodeos.producers != .all }
-
-    /// A busy nodeos falls behind for a moment, which is no reason to restore it, nor to do without it as a source.
-    private func settledSight() throws(CommandError) -> GroupSight {
-        let deadline = ContinuousClock.now + Self.settleTime
-        while true {
-            let sight = try sight()
-            let fault = (answers ? sight.own.nodeosFault : nil) ?? sight.faultOfSpares
-            guard let fault, ContinuousClock.now < deadline else { return sight }
-            progress("watching whether this lasts: \(fault)")
-            Pause.until(.now + Self.interval)
+    /// Proves what can be proved without a snapshot.
+    private func requireLoadable(_ site: Site) throws(CommandError) {
+        let user = site.launch.account.name
+        if let obstacle = try site.launch.account.perform({ site.data.obstacle(for: user) }) {
+            throw .refused(obstacle)
         }
+        for folder in site.data.layout.watched {
+            do { _ = try DiskRoom(of: folder) } catch { throw .refused("\(error); is its volume mounted?") }
+        }
+        try site.loader.requireAcceptedOptions()
+    }
+
+    /// A nodeos that fails to load a snapshot leaves a database that is marked as clean.
+    private func isLeftByFailedLoad(_ site: Site) -> Bool {
+        pending?.refusal != nil && site.data.state == .clean && site.data.stateBlock.map { $0.blockNumber <= 1 } ?? true
     }
 
     /// Without offers and makers.
-    private func facts(_ sight: GroupSight, _ data: NodeosData, newestFormat: UInt32? = nil) -> RestoreFacts {
-        let (own, status) = (sight.own, sight.own.status)
+    func facts(_ sight: GroupSight, _ site: Site) -> RestoreFacts {
+        let (own, status, data) = (sight.own, sight.own.status, site.data)
         let isResumed = status.raft.role == .leader && status.nodeos?.production == "resumed"
+        let hasEnded = processes.isEmpty && !answers
         let nodeos: RestoreFacts.Nodeos =
-            if processes.isEmpty, !answers {
-                .ended(data.state)
+            if hasEnded {
+                .ended(site.state)
             } else if status.production.canProduce || isResumed && own.nodeosFault == nil {
                 .producing
+            } else if status.evidence?.snapshots?.writingSince != nil {
+                .writingSnapshot
             } else {
                 own.nodeosFault.map { .faulty($0) } ?? .healthy
             }
+        let lostHeights = sight.lostHeights(of: [own], inspector)[own.peer] ?? LostHeights()
+        let outsideHeight = outside.flatMap { try? RunningNodeos.info(at: $0) }?.irreversible.blockNumber
         var known: [UInt32: [RestoreFacts.Testimony]] = [:]
         return RestoreFacts(
             nodeos: nodeos, risk: own.region.risk(ofRestartingNodeosOf: own.id),
-            hasLastBlocks: !isAmongOthers && sight.hasLastBlocks && nodeos != .ended(data.state),
-            isAmongOthers: isAmongOthers, chainHeight: sight.chainHeight, newestFormat: newestFormat,
-            blockLog: data.blockLog, history: data.history, now: .now
+            hasLastBlocks: !isAmongOthers && sight.hasLastBlocks && !hasEnded, isAmongOthers: isAmongOthers,
+            hasOtherProducers: sight.hasOtherProducers,
+            isAlone: !sight.hasActiveRegion && sight.irreversibleHeight == 0 && outside == nil,
+            isSuspect: own.isOffTheChain || own.region.superseded != nil && !lostHeights.ranges.isEmpty,
+            lostHeights: lostHeights, chainHeight: sight.chainHeight,
+            irreversibleHeight: max(sight.irreversibleHeight, outsideHeight ?? 0),
+            newestFormat: site.version?.family == .leap ? Self.newestFormatOfLeap : nil, blockLog: data.blockLog,
+            history: data.history, hasTraces: !data.traceFiles.isEmpty, now: .now
         ) { number in
             let found = known[number] ?? sight.testimonies(at: number, inspector, outside: outside)
             known[number] = found
@@ -197,159 +231,117 @@ public struct Reinit {
         }
     }
 
-    private func requireRoom(for source: RestorePlan.Source, _ sight: GroupSight, _ launch: NodeosLaunch)
-        throws(CommandError)
-    {
-        let (data, settings) = (data(of: launch), launch.settings(with: files.nodeos))
-        let used = sight.members.filter { $0.nodeosFault == nil }.compactMap(\.status.liveChain?.stateDatabase).map {
-            $0.totalBytes - min($0.freeBytes, $0.totalBytes)
+    /// Those of the stock, and the copy of an earlier run.
+    private func offers(in stock: SnapshotSupply.Stock, _ site: Site) -> [RestoreFacts.Offer] {
+        let copy = options.from == nil ? site.folder.offer() : nil
+        let isOffered = stock.offers.contains { $0.sha256 != nil && $0.sha256 == copy?.sha256 }
+        return (stock.offers + [isOffered ? nil : copy].compactMap(\.self)).map { offer in
+            var offer = offer
+            offer.copiedBytes = site.folder.copiedBytes(of: offer)
+            offer.wasRefused = pending?.refusal == .init(snapshot: offer.block.hex, options: site.optionsDigest)
+            return offer
         }
-        let state = used.max() ?? data.stateBytes
-        // A state has indices that a snapshot lacks, and is about twice as large.
-        let snapshot = if case .existing(let offer) = source { offer.bytes } else { state / 2 }
-        func value(_ name: String) -> String? { settings.last { $0.name == "resource-monitor-\(name)" }?.value }
-        let goesOn = value("not-shutdown-on-threshold-exceeded").flatMap(NodeosOptions.flag) == true
-        let threshold = goesOn ? 100 : value("space-threshold").flatMap { Int($0) } ?? Margin.diskThreshold
-        var needs: [(folder: String, bytes: UInt64, disk: DiskRoom)] = []
-        // The copy of an interrupted run is deleted first.
-        let copied = (try? OpenFile(reading: SnapshotLoader(launch: launch).snapshotFile))?.size ?? 0
-        let newState = max(state, min(snapshot, .max / 8) * 2)
-        for (folder, bytes) in [
-            (launch.dataFolder, snapshot - min(snapshot, copied)), (data.stateFile.parentFolder, newState),
-        ] {
-            do { needs.append((folder, min(bytes, .max / 4), try DiskRoom(of: folder))) } catch {
-                throw .cannotWrite("\(error)")
-            }
-        }
-        try RestoreRoom.require(needs, threshold: threshold)
     }
 
-    // MARK: - Steps
+    /// The plan, with what the disks demand.
+    func decide(_ facts: RestoreFacts, _ sight: GroupSight, _ site: Site) throws(CommandError) -> RestorePlan {
+        guard var plan = try RestorePlan.decide(facts, consent) else {
+            throw .refused("nodeos has become healthy meanwhile")
+        }
+        let layout = site.data.layout
+        let old = layout.measuredStateFile?.bytes ?? 0
+        let used = sight.members.filter { $0.nodeosFault == nil }.compactMap(
+            \.status.liveChain?.stateDatabase?.usedBytes)
+        let state = used.max() ?? old
+        // One that is yet to be made is measured again when it exists.
+        let snapshot = if case .existing(let offer) = plan.source { offer.bytes } else { state / 4 }
+        let room: RestoreRoom
+        do {
+            room = RestoreRoom(
+                work: (site.folder.parent, try DiskRoom(of: site.folder.path)),
+                state: (layout.state, try DiskRoom(of: layout.state)),
+                limit: layout.limit ?? .full, snapshotBytes: snapshot - min(snapshot, site.folder.snapshotBytes),
+                newStateBytes: max(state, snapshot), oldStateBytes: old,
+                isOldStateWorthless: facts.nodeos == .ended(.dirty) || isLeftByFailedLoad(site))
+        } catch {
+            throw .cannotWrite("\(error)")
+        }
+        plan.state = try room.decide()
+        return plan
+    }
 
-    private func fetch(
-        _ source: RestorePlan.Source, of chain: Checksum256, with loader: SnapshotLoader, newestFormat: UInt32?
-    )
-        throws(CommandError) -> (offer: RestoreFacts.Offer, note: String?)
+    // MARK: - Getting the snapshot
+
+    /// `--from`, unless that names a peer. It may be a pipe.
+    private var namedFile: String? {
+        var status = stat()
+        return options.from.flatMap {
+            $0 == Self.standardInput || stat($0, &status) == 0 && status.st_mode & S_IFMT != S_IFDIR ? $0 : nil
+        }
+    }
+
+    /// A packed file or a pipe shows its block only when it is unpacked, so that is done before the plan.
+    private func offer(in name: String, of chain: Checksum256, _ site: Site) throws(CommandError) -> RestoreFacts.Offer
     {
-        let fetched: (offer: RestoreFacts.Offer, note: String?)
+        if let copy = site.folder.offer(from: name) { return copy }
+        if name != Self.standardInput, let file = try? OpenFile(reading: name), !PackedSnapshot.isPacked(file) {
+            return try SnapshotSupply.offer(of: file, chain: chain)
+        }
+        let descriptor = name == Self.standardInput ? dup(STDIN_FILENO) : open(name, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw .usage("cannot read \(name): \(errorText())") }
+        defer {
+            close(descriptor)
+            waiting.end()
+        }
+        let origin = name == Self.standardInput ? "standard input" : name
+        var writer = SnapshotWriter(to: try site.folder.open(for: nil))
+        do {
+            let limit = try DiskRoom(of: site.folder.path).usableBytes(below: site.data.layout.limit ?? .full)
+            try PackedSnapshot.unpack(from: descriptor, named: origin, into: &writer, limit: limit) {
+                waiting.show("unpacking to \(site.folder.path): \(sizeText($0))")
+            }
+            let checksum = try writer.finish()
+            var offer = try SnapshotSupply.offer(of: OpenFile(reading: site.folder.snapshotFile), chain: chain)
+            (offer.sha256, offer.origin) = (checksum, origin)
+            try site.folder.noteVerified(offer, from: name)
+            return offer
+        } catch {
+            site.folder.remove()
+            let text = "\(error)".trimmingPrefix(CommandError.unchanged).replacing(
+                site.folder.snapshotFile, with: origin)
+            throw .refused(String(text))
+        }
+    }
+
+    private func fetch(_ source: RestorePlan.Source, of chain: Checksum256, _ site: Site) throws(CommandError)
+        -> (offer: RestoreFacts.Offer, note: String?)
+    {
+        var fetched: (offer: RestoreFacts.Offer, note: String?)
         switch source {
         case .existing(let offer): fetched = (offer, nil)
         case .new(let maker):
             fetched = try supply.order(from: maker)
+            waiting.end()
             let sight = try sight()
-            var facts = facts(sight, data(of: loader.launch), newestFormat: newestFormat)
+            var facts = facts(sight, site)
             facts.offers = [fetched.offer]
-            _ = try RestorePlan.decide(facts, consent)
-            try requireRoom(for: .existing(fetched.offer), sight, loader.launch)
+            _ = try decide(facts, sight, site)
         }
-        let file = try loader.launch.account.perform { try OpenFile(creating: loader.snapshotFile) }
-        try supply.copy(fetched.offer, of: chain, to: file)
+        // Without a checksum there is nothing by which to verify the copy again.
+        if !fetched.offer.isCopied || fetched.offer.sha256 != nil {
+            try supply.copy(fetched.offer, of: chain, to: try site.folder.open(for: fetched.offer))
+            try site.folder.noteVerified(fetched.offer, from: namedFile)
+        }
+        fetched.offer.copiedBytes = fetched.offer.bytes
         return fetched
     }
+}
 
-    /// Stops nodeos, and gives it a new state. Returns what has become of its files.
-    private func replace(
-        with offer: RestoreFacts.Offer, of chain: Checksum256, _ loader: SnapshotLoader, stop: [ShellCommand],
-        confirmed: RestorePlan
-    ) throws(CommandError) -> RestorePlan {
-        let (launch, data) = (loader.launch, data(of: loader.launch))
-        func decide() throws(CommandError) -> RestorePlan {
-            var facts = facts(try sight(), data)
-            facts.offers = [offer]
-            guard let plan = try RestorePlan.decide(facts, consent) else {
-                throw .refused("nodeos has become healthy meanwhile")
-            }
-            guard plan.blockLog == .kept || confirmed.blockLog != .kept,
-                plan.history == .kept || confirmed.history != .kept
-            else { throw .refused("the block log or the state history no longer fits, so repeat this command") }
-            return plan
-        }
-        // The copy has taken minutes, in which this peer may have become the leader.
-        do { _ = try decide() } catch {
-            loader.remove()
-            throw error
-        }
-        try NewFile.update(pendingFile, recordJSON(Pending(launch: launch)))
-        do throws(CommandError) {
-            progress("")
-            try MachineShell.run(stop)
-            for process in processes { try process.stop() }
-            guard data.state != .inUse, !answers else {
-                throw .halfway("a nodeos still runs with \(data.stateFile); give --stop the command that stops it")
-            }
-            // A running nodeos has added blocks to its log.
-            let plan = try decide()
-            try launch.account.perform { try data.prepare(for: plan, at: .now) }
-            let end = data.blockLog.blocks?.last ?? offer.block
-            let info = try loader.load(launch.settings(with: files.nodeos), progress: progress)
-            guard info.chainID == chain, info.head == end, data.state == .clean else {
-                throw .halfway("nodeos has loaded block \(info.head.hex) instead of \(end.hex)")
-            }
-            try NewFile.update(pendingFile, recordJSON(Pending(launch: launch, isLoaded: true)))
-            return plan
-        } catch {
-            throw Self.unfinished(error)
-        }
-    }
-
-    private func finish(_ launch: NodeosLaunch, start: [ShellCommand], _ begun: ReinitReport) throws(CommandError)
-        -> ReinitReport
-    {
-        var report = begun
-        SnapshotLoader(launch: launch).remove()
-        do throws(CommandError) {
-            progress("")
-            if processes.isEmpty, !answers {
-                try NodeosRestart(
-                    configFile: files.nodeos.name, settings: files.configuration.nodeos, isGuarded: true,
-                    wait: options.wait
-                ).run(start)
-            }
-        } catch {
-            throw Self.unfinished(error)
-        }
-        // If it does not catch up, the next run has to plan anew.
-        defer { unlink(pendingFile) }
-        do {
-            let (head, fault) = try catchUp()
-            report.isReady = fault == nil
-            report.lines.append(
-                "nodeos has caught up to block \(head), " + (fault.map { "but \($0)." } ?? "and its peer is ready."))
-        } catch {
-            throw Self.unfinished(error)
-        }
-        report.movedAside = data(of: launch).asideFolders
-        return report
-    }
-
-    /// Waits for as long as nodeos comes nearer to the head. `fault` is one that its blocks cannot end: the other machines
-    /// may still be waiting for their restore.
-    private func catchUp() throws(CommandError) -> (head: UInt32, fault: String?) {
-        let target = try sight().chainHeight
-        var (last, movedAt) = (UInt32(0), ContinuousClock.now)
-        while true {
-            var obstacle = "the peer does not answer"
-            if let own = try? sight().own {
-                let head = own.head ?? 0
-                if head > last, last < target || !own.isLive { movedAt = .now }
-                last = max(last, head)
-                if own.nodeosFault == nil, head >= target {
-                    let fault = own.faults.first?.sentence
-                    if fault == nil || ContinuousClock.now > movedAt + Self.settleTime { return (head, fault) }
-                }
-                obstacle = own.nodeosFault ?? "nodeos is at block \(head) of \(target)"
-                progress("catching up: block \(head) of \(max(head, target))")
-            }
-            guard ContinuousClock.now < movedAt + max(options.wait, Self.settleTime * 2) else {
-                throw .halfway(
-                    "nodeos does not catch up: \(obstacle). Check that nodeos.p2p.peers has a node with the blocks after \(last)"
-                )
-            }
-            Pause.until(.now + Self.interval)
-        }
-    }
-
-    private static func unfinished(_ error: CommandError) -> CommandError {
-        .halfway("\(error). Nothing was deleted; when that is corrected, repeat this command")
+extension RestoreFacts.Offer {
+    /// The same in each attempt of a run.
+    fileprivate var withoutCopy: Self {
+        var offer = self
+        offer.copiedBytes = 0
+        return offer
     }
 }

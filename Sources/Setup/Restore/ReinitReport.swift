@@ -10,24 +10,31 @@ public struct ReinitReport {
     var outcome: OutcomeKind
     var plan: RestorePlan?
     var lines: [String]
-    /// The folders with what this restore and earlier ones have replaced.
+    /// The folders with what this restore has replaced.
     var movedAside: [String] = []
+    /// Those of them that have a block log which must stay.
+    var retained: [String] = []
     var isReady = false
 
     private var deleteCommand: ShellCommand? {
-        movedAside.isEmpty ? nil : movedAside.reduce("rm -r") { "\($0) \($1)" }
+        let folders = movedAside.filter { !retained.contains($0) }
+        return folders.isEmpty ? nil : folders.reduce("rm -r") { "\($0) \($1)" }
     }
 
     public var text: String {
-        (lines + (deleteCommand.map { ["When you no longer need the replaced files:", "  \($0)"] } ?? [])).printedLines
+        let keep = retained.map { "Keep \($0): it may have the only copy of its blocks." }
+        return
+            (lines + keep + (deleteCommand.map { ["When you no longer need the replaced files:", "  \($0)"] } ?? []))
+            .printedLines
     }
 
     public var document: Tree {
         [
             "schema_version": 1, "outcome": outcome.rawValue, "changed": outcome == .done, "ready": isReady,
             "source": plan?.source.document, "block_log": plan?.blockLog.document,
-            "state_history": plan?.history.document, "warnings": plan?.warnings ?? [], "moved_aside": movedAside,
-            "delete_command": deleteCommand?.description, "text": lines,
+            "state_history": plan?.history.document, "traces": plan?.traces.document, "state": plan?.state.document,
+            "warnings": plan?.warnings ?? [], "moved_aside": movedAside,
+            "retained": retained, "delete_command": deleteCommand?.description, "text": lines,
         ]
     }
 }
@@ -36,14 +43,22 @@ extension RestorePlan {
     func lines(_ facts: RestoreFacts, dataFolder: String, stop: [ShellCommand], start: [ShellCommand]) -> [String] {
         let first =
             switch source {
+            case .existing(let offer) where offer.isCopied:
+                "Verify \(offer.text), which is on this machine's disk already."
             case .existing(let offer):
-                "Copy \(offer.text), \(sizeText(offer.bytes)) and "
+                "\(offer.copiedBytes > 0 ? "Continue to copy" : "Copy") \(offer.text), \(sizeText(offer.bytes)) and "
                     + "\(span(Double(facts.now.unixMilliseconds - offer.time.unixMilliseconds))) old, and verify it\(offer.sha256 == nil ? " without a checksum" : "")."
             case .new(let maker): "Have the nodeos of \(maker.peer.name) make a snapshot, copy it, and verify it."
             }
+        let stateStep =
+            switch state {
+            case .movedAside: "Move its state in \(dataFolder) aside."
+            case .moved(let folder): "Move its state to \(folder), because its own disk has no room for a second one."
+            case .deleted: "Delete its state, which no nodeos can use, because its disk has no room for a second one."
+            }
         let steps = [
             [first], ["Stop nodeos\(stop.first.map { ": \($0)" } ?? ".")"],
-            ["Move its state in \(dataFolder) aside. safety.dat is not touched."] + fateLines,
+            ["\(stateStep) safety.dat is not touched."] + fateLines,
             ["Load the snapshot."], ["Start nodeos: \(start.last ?? "")"], ["Wait until it has caught up."],
         ]
         return [facts.nodeos.text, "Plan:"]
@@ -53,7 +68,7 @@ extension RestorePlan {
     }
 
     var fateLines: [String] {
-        [("block log", blockLog), ("state history", history)].compactMap { name, fate in
+        [("block log", blockLog), ("state history", history), ("trace API's log", traces)].compactMap { name, fate in
             switch fate {
             case .absent: nil
             case .kept: "The \(name) is kept."
@@ -67,6 +82,8 @@ extension RestoreFacts.Nodeos {
     fileprivate var text: String {
         switch self {
         case .producing, .healthy: "nodeos is healthy."
+        case .writingSnapshot: "nodeos is busy with a snapshot."
+        case .ended(.unusable(let reason)): "nodeos does not run, and cannot start with its state: \(reason)."
         case .faulty(let finding): "nodeos runs, but is not healthy: \(finding)."
         case .ended(.missing): "nodeos does not run, and has no state."
         case .ended(.clean): "nodeos does not run. Its database is clean, so it may be enough to start it."
@@ -77,12 +94,18 @@ extension RestoreFacts.Nodeos {
 }
 
 extension RestoreFacts.Offer {
-    var text: String {
+    var text: String { "the snapshot of block \(block.blockNumber) from \(originText)" }
+
+    var originText: String {
         switch place {
-        case .peer(let peer): "the snapshot of block \(block.blockNumber) from \(peer.name)"
-        case .file(let path): "the snapshot of block \(block.blockNumber) from \(path)"
+        case .peer(let peer): peer.name
+        case .file(let path): origin ?? path
         }
     }
+}
+
+extension RestoreRoom.StateFate {
+    fileprivate var document: Tree { ["fate": self == .deleted ? "deleted" : "moved_aside"] }
 }
 
 extension RestorePlan.Source {

@@ -10,6 +10,7 @@ struct RestoreFacts {
     enum Nodeos: Equatable {
         case producing
         case healthy
+        case writingSnapshot
         /// It runs, with this finding.
         case faulty(String)
         case ended(StateDatabase)
@@ -51,8 +52,14 @@ struct RestoreFacts {
         var format: UInt32
         /// Nil for a file without a record.
         var sha256: String?
-        /// Its block was irreversible on a chain with other producers, which no switch of regions can undo.
+        /// A peer has kept it, whose region has lost no block of that height.
         var isFinal = false
+        /// Where it came from, if it is the copy of an earlier run.
+        var origin: String?
+        /// What an earlier run has copied of it.
+        var copiedBytes: UInt64 = 0
+        /// nodeos has refused to load it with the present options.
+        var wasRefused = false
     }
 
     /// A peer whose healthy nodeos could make a snapshot.
@@ -78,18 +85,54 @@ struct RestoreFacts {
     var risk: String?
     /// The region is standby, nobody produces, and this running nodeos has later blocks than any other.
     var hasLastBlocks = false
+    /// The file has `nodeos.producers`.
     var isAmongOthers = false
+    /// What the chain's schedule shows. Nil if no nodeos can tell.
+    var hasOtherProducers: Bool?
+    /// Neither an active region, nor another healthy nodeos, nor a node outside answers.
+    var isAlone = false
+    /// The peer has seen that this nodeos is not on the chain, or its region has been superseded since it last was active.
+    var isSuspect = false
+    /// Those of this machine's region.
+    var lostHeights = LostHeights()
     /// The highest block that the continued chain is known to have.
     var chainHeight: UInt32 = 0
+    /// The highest one for which another nodeos vouches.
+    var irreversibleHeight: UInt32 = 0
     /// Nil if this nodeos reads every format.
     var newestFormat: UInt32?
     var blockLog = Log.empty
     var history: [Log] = []
+    var hasTraces = false
     var offers: [Offer] = []
     var makers: [Maker] = []
+    /// Why the other nodeos that answer cannot make a snapshot.
+    var obstacles: [String] = []
     /// The operator has limited the offers and makers to one file or peer.
     var isSourceNamed = false
     var now: UTCInstant
     /// This machine's nodeos is never asked.
     var testimonies: (UInt32) -> [Testimony]
+}
+
+/// The heights at which forced switches may have orphaned blocks of a region.
+struct LostHeights: Equatable {
+    var ranges: [ClosedRange<UInt32>] = []
+
+    func contains(_ height: UInt32) -> Bool { ranges.contains { $0.contains(height) } }
+}
+
+extension LostHeights {
+    /// - Parameter records: nil if the peer has had a loss, and does not say more.
+    init(_ records: [LossRecordDocument]?) {
+        guard let records, !records.isEmpty else {
+            self.init(ranges: [0 ... .max])
+            return
+        }
+        self.init(
+            ranges: records.filter { $0.blockCount > 0 || $0.truncated || !$0.decided }.map { record in
+                let last = record.superseded.head?.blockNum ?? .max
+                return min(record.truncated ? 0 : record.fork.map { $0.blockNum &+ 1 } ?? 0, last)...last
+            })
+    }
 }

@@ -33,25 +33,41 @@ struct RestorePlan: Equatable {
     var source: Source
     var blockLog: Fate
     var history: Fate
+    var traces: Fate
+    var state = RestoreRoom.StateFate.movedAside
+    /// The replaced block log may be the only one with its blocks, or has needed consent. Its deletion is never suggested.
+    var retainsLog = false
     var warnings: [String] = []
 
     /// Nil if there is nothing to do.
     static func decide(_ facts: RestoreFacts, _ consent: Consent) throws(CommandError) -> RestorePlan? {
+        guard try isNeeded(facts, consent) else { return nil }
+        var chosen = try choose(facts, consent)
+        try chosen.requireOtherCopies(facts, consent)
+        if case .replaced = chosen.blockLog {
+            chosen.retainsLog =
+                consent.replacesBlockLog || facts.hasOtherProducers != true && !facts.hasCopyOfOldestBlock
+        }
+        return chosen
+    }
+
+    /// The part of the decision that needs no snapshot.
+    static func isNeeded(_ facts: RestoreFacts, _ consent: Consent) throws(CommandError) -> Bool {
         switch facts.nodeos {
         case .producing:
             throw .refused("this nodeos produces. Let another peer lead first: prodha transfer")
-        case .healthy where !consent.isForced: return nil
+        case .writingSnapshot where !consent.isForced:
+            throw .refused("this nodeos is busy with a snapshot. Wait until it has caught up, or give --force")
+        case .healthy where !consent.isForced: return false
         case .healthy: if let risk = facts.risk { throw .refused("the group needs this nodeos: \(risk)") }
-        case .faulty, .ended: break
+        case .writingSnapshot, .faulty, .ended: break
         }
         // The active region is lost after block 500, which only this standby nodeos has received. A forced switch takes
         // the block from here. After a restore the chain would continue from 499.
         guard !facts.hasLastBlocks else {
             throw .refused("no other nodeos has this one's last blocks; link the others to it, or switch regions first")
         }
-        let chosen = try choose(facts, consent)
-        try chosen.requireOtherCopies(facts, consent)
-        return chosen
+        return true
     }
 
     // MARK: - The source
@@ -70,8 +86,8 @@ struct RestorePlan: Equatable {
         }
         let best = usable.max { first, second in
             func rank(_ plan: RestorePlan, _ offer: RestoreFacts.Offer, _ leadsOn: Bool) -> [Int64] {
-                [leadsOn, plan.blockLog == .kept, plan.history == .kept].map { $0 ? 1 : 0 }
-                    + [offer.time.unixMilliseconds, -Int64(offer.peer?.distance ?? 0)]
+                [!offer.wasRefused, leadsOn, plan.blockLog == .kept, plan.history == .kept].map { $0 ? 1 : 0 }
+                    + [-offer.expectedSeconds(at: facts.now), offer.time.unixMilliseconds]
             }
             return rank(first.plan, first.offer, first.leadsOn)
                 .lexicographicallyPrecedes(rank(second.plan, second.offer, second.leadsOn))
@@ -82,7 +98,9 @@ struct RestorePlan: Equatable {
         if let best, best.leadsOn {
             let isRecent = facts.now.unixMilliseconds - best.offer.time.unixMilliseconds < oldestPreferred
             let isSpareFree = spare.map { $0.risk == nil } ?? false
-            if isRecent || best.plan.blockLog == .kept || best.plan.history == .kept || !isSpareFree {
+            if isRecent || best.offer.isCopied || best.plan.blockLog == .kept || best.plan.history == .kept
+                || !isSpareFree
+            {
                 return best.plan
             }
         }
@@ -98,6 +116,8 @@ struct RestorePlan: Equatable {
         }
         if let leader, let cost = cost(of: leader) {
             objections.append("only the leader could make one: \(cost). To accept that, give --allow-leader")
+        } else if !facts.obstacles.isEmpty {
+            objections.append("no nodeos can make one now: \(facts.obstacles.uniqued().joined(separator: "; "))")
         } else if facts.isSourceNamed {
             objections.append("--from allows no other source. Leave it out to use any peer")
         } else {
@@ -120,15 +140,23 @@ struct RestorePlan: Equatable {
         self.source = source
         let snapshot: BlockID? = if case .existing(let offer) = source { offer.block } else { nil }
         blockLog = Self.fate(of: facts.blockLog, beside: snapshot)
+        switch facts.localBranch {
         // nodeos would replay the orphaned blocks, and hold them as irreversible again.
-        if let last = facts.blockLog.blocks?.last, facts.isOnChain(last) == false {
-            blockLog = .replaced(because: "its last block, \(last.blockNumber), is not on the chain")
-        } else if consent.replacesBlockLog, blockLog == .kept {
-            blockLog = .replaced(because: "--replace-block-log is given")
+        case .orphaned(let height): blockLog = .replaced(because: "its block \(height) is not on the chain")
+        case .unknown(let proved):
+            blockLog = .replaced(because: "its blocks\(proved > 0 ? " after \(proved)" : "") may be orphaned")
+        case .absent, .proved, .unchallenged:
+            if consent.replacesBlockLog, blockLog == .kept {
+                blockLog = .replaced(because: "--replace-block-log is given")
+            }
         }
-        // nodeos itself rewrites the history of a fork, so only its beginning must fit.
         let fates = facts.history.map { Self.fate(of: $0, beside: snapshot) }.filter { $0 != .absent }
         history = fates.first { $0 != .kept } ?? fates.first ?? .absent
+        traces = facts.hasTraces ? .kept : .absent
+        // The trace API serves the first block that became irreversible at each height, for good.
+        guard let doubt = facts.doubtAboutDerivedFiles else { return }
+        if history == .kept { history = .replaced(because: doubt) }
+        if traces == .kept { traces = .replaced(because: doubt) }
     }
 
     /// nodeos accepts a log only if it has no gap to the snapshot.
@@ -146,9 +174,11 @@ struct RestorePlan: Equatable {
         }
     }
 
-    /// A sole producer's blocks may exist nowhere else, and the operator is about to be told how to delete the old log.
+    /// A sole producer's blocks may exist nowhere else, also if its file has `nodeos.producers`.
     private func requireOtherCopies(_ facts: RestoreFacts, _ consent: Consent) throws(CommandError) {
-        guard case .replaced(let reason) = blockLog, !facts.isAmongOthers else { return }
+        guard case .replaced(let reason) = blockLog, !facts.isAmongOthers || facts.hasOtherProducers == false else {
+            return
+        }
         func refusal(_ what: String, _ remedy: String) -> CommandError {
             .refused("the block log cannot stay (\(reason)), and it may be the only copy of \(what). \(remedy)")
         }
@@ -162,18 +192,28 @@ struct RestorePlan: Equatable {
         // only a block log leads there.
         if case .existing(let offer) = source, offer.block.blockNumber < blocks.last.blockNumber {
             let needed = [max(blocks.first, offer.block.blockNumber + 1), blocks.last.blockNumber]
-            if let number = needed.first(where: { facts.testimonies($0).isEmpty }),
-                facts.isOnChain(blocks.last) != false
-            {
+            if !facts.localBranch.isForeign, let number = needed.first(where: { facts.testimonies($0).isEmpty }) {
                 throw refusal("block \(number)", "\(remedy) it")
             }
         }
-        // Block 1 is in no p2p message, so few logs have it.
-        let oldest = min(max(blocks.first, 2), blocks.last.blockNumber)
-        guard !consent.replacesBlockLog, !blocks.isPruned, let id = blocks.id(oldest), facts.isOnChain(id) != false,
-            !facts.testimonies(oldest).contains(where: { $0.isFromNodeos && $0.id == id })
-        else { return }
-        throw refusal("the blocks from \(oldest) on", consentRemedy)
+        guard !consent.replacesBlockLog, !facts.hasCopyOfOldestBlock else { return }
+        throw refusal("the blocks from \(blocks.oldest) on", consentRemedy)
+    }
+}
+
+extension RestoreFacts.Blocks {
+    /// Block 1 is in no p2p message, so few logs have it.
+    fileprivate var oldest: UInt32 { min(max(first, 2), last.blockNumber) }
+}
+
+extension LocalBranch {
+    /// The continued chain is known, and does not need the log's last blocks.
+    fileprivate var isForeign: Bool {
+        switch self {
+        case .orphaned: true
+        case .unknown(let proved): proved > 0
+        case .absent, .proved, .unchallenged: false
+        }
     }
 }
 
@@ -182,53 +222,34 @@ extension RestoreFacts.Log {
 }
 
 extension RestoreFacts.Offer {
+    /// By the distance of the peer: the seconds for a copy to begin and for its risk, and the bytes in a second.
+    private static let copyCosts: [(seconds: Int64, rate: UInt64)] = [(1, 200 << 20), (10, 100 << 20), (60, 10 << 20)]
+    /// How many times faster than the chain nodeos catches up.
+    private static let replaySpeed: Int64 = 10
+
     var peer: RestoreFacts.Peer? { if case .peer(let peer) = place { peer } else { nil } }
+    var isCopied: Bool { copiedBytes >= bytes }
+
+    /// For the rest of the copy, and for catching up from it. Only the comparison of two offers counts.
+    fileprivate func expectedSeconds(at now: UTCInstant) -> Int64 {
+        let cost = Self.copyCosts[peer?.distance ?? 0]
+        let replay = (now.unixMilliseconds - time.unixMilliseconds) / 1000 / Self.replaySpeed
+        // The newer one of two small snapshots must not undo a copy.
+        let saved: Int64 = copiedBytes > 0 ? 3600 : 0
+        return replay - saved + (isCopied ? 0 : cost.seconds + Int64((bytes - copiedBytes) / cost.rate))
+    }
 }
 
 extension RestoreFacts {
-    /// Nil if nobody knows.
-    fileprivate func isOnChain(_ block: BlockID) -> Bool? {
-        let ids = testimonies(block.blockNumber).filter(\.isAuthority).map(\.id)
-        return ids.isEmpty ? nil : ids.allSatisfy { $0 == block }
-    }
-
     fileprivate func hasBlocks(after number: UInt32) -> Bool {
         isAmongOthers || number >= chainHeight || !testimonies(number + 1).isEmpty
     }
 
-    /// A sole producer's irreversible block proves nothing: the east keeps a snapshot of block 510, is lost, and the west
-    /// continues from block 500.
-    fileprivate func objection(to offer: Offer) -> String? {
-        if let newestFormat, offer.format > newestFormat { return "is from a later nodeos than this one" }
-        if let isOnChain = isOnChain(offer.block) { return isOnChain ? nil : "is not on the continued chain" }
-        if offer.isFinal { return nil }
-        // Each block names the one before it, so a block on the chain proves all below it in the log.
-        if let blocks = blockLog.blocks, blocks.id(offer.block.blockNumber) == offer.block,
-            isOnChain(blocks.last) == true
-        {
-            return nil
-        }
-        return "cannot be verified, because no peer has that block (--nodeos-url names a node to ask)"
-    }
-}
-
-/// The room that a restore needs. Nothing is deleted, so all of it comes on top of what is there.
-enum RestoreRoom {
-    /// - Parameters:
-    ///   - needs: the bytes that will be written to each folder, and its disk.
-    ///   - threshold: see `DiskRoom.usableBytes`.
-    static func require(_ needs: [(folder: String, bytes: UInt64, disk: DiskRoom)], threshold: Int) throws(CommandError)
-    {
-        for need in needs {
-            let total = needs.filter { $0.disk.device == need.disk.device }.map(\.bytes).reduce(0, +)
-            let usable = need.disk.usableBytes(threshold: threshold)
-            guard total <= usable else {
-                throw .refused(
-                    "the snapshot and the new state need about \(sizeText(total)) on the disk of \(need.folder), and only "
-                        + "\(sizeText(usable)) of the \(sizeText(need.disk.freeBytes)) that are free can be used, because nodeos stops when the disk is "
-                        + "\(threshold) % full; free some space, for example by deleting a dirty shared_memory.bin"
-                )
-            }
-        }
+    /// Or nobody needs it: the log is pruned anyway, or is of another chain from its beginning.
+    fileprivate var hasCopyOfOldestBlock: Bool {
+        guard let blocks = blockLog.blocks else { return false }
+        guard !blocks.isPruned else { return true }
+        guard let id = blocks.id(blocks.oldest) else { return false }
+        return isOnChain(id) == false || testimonies(blocks.oldest).contains { $0.isFromNodeos && $0.id == id }
     }
 }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import API
 import Antelope
 import ChainFiles
 import Checks
@@ -17,7 +18,8 @@ struct SnapshotLoader {
     /// The beginnings of the options that it does not get.
     private static let withheld = [
         "allowed-connection", "enable-stale-production", "http", "p2p-", "peer-", "private-key", "producer-name",
-        "prometheus-", "signature-provider", "state-history-endpoint", "state-history-unix-socket-path",
+        "prometheus-", "read-only-threads", "signature-provider", "state-history-endpoint",
+        "state-history-unix-socket-path",
         "unix-socket-path", "vote-threads",
     ]
     private static let withheldPlugins = ["net_", "producer_", "prometheus_", "test_control"]
@@ -26,12 +28,8 @@ struct SnapshotLoader {
     private static let interval = Duration.milliseconds(200)
 
     let launch: NodeosLaunch
-
-    /// Has the snapshot, and the file and the log of that nodeos. A restore that succeeds removes it.
-    var folder: String { "\(launch.dataFolder)/prodha-reinit" }
-    var snapshotFile: String { "\(folder)/snapshot.bin" }
-    private var configFile: String { "\(folder)/config.ini" }
-    private var logFile: String { "\(folder)/nodeos.log" }
+    let options: EffectiveOptions
+    let folder: RestoreFolder
 
     static func passes(_ name: String, _ value: String) -> Bool {
         if name == "plugin" { return !withheldPlugins.contains { value.contains("::\($0)") } }
@@ -39,16 +37,30 @@ struct SnapshotLoader {
             || !NodeosCommandLine.ownNames.contains(name) && !withheld.contains(where: name.hasPrefix)
     }
 
-    static func configuration(_ settings: [NodeosLaunch.Option], socket: String) -> String {
-        let lines = settings.filter { passes($0.name, $0.value) && $0.name != replayOption }.map { option in
+    static func configuration(_ options: EffectiveOptions, socket: String) -> String {
+        let lines = options.all.filter { passes($0.name, $0.value) && $0.name != replayOption }.map { option in
             // Locking needs the limits of nodeos's unit.
             "\(option.name) = \(option.name == "database-map-mode" && option.value == "locked" ? "heap" : option.value)"
         }
         let own = [
             "plugin = eosio::chain_api_plugin", "http-server-address =", "unix-socket-path = \(socket)",
             "p2p-listen-endpoint = 127.0.0.1:0", "state-history-endpoint = 127.0.0.1:0",
+            // That is the default only with a producer, and Leap 4 refuses many other values if it has such threads.
+            "read-only-threads = 0",
         ]
         return (lines + own).uniqued().joinedLines
+    }
+
+    /// The arguments with which a nodeos that has all other options uses only its own data directory, and little room.
+    static func trialArguments(_ options: EffectiveOptions) -> [String] {
+        let folders = options.all.filter {
+            $0.name.hasSuffix("-dir") && $0.name != "protocol-features-dir" && !$0.value.isEmpty
+                && passes($0.name, $0.value)
+        }
+        return folders.map { "--\($0.name)=\($0.name)" }.uniqued() + [
+            "--chain-state-db-size-mb=256", "--chain-state-db-guard-size-mb=8", "--database-map-mode=mapped",
+            "--resource-monitor-not-shutdown-on-threshold-exceeded",
+        ]
     }
 
     /// Also proves that the program can be run.
@@ -60,65 +72,97 @@ struct SnapshotLoader {
         return NodeosVersion(text.trimmed)
     }
 
-    /// Ends the nodeos of an interrupted restore, and leaves an empty folder.
-    func reset() throws(CommandError) {
-        for process in (try? NodeosProcess.all(reading: configFile)) ?? [] { try process.stop() }
-        if mkdir(launch.dataFolder, 0o755) == 0 {
-            _ = lchown(launch.dataFolder, launch.account.user, launch.account.group)
+    /// The nodeos that an interrupted run has left at work.
+    var process: NodeosProcess? { (try? NodeosProcess.all(reading: folder.configFile))?.first }
+
+    /// A folder for nodeos's socket, whose path may have at most 107 bytes.
+    static func newPlace() -> String { "/tmp/prodha-reinit-\(String(UInt64.random(in: 0 ... .max), radix: 36))" }
+
+    func remove(place: String) { try? launch.account.perform { try FileManager.default.removeItem(atPath: place) } }
+
+    /// Proves that nodeos starts with these options, on an empty chain in a temporary folder.
+    func requireAcceptedOptions() throws(CommandError) {
+        let place = Self.newPlace()
+        // ^C must not leave that nodeos behind.
+        Invocation.current.stopsOnInterrupt()
+        defer {
+            remove(place: place)
+            Invocation.current.endsOnInterruptAgain()
         }
-        try launch.account.perform {
-            removeFolder()
-            guard mkdir(folder, 0o750) == 0 || errno == EEXIST else {
-                throw CommandError.cannotWrite(folder, number: errno)
-            }
+        let log = "\(place)/nodeos.log"
+        let process = try start(
+            config: "\(place)/config.ini", data: place, log: log, place: place, arguments: Self.trialArguments(options))
+        let info = awaitAnswer(of: process, place: place, log: log, as: "trying the options")
+        // Its data are of no use, and so neither is the wait for its orderly end.
+        kill(-process.id, SIGKILL)
+        waitpid(process.id, nil, 0)
+        guard !Invocation.current.isStopped else { throw .refused("the command was interrupted") }
+        guard info != nil else {
+            throw .refused(
+                "nodeos does not start with the options with which it would load the snapshot: \(Self.complaint(in: log))"
+            )
         }
     }
 
-    func remove() { try? launch.account.perform(removeFolder) }
-
-    private func removeFolder() {
-        for file in [snapshotFile, configFile, logFile] { unlink(file) }
-        rmdir(folder)
+    /// nodeos continues if this command ends.
+    func begin(place: String) throws(CommandError) -> NodeosProcess {
+        try start(
+            config: folder.configFile, data: launch.dataFolder, log: folder.logFile, place: place,
+            arguments: [
+                "--snapshot", folder.snapshotFile.contains(" ") ? "\"\(folder.snapshotFile)\"" : folder.snapshotFile,
+            ])
     }
 
-    /// Returns what nodeos said before it ended. A replay of the block log can take hours, so only nodeos's own end
-    /// limits the wait.
-    func load(_ settings: [NodeosLaunch.Option], progress: (String) -> Void) throws(CommandError) -> NodeosInfo {
-        // The path of a socket has at most 107 bytes.
-        let place = "/tmp/prodha-reinit-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
-        let socket = "\(place)/http"
-        defer { try? launch.account.perform { _ = (unlink(socket), rmdir(place)) } }
-        let replay = settings.contains { $0.name == Self.replayOption } ? ["--\(Self.replayOption)"] : []
-        let command = [
-            launch.program, "--config-dir", launch.configFolder, "--config", configFile, "--data-dir",
-            launch.dataFolder,
-            "--snapshot", snapshotFile,
-        ]
+    /// Returns what nodeos says when it has a state, or nil if it has ended. Loading takes up to an hour, and a replay of
+    /// the block log longer, so only nodeos's own end limits the wait.
+    func awaitLoad(by process: NodeosProcess, place: String) -> NodeosInfo? {
+        awaitAnswer(of: process, place: place, log: folder.logFile, as: "loading")
+    }
+
+    /// The lines in which nodeos says why it has ended.
+    static func complaint(in log: String) -> String {
+        let file = try? OpenFile(reading: log)
+        let tail = file.map { $0.bytes(at: $0.size - min($0.size, 64 << 10), count: 64 << 10) } ?? []
+        let lines = String(decoding: tail, as: UTF8.self).split(whereSeparator: \.isNewline).map(\.trimmed)
+        // An exception continues on the lines after its heading.
+        let start = lines.firstIndex { $0.prefix(20).contains("error") } ?? max(0, lines.count - 2)
+        let texts = lines[start...].prefix(2).map { line in
+            line.firstRange(of: "] ").map { line[$0.upperBound...].trimmed } ?? line
+        }
+        return texts.isEmpty ? "it has logged nothing" : printable(texts.joined(separator: " "), limit: 600)
+    }
+
+    private func start(config: String, data: String, log: String, place: String, arguments: [String])
+        throws(CommandError)
+        -> NodeosProcess
+    {
+        let replay = options.value(Self.replayOption) == nil ? [] : ["--\(Self.replayOption)"]
+        let command = [launch.program, "--config-dir", launch.configFolder, "--config", config, "--data-dir", data]
         var environment = Invocation.current.environment.filter { ["PATH", "LD_LIBRARY_PATH"].contains($0.key) }
         environment["HOME"] = launch.account.home
-        let job = try launch.account.perform {
+        return try launch.account.perform {
             guard mkdir(place, 0o700) == 0 else { throw CommandError.cannotWrite(place, number: errno) }
-            try NewFile.write(configFile, Array(Self.configuration(settings, socket: socket).utf8))
+            for file in [config, log] { unlink(file) }
+            try NewFile.write(config, Array(Self.configuration(options, socket: "\(place)/http").utf8))
             // The caller's working directory may be closed to nodeos's user.
-            return MachineShell.Job(
+            return NodeosProcess(
                 id: try spawn(
-                    ["env", "--chdir=\(launch.dataFolder)"] + command + replay, environment: environment,
-                    isolation: .session, output: .file(logFile, flags: O_WRONLY | O_CREAT | O_EXCL, mode: 0o640)))
+                    ["env", "--chdir=\(data)"] + command + arguments + replay, environment: environment,
+                    isolation: .session,
+                    output: .file(log, flags: O_WRONLY | O_CREAT | O_EXCL, mode: 0o640)))
         }
-        var log = GrowingFile(logFile, fromStart: true)
-        let failure = CommandError.halfway("nodeos could not load the snapshot; \(logFile) says why")
-        while job.result() == nil {
-            if let info = try? RunningNodeos.info(at: ServiceURL(unixSocket: socket)) {
-                progress("nodeos writes its state")
-                try NodeosProcess(id: job.id).stop()
-                // Its other threads may still be ending.
-                var status: Int32 = -1
-                guard waitpid(job.id, &status, 0) == job.id, status == 0 else { throw failure }
-                return info
-            }
-            if let line = log.takeLines().last { progress("nodeos: \(line.drop { $0 != "]" }.dropFirst().trimmed)") }
+    }
+
+    private func awaitAnswer(of process: NodeosProcess, place: String, log: String, as step: String) -> NodeosInfo? {
+        let waiting = Waiting()
+        defer { waiting.end() }
+        var (lines, last) = (GrowingFile(log, fromStart: true), "")
+        while process.isRunning, !Invocation.current.isStopped {
+            if let info = try? RunningNodeos.info(at: ServiceURL(unixSocket: "\(place)/http")) { return info }
+            if let line = lines.takeLines().last { last = ": \(line.drop { $0 != "]" }.dropFirst().trimmed)" }
+            waiting.show("nodeos is \(step)\(last)")
             Pause.until(.now + Self.interval)
         }
-        throw failure
+        return nil
     }
 }

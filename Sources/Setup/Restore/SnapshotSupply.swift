@@ -8,8 +8,6 @@ import Vocabulary
 
 /// Finds, orders and copies snapshots for `prodha reinit`. It changes nothing of nodeos.
 struct SnapshotSupply {
-    /// A little more than the peer waits for its nodeos.
-    private static let longestCreation = Duration.seconds(3 * 3600 / 2)
     private static let interval = Duration.milliseconds(500)
     /// In a row, while a peer makes a snapshot.
     private static let mostFailedPolls = 20
@@ -22,19 +20,19 @@ struct SnapshotSupply {
         var chain: Checksum256
         var offers: [RestoreFacts.Offer]
         var makers: [RestoreFacts.Maker]
+        /// Why the other nodeos that answer cannot make one.
+        var obstacles: [String] = []
     }
 
+    /// What the peers have, and could make.
     /// - Parameters:
-    ///   - origin: the peer or the file that the operator has named.
+    ///   - origin: the peer that the operator has named.
     ///   - outside: a nodeos that the operator trusts.
-    func stock(_ sight: GroupSight, from origin: String?, isAmongOthers: Bool, outside: ServiceURL?)
-        throws(CommandError) -> Stock
-    {
+    func stock(_ sight: GroupSight, from origin: String?, outside: ServiceURL?) throws(CommandError) -> Stock {
         let own = try inspector.snapshots(of: sight.own.peer.target)
         // A peer of version 0.3.0 has no snapshots.
-        let lists = sight.members.compactMap { member in
-            (member.peer.distance == 0 ? own : try? inspector.snapshots(of: member.peer.target)).map { (member, $0) }
-        }
+        let lists = zip(sight.members, inspector.ask(Endpoints.snapshots, of: sight.members.map(\.peer.target)))
+            .compactMap { member, answer in (try? answer.get()).map { (member, $0) } }
         let named =
             [own.chainID] + lists.map(\.1.chainID)
             + sight.members.filter { $0.peer.distance > 0 && $0.nodeosFault == nil }.map(\.status.nodeos?.chainID)
@@ -45,23 +43,27 @@ struct SnapshotSupply {
         guard ofOutside ?? chain == chain else { throw .usage("the node of --nodeos-url is on another chain") }
         var sources = lists
         if let origin {
-            if let file = try? OpenFile(reading: origin) {
-                return Stock(chain: chain, offers: [try Self.offer(of: file, chain: chain)], makers: [])
-            }
             sources = lists.filter { $0.0.peer == sight.member(named: origin)?.peer }
             guard !sources.isEmpty else {
-                throw .usage("--from \(origin) is neither a file that can be read, nor a peer that serves snapshots")
+                let hint =
+                    origin.contains("://")
+                    ? "; to download one: \(shell("curl -fL \(origin)")) | prodha reinit --from - --yes" : ""
+                throw .usage(
+                    "--from \(origin) is neither a file that can be read, nor a peer that serves snapshots\(hint)")
             }
         }
+        // With nodeos.producers the group may still be the only producer, and have given up blocks in a forced switch.
+        let losses = sight.lostHeights(of: sources.filter { !$1.snapshots.isEmpty }.map(\.0), inspector)
         let offers = sources.flatMap { member, list in
-            // With nodeos.producers the group may still be the only producer, and have given up blocks in a forced switch.
-            let isFinal = isAmongOthers && member.region.superseded == nil && member.status.production.keptLosses == nil
-            return list.snapshots.filter { $0.chainID == chain.description }.compactMap {
-                Self.offer(of: $0, at: member.peer, isFinal: isFinal)
+            list.snapshots.filter { $0.chainID == chain.description }.compactMap {
+                Self.offer(of: $0, at: member.peer, isFinal: losses[member.peer]?.contains($0.blockNum) != true)
             }
         }
-        return Stock(
-            chain: chain, offers: offers, makers: sources.filter { $0.0.peer.distance > 0 }.compactMap(\.0.maker))
+        let others = sources.map(\.0).filter { $0.peer.distance > 0 }
+        let obstacles = others.filter { $0.head != nil }.compactMap { member in
+            member.obstacleToSnapshot.map { member.nodeosFault == nil ? $0 : "at \(member.peer.name), \($0)" }
+        }
+        return Stock(chain: chain, offers: offers, makers: others.compactMap(\.maker), obstacles: obstacles)
     }
 
     private static func offer(of kept: KeptSnapshot, at peer: RestoreFacts.Peer, isFinal: Bool) -> RestoreFacts.Offer? {
@@ -72,7 +74,7 @@ struct SnapshotSupply {
         }
     }
 
-    private static func offer(of file: OpenFile, chain: Checksum256) throws(CommandError) -> RestoreFacts.Offer {
+    static func offer(of file: OpenFile, chain: Checksum256) throws(CommandError) -> RestoreFacts.Offer {
         let content: SnapshotFile
         do { content = try SnapshotFile(file) } catch { throw .refused("\(error)") }
         guard content.isOf(chain: chain) else { throw .refused("\(file.path) is a snapshot of another chain") }
@@ -81,14 +83,14 @@ struct SnapshotSupply {
             format: content.format, sha256: SnapshotStore.record(of: file.path)?.sha256)
     }
 
-    /// Has a peer make one. `note` is about the file that its nodeos has written.
+    /// Has a peer make one, and waits for as long as that peer is at it. `note` is about the file that the nodeos of a peer
+    /// of version 0.4.0 has written.
     func order(from maker: RestoreFacts.Maker) throws(CommandError) -> (offer: RestoreFacts.Offer, note: String?) {
         let peer = maker.peer
         var list = try inspector.call(
             Endpoints.createSnapshot, SnapshotRequest(allowLeader: maker.isProducer), at: peer.target, who: who)
-        let deadline = ContinuousClock.now + Self.longestCreation
         var failures = 0
-        while list.creation?.running == true, ContinuousClock.now < deadline {
+        while list.creation?.running == true {
             progress("the nodeos of \(peer.name) writes a snapshot, and waits until its block is irreversible")
             Pause.until(.now + Self.interval)
             do {
@@ -102,7 +104,7 @@ struct SnapshotSupply {
             let offer = Self.offer(of: kept, at: peer, isFinal: false)
         else {
             throw .refused(
-                "\(peer.name) has made no snapshot: \(list.creation?.problem ?? "it has restarted, or takes too long")")
+                "\(peer.name) has made no snapshot: \(list.creation?.problem ?? "it has restarted")")
         }
         let note = list.creation?.leftOver.map {
             "\(peer.name) keeps a copy, so on its machine you can: \(shell("rm \($0)"))"

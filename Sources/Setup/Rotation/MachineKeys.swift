@@ -183,7 +183,7 @@ extension MachineKeys {
         let files = try MachineFiles(group: file, selfID: options.selfID, nodeos: options.nodeosConfig)
         let peer = RunningOwnPeer(
             id: files.configuration.selfID, settings: files.configuration.nodeos,
-            nodeosFile: files.nodeos.name, wait: options.wait, inspector: inspector, who: who, purpose: .keyAdd,
+            nodeosFile: files.nodeos.name, inspector: inspector, who: who, purpose: .keyAdd,
             progress: progress)
         self.init(files: files, peer: peer, options: options, progress: progress)
     }

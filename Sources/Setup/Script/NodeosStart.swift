@@ -135,6 +135,13 @@ struct NodeosStart {
             commandLine?.configFile(home: service.user == "root" ? "/root" : service.user == nil ? home : nil))
         service.configFile = named ?? given ?? (service.isAssumed ? service.configFile : usual)
         service.dataFolder = onMachine(commandLine?.value(of: "data-dir"))
+        let names = (commandLine?.staying ?? []).map(\.name).filter {
+            $0.hasSuffix("-dir") && !NodeosCommandLine.ownNames.contains($0)
+        }
+        let folders = names.compactMap { name in
+            commandLine?.value(of: name).flatMap { $0.hasPrefix("/") ? onMachine($0) : $0 }.map { (name, $0) }
+        }
+        service.folderOptions = folders.isEmpty ? nil : Dictionary(folders) { $1 }
     }
 
     private func manager(of file: InputFile, commands: [ScriptCommand], launcher: Launcher) -> NodeosService.Manager {

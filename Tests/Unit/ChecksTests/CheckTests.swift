@@ -35,6 +35,15 @@ import Testing
         ("clock", "300 ms behind", Group { $0.peers[0].evidence?.clockOffsetMS = -300 }),
         ("clock", "nodeos's clock is 2.0 s ahead", Group { $0.peers[0].nodeos?.clockOffsetMS = 2000 }),
         ("disk_space", "900 MiB", Group { $0.peers[0].evidence?.disk?.freeBytes = 900 << 20 }),
+        (
+            "stop_timeout", "kills the unit nodeos 90 s after a stop, and nodeos may need 17 min",
+            Group {
+                $0.peers[0].evidence?.stopLimit = StopLimit(unit: "nodeos", timeoutMS: 90_000)
+                $0.peers[0].evidence?.stateFile = .init(bytes: 95 << 30, inMemory: false)
+            }
+        ),
+        ("snapshot_pause", "busy with a snapshot, for 3 min", Group { $0.writeSnapshot(forMinutes: 3) }),
+        ("snapshot_runs", "has failed on peer 1: no room", Group { $0.failSnapshots(forHours: 0, refused: false) }),
         ("certificates", "expires in 13 d", Group { $0.peers[0].peer.certificates?[0].expiresAt = Group.inDays(13) }),
         (
             "certificates", "authority for other peers has expired",

@@ -33,9 +33,15 @@ import Testing
                 + "{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
             let remedy = check.remedy(peer: isOfPeer ? "{{ $labels.peer }}" : "ID", unit: isOfPeer ? ofPeer : "UNIT")
             let action = remedy + (remedy.contains("UNIT") ? " (prodha doctor names the unit)" : "")
+            let pause =
+                switch check.snapshotAllowance {
+                case .ownPeer: " unless on (job, region, peer) prodha_snapshot_pause == 1"
+                case .anyPeer: " unless on (job\(isOfPeer ? "" : ", region")) prodha_snapshot_pause == 1"
+                case nil: ""
+                }
             return """
                       - alert: \(alert.name)
-                        expr: \(isOfPeer ? series : ofGroup) == 1
+                        expr: \(isOfPeer ? series : ofGroup) == 1\(pause)
                         for: \(alert.delay)
                         labels: {severity: \(alert.severity)}
                         annotations:

@@ -54,6 +54,7 @@ struct Group: Sendable {
         (evidence.chain, evidence.files, evidence.clockOffsetMS) = (chain, .init(), 3)
         evidence.disk = .init(freeBytes: 500 << 30, totalBytes: 1000 << 30, path: "/var/lib/prodha")
         (evidence.file, evidence.services) = ("/etc/prodha/group.yaml", [])
+        evidence.stopLimit = StopLimit(unit: "nodeos", timeoutMS: 90_000)
         status.evidence = evidence
         return status
     }
@@ -104,6 +105,25 @@ struct Group: Sendable {
         var entry = StatusDocument.P2P.Peer(address: address)
         entry.failures = 2
         peers[id - 1].nodeos?.p2p?.peers.append(entry)
+    }
+
+    /// Peer 1's nodeos does not answer meanwhile.
+    mutating func writeSnapshot(forMinutes minutes: Int64) {
+        var snapshots = StatusDocument.Snapshots(count: 0, newest: nil)
+        snapshots.writingSince = UTCInstant(unixMilliseconds: PeerFixture.now - minutes * 60_000)
+        peers[0].evidence?.snapshots = snapshots
+        peers[0].nodeos?.reachable = false
+        peers[0].nodeos?.condition = .unreachable
+    }
+
+    /// On peer 1, until now.
+    mutating func failSnapshots(forHours hours: Int64, refused: Bool) {
+        var snapshots = StatusDocument.Snapshots(count: 0, newest: nil)
+        snapshots.failure = SnapshotFailure(
+            problem: "no room", refused: refused,
+            since: UTCInstant(unixMilliseconds: PeerFixture.now - hours * 3_600_000),
+            at: Self.inDays(0))
+        peers[0].evidence?.snapshots = snapshots
     }
 
     mutating func loseLeader(_ id: Int) {

@@ -57,7 +57,7 @@ import Testing
         (
             "/srv/run.sh",
             "docker run -d --name bp --net host -u 1000:1000 -v /srv/eos:/eos img nodeos --config-dir /eos/etc",
-            ["-o 1000 /etc/prodha/nodeos.ini /srv/eos/etc/config.ini", "docker restart -t 600 bp"]
+            ["-o 1000 /etc/prodha/nodeos.ini /srv/eos/etc/config.ini", "docker restart -t 604800 bp"]
         ),
         ("/srv/run.sh", "docker run -d --name bp --net host img nodeos -e -d /data", ["${NODEOS_RESTART:?}"]),
         ("/a/s.sh", "sudo -Hiu eos nodeos --config-dir /a &", ["-o eos ", ".tar --start"]),

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
+import Operations
 import Testing
 
 @testable import Setup
@@ -31,6 +32,23 @@ private func verdict(
     @Test func aScriptThatHasStartedNothingFailsEarly() {
         #expect(verdict(.init(), after: .succeeded) == .doubtful("no nodeos runs"))
         #expect(verdict(.init(), after: .running) == .waiting("no nodeos runs"))
+    }
+
+    @Test(arguments: [NodeosRestart.CommandState.succeeded, .failed])
+    func aLivingNodeosThatEndsOrStartsIsWaitedForWithoutALimit(_ command: NodeosRestart.CommandState) {
+        #expect(verdict(.init(processes: [1]), after: command) == .waiting("the former nodeos still runs"))
+        #expect(verdict(.init(processes: [2]), after: command) == .waiting("nodeos runs, and does not answer yet"))
+        #expect(verdict(old, after: command) != .waiting("the former nodeos still runs"))
+    }
+
+    @Test func aNodeosThatASupervisorStartsAgainAndAgainEndsTheWait() {
+        var looks: Int32 = 0
+        let restart = NodeosRestart {
+            looks += 1
+            return .init(processes: [looks])
+        }
+        let error = #expect(throws: CommandError.self) { try restart.resume() }
+        #expect(error?.description.contains("nodeos has ended 3 times") == true)
     }
 
     @Test func aNodeosWhoseProcessIsHiddenIsJudgedByItsAnswers() {

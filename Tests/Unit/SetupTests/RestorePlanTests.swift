@@ -74,7 +74,9 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         #expect(try RestorePlan.decide(facts, .init()) == nil && refusal(facts, .init(isForced: true)).isEmpty)
         facts.risk = "finality would stop"
         #expect(refusal(facts, .init(isForced: true)).contains("finality would stop"))
-        (facts.risk, facts.hasLastBlocks) = (nil, true)
+        facts.nodeos = .writingSnapshot
+        #expect(refusal(facts).contains("busy with a snapshot"))
+        (facts.nodeos, facts.risk, facts.hasLastBlocks) = (.healthy, nil, true)
         #expect(refusal(facts, .init(isForced: true)).contains("last blocks"))
     }
 
@@ -117,7 +119,7 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         facts.offers = [offer(600, orphaned: true), offer(400)]
         facts.offers[0].isFinal = true
         #expect(try plan(facts).source == .existing(offer(400)))
-        #expect(try plan(facts).blockLog == .replaced(because: "its last block, 900, is not on the chain"))
+        #expect(try plan(facts).blockLog == .replaced(because: "its block 900 is not on the chain"))
         (facts.offers, facts.makers) = ([facts.offers[0]], [])
         #expect(refusal(facts).contains("not on the continued chain"))
     }
@@ -150,6 +152,8 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         #expect(refusal(oldest).contains("only copy"))
         oldest.isAmongOthers = true
         #expect(refusal(oldest).isEmpty)
+        oldest.hasOtherProducers = false
+        #expect(refusal(oldest).contains("only copy"))
     }
 
     @Test func aSnapshotIsPassedOverIfNobodyHasTheBlocksAfterItOrItsFormatIsTooNew() throws {
@@ -161,23 +165,84 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         #expect(try plan(facts).source == .new(follower))
     }
 
-    @Test func theNeedsOfOneDiskAddUpAndStayBelowNodeossThreshold() throws {
-        let disk = DiskRoom(device: 1, freeBytes: 20 << 30, totalBytes: 100 << 30)
-        var other = disk
-        other.device = 2
-        try RestoreRoom.require([("/a", 6 << 30, disk), ("/b", 6 << 30, other)], threshold: 90)
-        try RestoreRoom.require([("/a", 6 << 30, disk), ("/b", 6 << 30, disk)], threshold: 100)
-        #expect(throws: CommandError.self) {
-            try RestoreRoom.require([("/a", 6 << 30, disk), ("/b", 6 << 30, disk)], threshold: 90)
-        }
+    @Test func aLongerOrphanedBranchIsComparedAtTheChainsHeight() throws {
+        var facts = facts(inNodeos: 1...508, inLogs: 501...510)
+        (facts.chainHeight, facts.irreversibleHeight, facts.hasTraces) = (510, 508, true)
+        (facts.blockLog, facts.history, facts.offers) = (log(1...600, orphaned: true), [log(1...600)], [offer(400)])
+        let orphaned = try plan(facts)
+        #expect(orphaned.blockLog == .replaced(because: "its block 510 is not on the chain"))
+        #expect(orphaned.history != .kept && orphaned.traces == orphaned.history)
+        facts.blockLog = log(1...505)
+        #expect(try [plan(facts).blockLog, plan(facts).history, plan(facts).traces] == [.kept, .kept, .kept])
     }
 
-    @Test func theAutomaticRestoreTriesOnceAndOnlyForADirtyDatabase() {
-        #expect(AutomaticReinit.isDue(state: .dirty, isInMaintenance: false, mark: nil))
-        #expect(AutomaticReinit.isDue(state: .dirty, isInMaintenance: false, mark: .refused))
-        #expect(!AutomaticReinit.isDue(state: .dirty, isInMaintenance: false, mark: .tried))
-        #expect(!AutomaticReinit.isDue(state: .dirty, isInMaintenance: true, mark: nil))
-        for state in [StateDatabase.clean, .missing, .inUse] {
+    @Test func blocksThatNobodyKnowsDoNotFitWhereTheRegionHasLostSome() throws {
+        var facts = facts(inNodeos: 1...500, inLogs: 400...500)
+        (facts.chainHeight, facts.blockLog, facts.offers) = (500, log(1...600, orphaned: true), [offer(400)])
+        #expect(try plan(facts).blockLog == .kept)
+        facts.lostHeights = LostHeights(ranges: [501...601])
+        #expect(try plan(facts).blockLog == .replaced(because: "its blocks after 500 may be orphaned"))
+    }
+
+    @Test func aRegionWithoutALossTrustsItsOwnSnapshotsOnlyIfNobodyElseAnswers() throws {
+        var facts = facts(inNodeos: nil)
+        (facts.testimonies, facts.chainHeight, facts.offers) = ({ _ in [] }, 0, [offer(600)])
+        #expect(refusal(facts).contains("cannot be verified"))
+        facts.isAlone = true
+        #expect(try plan(facts).blockLog == .kept)
+        facts.offers = [offer(600, orphaned: true)]
+        facts.offers[0].isFinal = true
+        #expect(refusal(facts).contains("another block"))
+        (facts.offers, facts.lostHeights) = ([offer(600)], LostHeights(nil))
+        #expect(refusal(facts).contains("cannot be verified"))
+    }
+
+    @Test func onlyARecordWithBlocksMakesHeightsSuspect() {
+        let superseded = LossDocument.Superseded(by: "west", epoch: 3, head: BlockReference(blockNum: 600, blockID: ""))
+        var record = LossRecordDocument(superseded: superseded, blockCount: 0, decided: true, saved: true)
+        #expect(LostHeights([record]).ranges.isEmpty)
+        record.blockCount = 100
+        #expect(LostHeights([record]).ranges == [0...600])
+        record.fork = BlockReference(blockNum: 500, blockID: "")
+        #expect(LostHeights([record]).ranges == [501...600] && LostHeights(nil).contains(7))
+    }
+
+    @Test func aLogThatNeededConsentOrMayBeTheOnlyCopyIsNotOfferedForDeletion() throws {
+        var facts = facts()
+        #expect(try !plan(facts).retainsLog && plan(facts, .init(replacesBlockLog: true)).retainsLog)
+        (facts.testimonies, facts.isAmongOthers) = ({ _ in [] }, true)
+        #expect(try plan(facts).retainsLog)
+        facts.hasOtherProducers = true
+        #expect(try !plan(facts).retainsLog)
+        let report = ReinitReport(
+            outcome: .done, lines: [], movedAside: ["/state/r", "/blocks/r"], retained: ["/blocks/r"])
+        #expect(report.text.hasSuffix("rm -r /state/r\n") && report.text.hasPrefix("Keep /blocks/r"))
+    }
+
+    @Test func aNearSnapshotAndAnEarlierCopyComeFirstAndARefusedOneLast() throws {
+        var facts = facts()
+        facts.offers = [offer(899, at: peer(4, distance: 2)), offer(898, at: peer(3, distance: 0)), offer(880)]
+        #expect(try plan(facts).source == .existing(facts.offers[1]))
+        facts.offers[2].copiedBytes = 1
+        #expect(try plan(facts).source == .existing(facts.offers[2]))
+        facts.offers[2].wasRefused = true
+        #expect(try plan(facts).source == .existing(facts.offers[1]))
+    }
+
+    @Test func theRefusalNamesWhyRunningNodeosCannotMakeASnapshot() {
+        var facts = facts(inNodeos: nil)
+        facts.obstacles = ["production is paused", "production is paused"]
+        #expect(refusal(facts).hasSuffix("no nodeos can make one now: production is paused"))
+    }
+
+    @Test func theAutomaticRestoreTriesOnceAndOnlyIfNodeosCannotStart() {
+        for state in [StateDatabase.dirty, .missing, .unusable(because: "")] {
+            #expect(AutomaticReinit.isDue(state: state, isInMaintenance: false, mark: nil))
+            #expect(AutomaticReinit.isDue(state: state, isInMaintenance: false, mark: .refused))
+            #expect(!AutomaticReinit.isDue(state: state, isInMaintenance: false, mark: .tried))
+            #expect(!AutomaticReinit.isDue(state: state, isInMaintenance: true, mark: nil))
+        }
+        for state in [StateDatabase.clean, .inUse] {
             #expect(!AutomaticReinit.isDue(state: state, isInMaintenance: false, mark: nil))
         }
     }

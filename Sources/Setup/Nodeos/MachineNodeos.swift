@@ -1,0 +1,45 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import ChainFiles
+import Configuration
+
+/// The files of a nodeos that runs on this machine.
+struct MachineNodeos {
+    let layout: NodeosLayout
+    /// Nil if it cannot be seen.
+    private let process: NodeosProcess?
+    /// Leads from this machine's paths to those of a container.
+    private let root: String
+
+    /// Nil if its command line does not show its folders.
+    init?(_ process: NodeosProcess) {
+        let usual = process.home.map { "\($0)/.local/share/eosio/nodeos/data" }
+        guard let line = process.commandLine,
+            let file = process.configFile.flatMap({ try? NodeosConfigFile.text(of: $0) }),
+            let data = line.value(of: "data-dir", missing: usual)?.resolved(in: process.workingFolder)
+        else { return nil }
+        let root = process.hasOwnRoot ? "/proc/\(process.id)/root" : ""
+        let options = EffectiveOptions(
+            file: file, commandLine: line.options.map { NodeosOption(name: $0.name, value: $0.value) })
+        (self.process, self.root) = (process, root)
+        layout = options.layout(data: data).below(root)
+    }
+
+    /// Asks the process that serves `nodeos.http`, or else relies on the peer's file. Nil if neither shows the folders.
+    init?(_ settings: NodeosSettings) {
+        if let found = settings.http.flatMap(NodeosProcess.serving).flatMap(Self.init) {
+            self = found
+            return
+        }
+        guard let data = settings.dataDirectories.first else { return nil }
+        (layout, process, root) = (NodeosLayout(data: data, limit: settings.diskLimit), nil, "")
+    }
+
+    /// A path that nodeos has named, as a path of this machine.
+    func path(_ own: String) -> String { root + own }
+
+    /// An upper bound. In the modes that keep the state in memory, the file is as old as nodeos's last end.
+    var stateBytes: UInt64 {
+        max(layout.measuredStateFile?.bytes ?? 0, layout.writesStateAtEnd ? process?.memoryBytes ?? 0 : 0)
+    }
+}
