@@ -191,3 +191,23 @@ tests:
               summary: "prodha: peer east/2: shutting down"
               description: "prodha doctor has the finding. Expected: the peer is not shutting down."
               action: "on its machine: systemctl start prodha@2"
+
+  - name: a snapshot pauses the only spare, and takes longer than is allowed
+    interval: 1m
+    input_series:
+      - {series: 'prodha_is_leader{region="east",peer="1",job="prodha"}', values: '1x140'}
+      - {series: 'prodha_check_failed{check="successor",region="east",peer="1",job="prodha"}', values: '1x140'}
+      - {series: 'prodha_check_failed{check="nodeos_answers",region="east",peer="2",job="prodha"}', values: '1x120 0x20'}
+      - {series: 'prodha_snapshot_pause{region="east",peer="2",job="prodha"}', values: '1x120 0x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS)', eval_time: 119m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="ProdhaNoSuccessor",alertstate="firing"})', eval_time: 125m, exp_samples: [{labels: '{}', value: 1}]}
+
+  - name: only the newest snapshot of a region counts
+    interval: 1m
+    input_series:
+      - {series: 'prodha_kept_snapshot_age_seconds{region="east",peer="1",job="prodha"}', values: '900000+60x60'}
+      - {series: 'prodha_kept_snapshot_age_seconds{region="east",peer="2",job="prodha"}', values: '84600+60x60'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS)', eval_time: 29m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="ProdhaSnapshotOld",alertstate="firing"})', eval_time: 45m, exp_samples: [{labels: '{}', value: 1}]}
