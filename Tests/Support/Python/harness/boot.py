@@ -56,7 +56,7 @@ def main(nspawn: str, space: str, folder: str, *shared: str) -> None:
     os.execve(nspawn, [
         nspawn, '--quiet', '--boot', f'--directory={root}', f'--machine={space}', '--register=no', '--keep-unit',
         '--link-journal=no', '--resolv-conf=off', '--timezone=off', '--console=passive',
-        f'--network-namespace-path=/run/netns/{space}', *(f'--bind-ro={path}' for path in shared),
+        f'--network-namespace-path=/run/netns/{space}', *(f'--bind={path}' if ':' in path else f'--bind-ro={path}' for path in shared),
         'systemd.unit=multi-user.target'], {'PATH': '/usr/sbin:/usr/bin'})
 
 

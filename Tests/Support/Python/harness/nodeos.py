@@ -21,14 +21,12 @@ GENESIS = PROJECT / 'Sources/Lab/Local/Nodeos/genesis.json'
 MINIMAL = '''plugin = eosio::chain_api_plugin
 chain-state-db-size-mb = 256
 chain-state-db-guard-size-mb = 32
-resource-monitor-not-shutdown-on-threshold-exceeded = true
 '''
 # For nodes that share a busy computer, and perhaps an address.
 TOLERANT = '''max-clients = 0
 p2p-max-nodes-per-host = 100
 connection-cleanup-period = 2
 max-transaction-time = 450
-read-only-threads = 0
 http-max-response-time-ms = 5000
 '''
 DEVELOPMENT_KEY = f'signature-provider = {antelope.PUBLIC}=KEY:{antelope.PRIVATE}\n'
@@ -84,10 +82,16 @@ class Nodeos(Daemon):
             self.add('vote-threads = 2', f'finalizers-dir = {self.folder}/finalizers')
             self.add(*(f'signature-provider = {FinalizerKey(finalizer).provider}' for finalizer in finalizers))
 
+    @property
+    def text(self) -> str:
+        """Its config.ini. Leap 4 gives a node that is no producer threads which exclude the tolerant time for a transaction."""
+        needs_line = 'max-transaction-time' in self.config and 'producer-name' not in self.config
+        return self.config + 'read-only-threads = 0\n' * needs_line
+
     def write_configuration(self) -> Path:
         self.folder.mkdir(exist_ok=True)
         file = self.folder / 'config.ini'
-        file.write_text(self.config)
+        file.write_text(self.text)
         return file
 
     # The process

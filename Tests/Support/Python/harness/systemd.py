@@ -70,6 +70,8 @@ class Container(Machine):
         self.nspawn = find_nspawn()
         super().__init__(workspace, number, network)
         self.switch, self.shared = network, list(shared)
+        # Folders of this computer that it can write, by their paths on the machine.
+        self.disks: dict[str, Path] = {}
         self.root = root or self.folder / 'root'
         self.process: subprocess.Popen[bytes] | None = None
         self.nodeos = Nodeos(self)
@@ -112,7 +114,7 @@ class Container(Machine):
         with console.open('a') as log:
             process = self.process = subprocess.Popen(
                 ['unshare', '--mount', '--propagation', 'slave', sys.executable, '-I', boot.__file__, self.nspawn, self.space,
-                 self.root, *self.shared],
+                 self.root, *self.shared, *(f'{folder}:{place}' for place, folder in self.disks.items())],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
 
         def has_booted() -> tuple[bool, str]:
@@ -156,13 +158,13 @@ class Container(Machine):
         """Starts its nodeos as the unit `nodeos`. The folders of the program and of its libraries must be shared."""
         self.run('useradd -r nodeos; install -d -o nodeos /etc/nodeos')
         self.write('/etc/nodeos/genesis.json', genesis)
-        self.write('/etc/nodeos/config.ini', self.nodeos.config)
+        self.write('/etc/nodeos/config.ini', self.nodeos.text)
         self.write('/etc/systemd/system/nodeos.service', NODEOS_UNIT.format(nodeos=self.workspace.nodeos.resolve()))
         self.run('systemctl daemon-reload; systemctl enable --now nodeos')
 
     def install_nodeos_script(self, genesis: str) -> None:
         """The same without a unit: the user `eos` runs /opt/mainnet/start.sh."""
         self.write('/opt/mainnet/genesis.json', genesis)
-        self.write('/opt/mainnet/config.ini', self.nodeos.config)
+        self.write('/opt/mainnet/config.ini', self.nodeos.text)
         self.write('/opt/mainnet/start.sh', NODEOS_SCRIPT.format(nodeos=self.workspace.nodeos.resolve()))
         self.run('useradd -m eos; chown -R eos /opt/mainnet; chmod +x /opt/mainnet/start.sh; su - eos -c /opt/mainnet/start.sh')

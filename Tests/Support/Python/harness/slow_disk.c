@@ -1,0 +1,27 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+// Preloaded into every program of a machine, it makes nodeos slow to start, to write a snapshot and to stop.
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+static void hold_nodeos(time_t seconds) {
+    struct timespec rest = {.tv_sec = seconds};
+    while (strcmp(program_invocation_short_name, "nodeos") == 0 && nanosleep(&rest, &rest) != 0) {
+    }
+}
+
+// nodeos flushes its state once when it has taken the lock, and twice before it releases that.
+int msync(void *address, size_t size, int flags) {
+    hold_nodeos(2);
+    return syscall(SYS_msync, address, size, flags);
+}
+
+int rename(const char *from, const char *to) {
+    if (strstr(from, ".incomplete-snapshot-")) hold_nodeos(8);
+    return renameat(AT_FDCWD, from, AT_FDCWD, to);
+}
