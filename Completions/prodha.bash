@@ -173,20 +173,20 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    status|doctor|history|log|find|bundle|console|setup|validate|activate|deactivate|member|key|certificate|transfer|maintenance|pause|resume|snapshot|after-turn|stop-nodeos|reinit|failover|confirm|discard-loss|survive|rejoin|run|reload|demo|bench|help)
+    status|doctor|history|log|find|bundle|console|restart|transfer|maintenance|pause|resume|snapshot|reinit|failover|confirm|discard-loss|survive|rejoin|setup|validate|activate|deactivate|member|key|certificate|demo|bench|run|reload|after-turn|stop-nodeos|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'status doctor history log find bundle console setup validate activate deactivate member key certificate transfer maintenance pause resume snapshot after-turn stop-nodeos reinit failover confirm discard-loss survive rejoin run reload demo bench help' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'status doctor history log find bundle console restart transfer maintenance pause resume snapshot reinit failover confirm discard-loss survive rejoin setup validate activate deactivate member key certificate demo bench run reload after-turn stop-nodeos help' -- "${cur}"))
         ;;
     esac
 }
 
 _prodha_status() {
     repeating_flags=()
-    non_repeating_flags=(--no-color --watch -w --version -h --help)
+    non_repeating_flags=(--no-color --watch -w --all -a --version -h --help)
     repeating_options=(--peer)
     non_repeating_options=(--config --cacert --cert --key --timeout --output -o --wait)
     __prodha_offer_flags_options 0
@@ -504,6 +504,646 @@ _prodha_console() {
     case "${positional_number}" in
     1)
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion console -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_restart() {
+    repeating_flags=()
+    non_repeating_flags=(--dry-run --yes -y --force --no-color --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--run --nodeos-config --stop --restart --restart-peer --wait --self --config --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--run')
+        return
+        ;;
+    '--nodeos-config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
+        return
+        ;;
+    '--stop')
+        return
+        ;;
+    '--restart')
+        return
+        ;;
+    '--restart-peer')
+        return
+        ;;
+    '--wait')
+        return
+        ;;
+    '--self')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion restart -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W 'nodeos'$'\n''peer'$'\n''both'
+        return
+        ;;
+    esac
+}
+
+_prodha_transfer() {
+    repeating_flags=()
+    non_repeating_flags=(--now --no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--to --site --config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--to')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --to "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--site')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --site "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_maintenance() {
+    repeating_flags=()
+    non_repeating_flags=(--now --no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 2
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W 'on'$'\n''off'
+        return
+        ;;
+    2)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- positional@1 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_pause() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion pause -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion pause -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_resume() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion resume -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion resume -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_snapshot() {
+    repeating_flags=()
+    non_repeating_flags=(--list --force --no-color --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--keep --self --config --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--keep')
+        return
+        ;;
+    '--self')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion snapshot -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+}
+
+_prodha_reinit() {
+    repeating_flags=()
+    non_repeating_flags=(--dry-run --yes -y --allow-leader --replace-block-log --force --if-dirty --no-color --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--from --nodeos-url --nodeos-config --nodeos-command --stop --restart --wait --self --config --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--from')
+        __prodha_add_completions -f
+        return
+        ;;
+    '--nodeos-url')
+        return
+        ;;
+    '--nodeos-config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
+        return
+        ;;
+    '--nodeos-command')
+        return
+        ;;
+    '--stop')
+        return
+        ;;
+    '--restart')
+        return
+        ;;
+    '--wait')
+        return
+        ;;
+    '--self')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion reinit -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+}
+
+_prodha_failover() {
+    repeating_flags=()
+    non_repeating_flags=(--dry-run --force --own-branch --accept-loss --accept-faults --old-region-stopped --drill --resume --rollback --now --verbose -v --no-color --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--region --confirm --reason --config --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--confirm')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --confirm "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+}
+
+_prodha_confirm() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion confirm -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion confirm -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_discard-loss() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion discard-loss -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion discard-loss -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_survive() {
+    repeating_flags=()
+    non_repeating_flags=(--force --no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--confirm --config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--confirm')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --confirm "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_rejoin() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--wait --config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--wait')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     esac
@@ -1209,641 +1849,6 @@ _prodha_certificate() {
     esac
 }
 
-_prodha_transfer() {
-    repeating_flags=()
-    non_repeating_flags=(--now --no-color --yes -y --version -h --help)
-    repeating_options=(--peer)
-    non_repeating_options=(--to --site --config --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 1
-
-    # Offer option value completions
-    case "${prev}" in
-    '--to')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --to "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--site')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --site "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-
-    # Offer positional completions
-    case "${positional_number}" in
-    1)
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion transfer -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    esac
-}
-
-_prodha_maintenance() {
-    repeating_flags=()
-    non_repeating_flags=(--now --no-color --yes -y --version -h --help)
-    repeating_options=(--peer)
-    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 2
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-
-    # Offer positional completions
-    case "${positional_number}" in
-    1)
-        __prodha_add_completions -W 'on'$'\n''off'
-        return
-        ;;
-    2)
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion maintenance -- positional@1 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    esac
-}
-
-_prodha_pause() {
-    repeating_flags=()
-    non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=(--peer)
-    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion pause -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion pause -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-}
-
-_prodha_resume() {
-    repeating_flags=()
-    non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=(--peer)
-    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion resume -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion resume -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-}
-
-_prodha_snapshot() {
-    repeating_flags=()
-    non_repeating_flags=(--list --force --no-color --version -h --help)
-    repeating_options=(--peer)
-    non_repeating_options=(--keep --self --config --cacert --cert --key --timeout --output -o)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--keep')
-        return
-        ;;
-    '--self')
-        return
-        ;;
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion snapshot -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    esac
-}
-
-_prodha_after-turn() {
-    repeating_flags=()
-    non_repeating_flags=(--version -h --help)
-    repeating_options=()
-    non_repeating_options=()
-    __prodha_offer_flags_options -1
-}
-
-_prodha_stop-nodeos() {
-    repeating_flags=()
-    non_repeating_flags=(--version -h --help)
-    repeating_options=()
-    non_repeating_options=()
-    __prodha_offer_flags_options 1
-
-    # Offer positional completions
-    case "${positional_number}" in
-    1)
-        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
-        return
-        ;;
-    esac
-}
-
-_prodha_reinit() {
-    repeating_flags=()
-    non_repeating_flags=(--dry-run --yes -y --allow-leader --replace-block-log --force --if-dirty --no-color --version -h --help)
-    repeating_options=(--peer)
-    non_repeating_options=(--from --nodeos-url --nodeos-config --nodeos-command --stop --restart --wait --self --config --cacert --cert --key --timeout --output -o)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--from')
-        __prodha_add_completions -f
-        return
-        ;;
-    '--nodeos-url')
-        return
-        ;;
-    '--nodeos-config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
-        return
-        ;;
-    '--nodeos-command')
-        return
-        ;;
-    '--stop')
-        return
-        ;;
-    '--restart')
-        return
-        ;;
-    '--wait')
-        return
-        ;;
-    '--self')
-        return
-        ;;
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion reinit -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    esac
-}
-
-_prodha_failover() {
-    repeating_flags=()
-    non_repeating_flags=(--dry-run --force --own-branch --accept-loss --accept-faults --old-region-stopped --drill --resume --rollback --now --verbose -v --no-color --version -h --help)
-    repeating_options=(--peer)
-    non_repeating_options=(--region --confirm --reason --config --cacert --cert --key --timeout --output -o)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--confirm')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --confirm "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion failover -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    esac
-}
-
-_prodha_confirm() {
-    repeating_flags=()
-    non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=(--peer)
-    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion confirm -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion confirm -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-}
-
-_prodha_discard-loss() {
-    repeating_flags=()
-    non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=(--peer)
-    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 1
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion discard-loss -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion discard-loss -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-}
-
-_prodha_survive() {
-    repeating_flags=()
-    non_repeating_flags=(--force --no-color --yes -y --version -h --help)
-    repeating_options=(--peer)
-    non_repeating_options=(--confirm --config --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--confirm')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --confirm "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion survive -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-}
-
-_prodha_rejoin() {
-    repeating_flags=()
-    non_repeating_flags=(--no-color --yes -y --version -h --help)
-    repeating_options=(--peer)
-    non_repeating_options=(--wait --config --cacert --cert --key --timeout --output -o --region --reason)
-    __prodha_offer_flags_options 1
-
-    # Offer option value completions
-    case "${prev}" in
-    '--wait')
-        return
-        ;;
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--peer')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--cacert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--cert')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--key')
-        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
-        return
-        ;;
-    '--timeout')
-        return
-        ;;
-    '--output'|'-o')
-        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
-        return
-        ;;
-    '--region')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--reason')
-        return
-        ;;
-    esac
-
-    # Offer positional completions
-    case "${positional_number}" in
-    1)
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion rejoin -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    esac
-}
-
-_prodha_run() {
-    repeating_flags=()
-    non_repeating_flags=(--version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config --self --data-dir)
-    __prodha_offer_flags_options 0
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    '--self')
-        __prodha_add_completions -W "$(__prodha_custom_complete ---completion run -- --self "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
-        return
-        ;;
-    '--data-dir')
-        __prodha_add_completions -d
-        return
-        ;;
-    esac
-}
-
-_prodha_reload() {
-    repeating_flags=()
-    non_repeating_flags=(--version -h --help)
-    repeating_options=()
-    non_repeating_options=(--config)
-    __prodha_offer_flags_options 1
-
-    # Offer option value completions
-    case "${prev}" in
-    '--config')
-        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
-        return
-        ;;
-    esac
-}
-
 _prodha_demo() {
     repeating_flags=()
     non_repeating_flags=(--sole-producer --sites --no-kill --once --no-color --version -h --help)
@@ -1929,6 +1934,70 @@ _prodha_bench() {
         ;;
     '--output')
         __prodha_add_completions -W 'table'$'\n''json'$'\n''svg'
+        return
+        ;;
+    esac
+}
+
+_prodha_run() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=(--config --self --data-dir)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--self')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion run -- --self "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--data-dir')
+        __prodha_add_completions -d
+        return
+        ;;
+    esac
+}
+
+_prodha_reload() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=(--config)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    esac
+}
+
+_prodha_after-turn() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=()
+    __prodha_offer_flags_options -1
+}
+
+_prodha_stop-nodeos() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=()
+    __prodha_offer_flags_options 1
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
         return
         ;;
     esac

@@ -188,9 +188,9 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }}: region {{ $labels.region }}: chain stands still"
+          summary: "{{ $labels.job }}: region {{ $labels.region }}: no recent block"
           description: "prodha doctor has the finding. Expected: the chain's head is recent."
-          action: "check the p2p links of every nodeos, and compare the head with a node outside"
+          action: "if the head of a nodeos rises, wait until it has caught up; otherwise check the p2p links of every nodeos, and compare the head with a node outside"
       - alert: ProdhaNoFinality
         expr: max by (job, region) (prodha_check_failed{check="chain_final"} and on (job, region, peer) prodha_is_leader == 1) == 1
         for: 1m
@@ -232,7 +232,7 @@ groups:
           description: "prodha doctor has the finding. Expected: the producer's active finalizer key is on a living machine, and votes."
           action: "set nodeos.finalizer in every file, or activate the leader's key: cleos push action eosio actfinkey"
       - alert: ProdhaNoSuccessor
-        expr: max by (job, region) (prodha_check_failed{check="successor"} and on (job, region, peer) prodha_is_leader == 1) == 1
+        expr: max by (job, region) (prodha_check_failed{check="successor"} and on (job, region, peer) prodha_is_leader == 1) == 1 unless on (job, region) prodha_snapshot_pause == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -264,13 +264,21 @@ groups:
           description: "prodha doctor has the finding. Expected: all nodeos have the same whitelists and blacklists."
           action: "compare what each nodeos answers at /v1/producer/get_whitelist_blacklist"
       - alert: ProdhaReplicationLag
-        expr: max by (job, region) (prodha_check_failed{check="replication_lag"} and on (job, region, peer) prodha_is_leader == 1) == 1
+        expr: max by (job, region) (prodha_check_failed{check="replication_lag"} and on (job, region, peer) prodha_is_leader == 1) == 1 unless on (job, region) prodha_snapshot_pause == 1
         for: 30s
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: region {{ $labels.region }}: replication lag"
           description: "prodha doctor has the finding. Expected: a standby's nodeos has all but the last 20 blocks of the active region."
           action: "a forced switch would lose these blocks; check the p2p links between the regions, and the load of the nodeos"
+      - alert: ProdhaSnapshotsFail
+        expr: max by (job, region) (prodha_check_failed{check="snapshot_runs"} and on (job, region, peer) prodha_is_leader == 1) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: region {{ $labels.region }}: snapshots fail"
+          description: "prodha doctor has the finding. Expected: the last prodha snapshot has not failed on any machine, nor has it refused on all for 16 hours."
+          action: "correct that, and run on that machine: prodha snapshot"
       - alert: ProdhaPeerStopping
         expr: prodha_check_failed{check="running"} == 1
         for: 1m
@@ -352,20 +360,20 @@ groups:
           description: "prodha doctor has the finding. Expected: the peer has applied the group's log."
           action: "wait until it has caught up; if this lasts, check its disk and its network"
       - alert: ProdhaNodeosDown
-        expr: prodha_check_failed{check="nodeos_answers"} == 1
+        expr: prodha_check_failed{check="nodeos_answers"} == 1 unless on (job, region, peer) prodha_snapshot_pause == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos down"
           description: "prodha doctor has the finding. Expected: nodeos answers."
-          action: "on its machine, start nodeos; if it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory); if it runs, correct nodeos.http in its file, then: systemctl restart {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}. If nodeos does not start, its log says why: for example a full disk or a full state database. After a crash or a power failure its database is dirty; then run: prodha reinit"
+          action: "on its machine, after a crash or a power failure: prodha reinit. Otherwise start nodeos; if it does not start, its log says why, such as a full disk or a full state database. If it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory). If it runs, correct nodeos.http in its file, then: systemctl restart {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
       - alert: ProdhaNodeosWrong
         expr: prodha_check_failed{check="nodeos_fits"} == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: wrong nodeos"
-          description: "prodha doctor has the finding. Expected: nodeos is of a supported version, and on the chain that the file describes."
+          description: "prodha doctor has the finding. Expected: nodeos is of a supported version, and on the chain of the group and of the active region."
           action: "correct nodeos.http or nodeos.producers, or run Spring 1.x, Leap 4 or Leap 5"
       - alert: ProdhaNodeosDiverged
         expr: prodha_check_failed{check="nodeos_branch"} == 1
@@ -376,7 +384,7 @@ groups:
           description: "prodha doctor has the finding. Expected: nodeos is on the group's branch."
           action: "if this lasts, on its machine: prodha reinit"
       - alert: ProdhaNodeosBehind
-        expr: prodha_check_failed{check="nodeos_head"} == 1
+        expr: prodha_check_failed{check="nodeos_head"} == 1 unless on (job, region, peer) prodha_snapshot_pause == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -384,7 +392,7 @@ groups:
           description: "prodha doctor has the finding. Expected: nodeos is at the chain's head."
           action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if it has reached a pause_at_block, which is not supported (use prodha pause), call its /v1/producer/resume; if its head stands still for another reason, on its machine restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory), and if that does not help: prodha reinit"
       - alert: ProdhaP2PNodeUnreached
-        expr: prodha_check_failed{check="p2p_node"} == 1
+        expr: prodha_check_failed{check="p2p_node"} == 1 unless on (job, region, peer) prodha_snapshot_pause == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -392,7 +400,7 @@ groups:
           description: "prodha doctor has the finding. Expected: the gate reaches nodeos's p2p port."
           action: "on its machine, write nodeos's p2p-listen-endpoint into nodeos.p2p.node in its file, then: systemctl restart {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
       - alert: ProdhaNoP2PLinks
-        expr: prodha_check_failed{check="p2p_links"} == 1
+        expr: prodha_check_failed{check="p2p_links"} == 1 unless on (job) prodha_snapshot_pause == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -400,7 +408,7 @@ groups:
           description: "prodha doctor has the finding. Expected: nodeos has p2p links that need no other peer."
           action: "on its machine, list nodes outside the group in nodeos.p2p.peers in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
       - alert: ProdhaP2PPeerDown
-        expr: prodha_check_failed{check="p2p_peers"} == 1
+        expr: prodha_check_failed{check="p2p_peers"} == 1 unless on (job) prodha_snapshot_pause == 1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -445,10 +453,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: finalizer key"
-          description: "prodha doctor has the finding. Expected: nodeos's finalizer key is registered, and no other nodeos uses it."
+          description: "prodha doctor has the finding. Expected: the file names nodeos's finalizer key, which is registered, and which no other peer or nodeos has."
           action: "give each nodeos a key of its own, and register it: cleos push action eosio regfinkey"
       - alert: ProdhaNoFinalizerVotes
-        expr: prodha_check_failed{check="finalizer_votes"} == 1
+        expr: prodha_check_failed{check="finalizer_votes"} == 1 unless on (job, region, peer) prodha_snapshot_pause == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -464,7 +472,7 @@ groups:
           description: "prodha doctor has the finding. Expected: the clock is within 250 ms of most peers' clocks."
           action: "on its machine: timedatectl set-ntp true"
       - alert: ProdhaNodeosUnwell
-        expr: prodha_check_failed{check="nodeos_obeys"} == 1
+        expr: prodha_check_failed{check="nodeos_obeys"} == 1 unless on (job, region, peer) prodha_snapshot_pause == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -485,7 +493,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: disk nearly full"
-          description: "prodha doctor has the finding. Expected: the disks of data_dir and nodeos.data_dirs are more than five percentage points below the share at which nodeos stops."
+          description: "prodha doctor has the finding. Expected: the disks of data_dir and of nodeos are more than five percentage points below the share at which nodeos stops, or as far from its absolute limit as nodeos demands."
           action: "free some space on that disk"
       - alert: ProdhaStateNearlyFull
         expr: prodha_check_failed{check="state_space"} == 1
@@ -495,6 +503,14 @@ groups:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: state nearly full"
           description: "prodha doctor has the finding. Expected: nodeos's state database has a tenth of its size free, besides its guard."
           action: "on its machine, raise chain-state-db-size-mb in nodeos's config.ini, and restart nodeos"
+      - alert: ProdhaStopTimeoutShort
+        expr: prodha_check_failed{check="stop_timeout"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: stop too short"
+          description: "prodha doctor has the finding. Expected: systemd gives nodeos the time to write its state at 100 MB/s when it is stopped."
+          action: "on its machine, set TimeoutStopSec=infinity in nodeos's unit"
       - alert: ProdhaCertificateExpires
         expr: prodha_check_failed{check="certificates"} == 1
         for: 0s

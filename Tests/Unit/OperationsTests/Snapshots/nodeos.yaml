@@ -398,7 +398,7 @@ regions:
         severity: fault
         peer: 1
         text: "its nodeos does not answer"
-        remedy: "on 10.0.0.1, start nodeos; if it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory); if it runs, correct nodeos.http in its file, then: systemctl restart prodha@1. If nodeos does not start, its log says why: for example a full disk or a full state database. After a crash or a power failure its database is dirty; then run: prodha reinit"
+        remedy: "on 10.0.0.1, after a crash or a power failure: prodha reinit. Otherwise start nodeos; if it does not start, its log says why, such as a full disk or a full state database. If it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory). If it runs, correct nodeos.http in its file, then: systemctl restart prodha@1"
         cause: null
         expected: false
     region_losses: []
