@@ -13,12 +13,13 @@ public struct SettingDifference: Hashable, Sendable {
     /// Like `nodeos.p2p.peers`.
     public var key: String
     public var variants: [Variant]
+    private let isGivenByAll: Bool
 
     /// Whether each machine may have a value of its own: its addresses, paths, disks and keys.
     public var isOfMachine: Bool {
         Self.keysOfMachine.contains(key) || key.hasPrefix("nodeos.signer.")
             // A file may have any name, but it matters whether there is one.
-            || key.hasSuffix("_file") && !variants.contains { $0.text == Self.absent }
+            || key.hasSuffix("_file") && isGivenByAll
     }
 
     static let keysOfMachine: Set = [
@@ -26,7 +27,6 @@ public struct SettingDifference: Hashable, Sendable {
         "nodeos.http", "nodeos.producer_http", "nodeos.data_dirs", "nodeos.disk_threshold", "nodeos.p2p.node",
         "nodeos.p2p.local_listen", "nodeos.p2p.listen", "nodeos.p2p.group_listen", "nodeos.finalizer.finalizer_key",
     ]
-    private static let absent = "not given"
 
     /// Has every key with a default. A configuration that lacks one is of a version without that key.
     private static let defaults: JSONValue = {
@@ -63,13 +63,13 @@ public struct SettingDifference: Hashable, Sendable {
             values.allSatisfy { $0.value?.items?.contains(item) == true }
         }
         func text(_ value: JSONValue?) -> String {
-            guard let value else { return Self.absent }
+            guard let value else { return "not given" }
             guard let items = value.items, let common else { return value.members == nil ? value.inline : "given" }
             let own = items.filter { !common.contains($0) }.map(\.inline).sorted()
             if common.isEmpty { return own.isEmpty ? "none" : enumeration(own) }
             return own.isEmpty ? "no further entry" : "also \(enumeration(own))"
         }
-        self.key = key
+        (self.key, isGivenByAll) = (key, values.allSatisfy { $0.value != nil })
         variants = Dictionary(grouping: values) { text($0.value) }.map { Variant(text: $0, holders: $1.map(\.index)) }
             .sorted { $0.holders[0] < $1.holders[0] }
         guard variants.count > 1 else { return nil }
