@@ -147,6 +147,13 @@ struct GroupSight {
     /// The active region answers, so its log says where a sole producer's chain ends.
     var hasActiveRegion: Bool { view.regions.contains { $0.isActive == true } }
 
+    /// Nil unless another region is active, and names its chain.
+    var otherActiveRegion: (name: String, chainID: String)? {
+        let asked = members.filter { $0.peer.distance == 2 && $0.status.production.regionActive && isAuthority($0) }
+            .compactMap { member in member.status.chainOfGroup.map { (member.region.label, $0) } }
+        return asked.first ?? Facts(own.status, others: [], now: .now).activeRegion
+    }
+
     /// The highest block for which another nodeos of the continued chain vouches.
     var irreversibleHeight: UInt32 {
         members.filter { isAuthority($0) && $0.peer.distance > 0 && $0.nodeosFault == nil }

@@ -245,10 +245,10 @@ extension RestoreFacts {
         isAmongOthers || number >= chainHeight || !testimonies(number + 1).isEmpty
     }
 
-    /// Or nobody needs it: the log is pruned anyway, or is of another chain from its beginning.
+    /// Or nobody needs it: the log is pruned anyway, has only what the genesis gives, or is of another chain from its beginning.
     fileprivate var hasCopyOfOldestBlock: Bool {
         guard let blocks = blockLog.blocks else { return false }
-        guard !blocks.isPruned else { return true }
+        guard !blocks.isPruned, blocks.last.blockNumber > 1 else { return true }
         guard let id = blocks.id(blocks.oldest) else { return false }
         return isOnChain(id) == false || testimonies(blocks.oldest).contains { $0.isFromNodeos && $0.id == id }
     }

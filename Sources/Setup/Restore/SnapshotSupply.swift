@@ -33,8 +33,14 @@ struct SnapshotSupply {
         // A peer of version 0.3.0 has no snapshots.
         let lists = zip(sight.members, inspector.ask(Endpoints.snapshots, of: sight.members.map(\.peer.target)))
             .compactMap { member, answer in (try? answer.get()).map { (member, $0) } }
+        let active = sight.otherActiveRegion
+        if let active, own.chainID ?? active.chainID != active.chainID {
+            throw .refused(
+                "this region is on another chain than \(active.name), so its peers would refuse the restored nodeos; "
+                    + "prodha status says how it gets that chain")
+        }
         let named =
-            [own.chainID] + lists.map(\.1.chainID)
+            [active?.chainID, own.chainID] + lists.map(\.1.chainID)
             + sight.members.filter { $0.peer.distance > 0 && $0.nodeosFault == nil }.map(\.status.nodeos?.chainID)
         let ofOutside = try outside.map { url throws(CommandError) in try RunningNodeos.info(at: url).chainID }
         guard let chain = named.compactMap({ $0.flatMap { Checksum256(hex: $0) } }).first ?? ofOutside else {

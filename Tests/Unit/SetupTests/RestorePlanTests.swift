@@ -246,4 +246,12 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
             #expect(!AutomaticReinit.isDue(state: state, isInMaintenance: false, mark: nil))
         }
     }
+
+    @Test func theLogOfANodeosThatHasOnlyBegunAChainIsMovedAsideWithoutConsent() throws {
+        var facts = facts(inNodeos: 700...1000)
+        facts.blockLog = log(1...1)
+        #expect(try plan(facts).blockLog != .kept)
+        facts.blockLog = log(1...2)
+        #expect(refusal(facts).contains("--replace-block-log"))
+    }
 }
