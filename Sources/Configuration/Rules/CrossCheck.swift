@@ -12,7 +12,8 @@ public enum CrossCheck {
         }
         let differences = files.flatMap { file in compare(file, with: files.first { $0.region == file.region } ?? file)
         }
-        return differences + (areForTheirPeers ? duplicates(files) + sharedFinalizerKeys(files) : [])
+        return differences + compareProducers(files)
+            + (areForTheirPeers ? duplicates(files) + sharedFinalizerKeys(files) : [])
             + compareRegions(files)
     }
 
@@ -92,15 +93,21 @@ public enum CrossCheck {
                 key, "it is \(text(values[key])), and \(text(others[key])) in \(reference.name)", suggestion,
                 severity: key == "leader_election_quorum_size" ? severity : usual)
         }
-        let isSole = { (configuration: Configuration) in configuration.nodeos.producers == .all }
-        if isSole(mine) != isSole(theirs) {
-            differs(
-                "nodeos",
-                "nodeos.producers is \(isSole(mine) ? "not given" : "given"), and "
-                    + "\(isSole(theirs) ? "not given" : "given") in \(reference.name)",
+        return findings
+    }
+
+    /// A witness guards no blocks, so its file does not count.
+    private static func compareProducers(_ files: [File]) -> [Diagnostic] {
+        let guarding = files.filter { $0.configuration.selfPeer?.isWitness != true }
+        func text(_ file: File) -> String { file.configuration.nodeos.producers == .all ? "not given" : "given" }
+        return guarding.compactMap { file in
+            guard let reference = guarding.first(where: { $0.region == file.region }),
+                (file.configuration.nodeos.producers == .all) != (reference.configuration.nodeos.producers == .all)
+            else { return nil }
+            return file.finding(
+                .error, "nodeos", "nodeos.producers is \(text(file)), and \(text(reference)) in \(reference.name)",
                 "all peers must guard the same blocks")
         }
-        return findings
     }
 
     /// Reports files that are for the same peer.

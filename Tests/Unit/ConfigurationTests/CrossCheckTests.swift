@@ -111,4 +111,11 @@ import Testing
         #expect(CrossCheck.findings(try files(1, 2, 3)) == [])
         expect(try files(1, 2, 1), .error, in: "east-3.json", line: 1, "nodeos", "the same as in east-1.json")
     }
+
+    @Test func aWitnessNeedsNoProducers() {
+        let peers = [#"{"id": 1, "address": "a:1000", "witness": true}"#] + Self.peers.dropFirst()
+        var files = (1...3).map { file($0, peers: peers) }
+        files[1].configuration?.nodeos.producers = .only(["bp"])
+        expect(files, .error, in: "east-3.json", line: 1, "nodeos", "not given, and given in east-2.json")
+    }
 }
