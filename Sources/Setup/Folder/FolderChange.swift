@@ -240,7 +240,8 @@ public struct FolderChange {
         }
         let service = service(of: model.machine)
         if copy.hasNodeos { record?.services[machine.name] = service }
-        archives.append(copy)
+        archives.insert(
+            copy, at: archives.lastIndex { $0.machine.region == machine.region }.map { $0 + 1 } ?? archives.count)
         new.append(machine)
         return machine
     }

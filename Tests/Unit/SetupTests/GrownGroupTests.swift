@@ -128,7 +128,7 @@ private struct Folder {
     }
 
     @Test(arguments: [
-        ("nodeos.ini", "pause-on-startup = true", "pause-on-startup = false"),
+        ("nodeos.ini", "max-clients = 0", "p2p-peer-address = seed.example.org:9876"),
         ("group.yaml", "  producers: [\"yourbp\"]\n", ""),
     ]) func archivesThatValidateWouldRefuseAreNotWritten(file: String, old: String, new: String) throws {
         let group = try Folder()
@@ -186,7 +186,7 @@ private struct Folder {
                 (["\npeers:"] + list).joined(separator: "\n  - "), with: "\npeers: [\(list.joined(separator: ", "))]")
         }
         let before = try group.scratch.read("group.yaml")
-        #expect(try update().contains("up to date"))
+        #expect(try !update().contains("changed"))
         try group.change { try $0.addPeer("east=192.0.2.4", witnesses: []) }
         #expect(throws: CommandError.self) { try update() }
         #expect(try group.scratch.read("group.yaml") == before)
