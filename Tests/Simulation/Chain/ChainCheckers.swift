@@ -173,7 +173,8 @@ final class ChainCheckers {
             count("blocks of the plain producer", expected)
             count("changes of leader in turns", changes)
             let recent = faults.filter { (turn.start - 2 * Turn.length..<turn.end).contains($0.at) }
-            guard kept + max(changes, plan.stallsCostABlock ? 1 : 0) < expected else { continue }
+            let unavoidable = plan.turnsWithUnavoidableLoss.contains(turn) ? 1 : 0
+            guard kept + max(changes, unavoidable) < expected else { continue }
             let excused =
                 changes > 0
                 ? blocksBehindLateFork(in: turn, of: chain, after: recent) : lateLastBlocks(of: turn, after: recent)

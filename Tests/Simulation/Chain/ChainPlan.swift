@@ -75,8 +75,9 @@ public struct ChainPlan: Sendable {
     var handicaps: Handicaps?
     var signerTrouble: SignerTrouble?
     var hasSilentSpare = false
-    /// Whichever nodeos produces stalls for a slot in each turn. The plain producer would, too, but is spared.
-    var stallsCostABlock = false
+    /// In each of these turns the leader rightly stays although its nodeos stalls for a slot. A plain nodeos with that
+    /// stall would lose the slot, too, but the plain producer is spared.
+    var turnsWithUnavoidableLoss: Set<Turn> = []
     var faults: [PlannedFault] = []
     /// If there are any, the run is judged by `runLastingFaults`.
     var lastingFaults: [LastingFault] = []

@@ -132,7 +132,8 @@ public struct Moment: Sendable, CustomStringConvertible {
         },
         Moment("all-machines-are-late", on: [.savanna], at: [milliseconds(1100)], mostChanges: 6) { plan, length in
             for round in 0..<10 { plan.stallLeader(for: length, afterBlock: 3, of: turn + 3 * round) }
-            (plan.duration, plan.stallsCostABlock) = ((turn + 30).end, true)
+            plan.turnsWithUnavoidableLoss = Set((3..<10).map { turn + 3 * $0 })
+            plan.duration = (turn + 30).end
         },
         Moment("all-stall-before-turn", on: [.savanna], at: (0..<8).map { milliseconds(70 * $0) }, mostChanges: 0) {
             plan, offset in
@@ -153,10 +154,12 @@ public struct Moment: Sendable, CustomStringConvertible {
             plan.stallLeader(for: Turn.length, afterBlock: 3, of: turn + 3)
             plan.duration = (turn + 5).end
         },
-        Moment("lag-in-overload", on: [.savanna], at: [1250, 1750].map(milliseconds), mostChanges: 5) { plan, offset in
+        // Three stalls move leadership. The fourth does not, because slowness now counts as common, so no change of leader
+        // excuses its slot. The lag must still move leadership.
+        Moment("lag-in-overload", on: [.savanna], at: [1250, 1750].map(milliseconds), mostChanges: 4) { plan, offset in
             for round in 0..<4 { plan.stallLeader(for: milliseconds(1100), afterBlock: 3, of: turn + 3 * round) }
             plan.hitLeader(.nodeosLags(length: offset + Turn.length), at: (turn + 12).start - offset)
-            (plan.duration, plan.stallsCostABlock) = ((turn + 14).end, true)
+            (plan.duration, plan.turnsWithUnavoidableLoss) = ((turn + 14).end, [turn + 9])
         },
         // After a production test, a nodeos asks for each block before its near neighbour has applied it.
         Moment("last-block-is-missed", on: [.springBeforeSavanna], at: (0..<7).map { milliseconds(10_100 + 500 * $0) })
