@@ -170,7 +170,7 @@ let layers: [Target] = [
     .executableTarget(
         name: "prodha",
         dependencies: [
-            "API", "Checks", "Configuration", "Console", "Lab", "Node", "Operations", "POSIX", "Setup",
+            "API", "Checks", "Configuration", "Console", "Lab", "Node", "Operations", "POSIX", "Setup", "Vocabulary",
             product("ArgumentParser", "swift-argument-parser"),
         ], plugins: ["CommitStamp"]),
 ]

@@ -9,11 +9,19 @@ import Testing
     func aSnapshotExplainsItsNodeosAndIsPlannedForTwoHours(minutes: Int64, isPlanned: Bool) throws {
         let group = Group {
             $0.writeSnapshot(forMinutes: minutes)
-            $0.peers[2].peer.witness = true
+            ($0.peers[2].peer.witness, $0.peers[2].nodeos) = (true, nil)
+            $0.peers[2].evidence?.chain = nil
+            $0.everywhere { status in
+                for index in status.peers.indices where status.peers[index].id == 3 {
+                    status.peers[index].witness = true
+                }
+                status.evidence?.chain?.linkedNodes.append("second")
+            }
             $0.unlink(2, from: "10.0.0.1:9876")
         }
         let faults = group.findings.filter { $0.severity >= .warning }
-        #expect(faults.rootCauses.map(\.check) == [.snapshotPause] && faults.complaints.isEmpty == isPlanned)
+        #expect(faults.rootCauses.map(\.check.name) == ["snapshot_pause"])
+        #expect(faults.complaints.isEmpty == isPlanned)
         #expect(faults.contains { $0.check.name == "successor" } && group.status.contains("busy with a snapshot"))
         #expect(faults.allSatisfy { $0.check.alert == nil || $0.check.snapshotAllowance != nil })
         #expect(Facts(group.peers[0], others: [], now: Group.inDays(0)).isInSnapshotPause == isPlanned)

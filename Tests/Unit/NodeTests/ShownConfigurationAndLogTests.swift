@@ -34,6 +34,7 @@ import Testing
          "data_dir": "/var/lib/x", "on_change": ["/bin/true", "\(argument)", "staging"],
          "nodeos": {"http": "http://127.0.0.1:8888", "producer_http": "http://127.0.0.1:8887", "producers": ["eosio", "bp"],
                     "data_dirs": ["/var/lib/nodeos"], "disk_threshold": 95, "production_test": false,
+                    "disk_reserve_gb": 20, "kept_snapshots_dir": "/srv/kept",
                     "p2p": {"node": "127.0.0.1:9876", "listen": "0.0.0.0:9877", "peers": ["f:9878"],
                             "local_listen": "127.0.0.1:9879", "group_listen": "0.0.0.0:9881", "key_file": "%/key"},
                     "signer": {"listen": "127.0.0.1:9880", "secret_file": "%/token",

@@ -126,7 +126,7 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
 
     @Test func aSupersededRegionVerifiesNoSnapshot() {
         var facts = facts(inNodeos: nil)
-        facts.offers = [offer(600, orphaned: true)]
+        (facts.blockLog, facts.offers) = (log(1...900, orphaned: true), [offer(600, orphaned: true)])
         facts.testimonies = { [.init(id: block($0, orphaned: true), isFromNodeos: true, isAuthority: false)] }
         #expect(refusal(facts).contains("cannot be verified"))
     }
