@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import API
 import ArgumentParser
 import Console
 import Operations
-import Vocabulary
 
 struct FailoverCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(

@@ -98,7 +98,9 @@ package func wrapped(_ text: String, width: Int, indent: Int = 0) -> [String] {
 
 /// Indents less where the terminal would otherwise break a word.
 private func indented(_ line: String, by indent: Int, within width: Int) -> String {
-    spaces(line.count <= width ? min(indent, width - line.count) : indent) + line
+    let text = line.drop { $0 == " " }
+    let wanted = indent + line.count - text.count
+    return spaces(text.count <= width ? min(wanted, width - text.count) : wanted) + text
 }
 
 /// Breaks one line for a terminal, and ends it with a line break. A line that fits stays as it is. Any other keeps its

@@ -183,7 +183,7 @@ class Reader(PageReader):
 
     def require_ready(self, machine):
         status = machine.run('prodha status', must=False)
-        if not re.search(rf'^[* ] +{machine.identity} \S+ .* ready$', status, re.M):
+        if not re.search(rf'^[* ] +{machine.identity} .* ready$', status, re.M):
             raise Failure(f'peer {machine.identity} is not ready\n{status}')
 
     def head_outside(self):

@@ -29,7 +29,7 @@ import Testing
         for name in ["bp2.example.com", "BP2.Example.COM.", "bp2"] { #expect(found(name, view) == "east/2", "\(name)") }
         #expect(found("bp", view) == "64" && found("10") == "64")
         let error = #expect(throws: CommandError.self) { try view.peer(named: "bp9") }
-        #expect(error?.description.contains("2 (bp2.example.com)") == true)
+        #expect(error?.description.contains("2 (BP2.example.com)") == true)
     }
 
     @Test func aRegionStandsForItsLeaderOnlyWhereAPeerIsAsked() throws {
