@@ -12,12 +12,7 @@ enum MaintenancePurpose: String, CaseIterable {
     case keyAdd = "key"
     case restart
 
-    var reason: String {
-        switch self {
-        case .keyAdd: "prodha key add"
-        case .restart: "prodha restart; if that has ended, repeat it"
-        }
-    }
+    var command: String { self == .keyAdd ? "prodha key add" : "prodha restart" }
 }
 
 /// What a restart or a change of keys needs to know about the group, at one moment.
@@ -130,7 +125,7 @@ struct RunningOwnPeer: OwnPeer {
     func setMaintenance(_ isOn: Bool) throws(CommandError) {
         let metadata = RequestMetadata(
             operation: "\(purpose.rawValue)-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: who,
-            reason: purpose.reason)
+            reason: purpose.command + (isOn ? "; if it has ended, repeat it" : ""))
         let outcome = ActRunner(inspector, progress: progress).carryOut(
             MaintenanceAct("\(id)", isOn: isOn), region: nil, metadata)
         guard outcome.kind.exitCode == 0 else {
