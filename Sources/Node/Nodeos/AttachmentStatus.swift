@@ -61,9 +61,9 @@ extension NodeosAttachment {
         }
         if isOrphaned, let superseder = group.replica.state.region.superseded?.by {
             document.condition = .diverged
+            // The remedy depends on whether that switch was a mistake, which the check nodeos_branch allows for.
             document.problem =
-                "\(superseder.name) continued without what is irreversible here, and nodeos never undoes that. To restore it, "
-                + "run on that machine: prodha reinit"
+                "\(superseder.name) continued without what is irreversible here, and nodeos never undoes that"
         }
         if nodeosGuard.isHeadStampedAhead(facts) {
             document.problem =

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import API
+import Checks
 
 /// `prodha history --loss`: the blocks that only one region has, because another region continued without it.
 public struct RegionLoss: Hashable, Sendable {
@@ -44,12 +45,17 @@ extension Inspector {
             let answers = lossDocuments(of: region)
             // A peer with a shorter log lists fewer blocks.
             let best = answers.max { $0.document.rank < $1.document.rank }
+            let isUndecided = region.facts?.hasOrphanedBranch == true && !view.regions.contains { $0.isActive == true }
+            let caution =
+                "No region is known to be active, so \(region.label) may still continue from its own branch, with all these "
+                + "transactions. Sign none of them anew until a branch is chosen; see prodha status."
             return RegionLoss(
                 region: region.name, peerID: best?.peer.id, document: best?.document,
                 note: best == nil ? region.synopsis : nil, isDenied: region.isDenied,
                 givenUp: best == nil ? givenUp(region, view.regions) : nil,
                 records: records(in: answers, isPacked: isPacked),
-                peerNotes: answers.flatMap { peer, document in (document.notes ?? []).map { "\(peer.name): \($0)" } })
+                peerNotes: (isUndecided ? [caution] : [])
+                    + answers.flatMap { peer, document in (document.notes ?? []).map { "\(peer.name): \($0)" } })
         }
     }
 

@@ -172,7 +172,7 @@ extension LossDocument.Superseded {
     fileprivate var text: String {
         let base = base.map { " and continued from block \($0.blockNum)" } ?? ""
         let head = head.map { " its own last one is block \($0.blockNum);" } ?? ""
-        return "it was superseded: \(printable(by, limit: 64)) is active since epoch \(epoch)\(base);\(head) "
+        return "it was superseded: \(printable(by, limit: 64)) became active at epoch \(epoch)\(base);\(head) "
             + "to list the blocks that only this region has: prodha history --loss"
     }
 }

@@ -46,7 +46,8 @@ public struct Reinit {
         var versionText: String? { version.map { "\($0.family) \($0.major)" } }
         var optionsDigest: String {
             Checksum256.sha256(
-                Array((SnapshotLoader.configuration(loader.options, socket: "") + "\(versionText ?? "")").utf8)
+                Array(
+                    (SnapshotLoader.configuration(loader.options, data: "", socket: "") + "\(versionText ?? "")").utf8)
             ).description
         }
 
@@ -188,6 +189,8 @@ public struct Reinit {
         for folder in site.data.layout.watched {
             do { _ = try DiskRoom(of: folder) } catch { throw .refused("\(error); is its volume mounted?") }
         }
+        // A nodeos that cannot start has nothing to lose, so the trial must not be able to close the last way.
+        guard !options.isForced || !processes.isEmpty || answers || site.state == .clean else { return }
         try site.loader.requireAcceptedOptions()
     }
 
@@ -220,7 +223,8 @@ public struct Reinit {
             hasOtherProducers: sight.hasOtherProducers,
             isAlone: !sight.hasActiveRegion && sight.irreversibleHeight == 0 && outside == nil,
             isSuspect: own.isOffTheChain || own.region.superseded != nil && !lostHeights.ranges.isEmpty,
-            lostHeights: lostHeights, chainHeight: sight.chainHeight,
+            isBranchUndecided: own.region.superseded != nil && !sight.hasActiveRegion, lostHeights: lostHeights,
+            chainHeight: sight.chainHeight,
             irreversibleHeight: max(sight.irreversibleHeight, outsideHeight ?? 0),
             newestFormat: site.version?.family == .leap ? Self.newestFormatOfLeap : nil, blockLog: data.blockLog,
             history: data.history, hasTraces: !data.traceFiles.isEmpty, now: .now

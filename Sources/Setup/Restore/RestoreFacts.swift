@@ -93,6 +93,8 @@ struct RestoreFacts {
     var isAlone = false
     /// The peer has seen that this nodeos is not on the chain, or its region has been superseded since it last was active.
     var isSuspect = false
+    /// A forced switch has superseded this region, and no region is known to be active.
+    var isBranchUndecided = false
     /// Those of this machine's region.
     var lostHeights = LostHeights()
     /// The highest block that the continued chain is known to have.

@@ -42,6 +42,12 @@ struct RestorePlan: Equatable {
     /// Nil if there is nothing to do.
     static func decide(_ facts: RestoreFacts, _ consent: Consent) throws(CommandError) -> RestorePlan? {
         guard try isNeeded(facts, consent) else { return nil }
+        // The operator has forced the west by mistake, and has deactivated it. The clients' confirmations are on this branch.
+        if facts.isBranchUndecided, facts.doubtAboutDerivedFiles != nil, !consent.isForced {
+            throw .refused(
+                "no region is known to be active, so this nodeos's branch may still be the one that continues. Choose a branch "
+                    + "first, as prodha status says; to give this one up all the same, give --force")
+        }
         var chosen = try choose(facts, consent)
         try chosen.requireOtherCopies(facts, consent)
         if case .replaced = chosen.blockLog {

@@ -37,10 +37,16 @@ struct SnapshotLoader {
             || !NodeosCommandLine.ownNames.contains(name) && !withheld.contains(where: name.hasPrefix)
     }
 
-    static func configuration(_ options: EffectiveOptions, socket: String) -> String {
+    /// - Parameter data: nodeos's own data directory, below which it reads the trace API's ABIs.
+    static func configuration(_ options: EffectiveOptions, data: String, socket: String) -> String {
         let lines = options.all.filter { passes($0.name, $0.value) && $0.name != replayOption }.map { option in
+            switch option.name {
             // Locking needs the limits of nodeos's unit.
-            "\(option.name) = \(option.name == "database-map-mode" && option.value == "locked" ? "heap" : option.value)"
+            case "database-map-mode" where option.value == "locked": "\(option.name) = heap"
+            case "trace-rpc-abi":
+                "\(option.name) = \(option.value.replacing(/=(?![\/{])/, with: "=\(data)/", maxReplacements: 1))"
+            default: "\(option.name) = \(option.value)"
+            }
         }
         let own = [
             "plugin = eosio::chain_api_plugin", "http-server-address =", "unix-socket-path = \(socket)",
@@ -124,9 +130,13 @@ struct SnapshotLoader {
         let file = try? OpenFile(reading: log)
         let tail = file.map { $0.bytes(at: $0.size - min($0.size, 64 << 10), count: 64 << 10) } ?? []
         let lines = String(decoding: tail, as: UTF8.self).split(whereSeparator: \.isNewline).map(\.trimmed)
-        // An exception continues on the lines after its heading.
+        // Boost's exceptions have their text on one line, and nodeos's own on the line after the heading.
+        let marker = "std::exception::what: "
+        if let line = lines.first(where: { $0.hasPrefix(marker) }) {
+            return printable(line.trimmingPrefix(marker).trimmed, limit: 600)
+        }
         let start = lines.firstIndex { $0.prefix(20).contains("error") } ?? max(0, lines.count - 2)
-        let texts = lines[start...].prefix(2).map { line in
+        let texts = lines[start...].prefix(3).map { line in
             line.firstRange(of: "] ").map { line[$0.upperBound...].trimmed } ?? line
         }
         return texts.isEmpty ? "it has logged nothing" : printable(texts.joined(separator: " "), limit: 600)
@@ -143,7 +153,8 @@ struct SnapshotLoader {
         return try launch.account.perform {
             guard mkdir(place, 0o700) == 0 else { throw CommandError.cannotWrite(place, number: errno) }
             for file in [config, log] { unlink(file) }
-            try NewFile.write(config, Array(Self.configuration(options, socket: "\(place)/http").utf8))
+            try NewFile.write(
+                config, Array(Self.configuration(options, data: launch.dataFolder, socket: "\(place)/http").utf8))
             // The caller's working directory may be closed to nodeos's user.
             return NodeosProcess(
                 id: try spawn(

@@ -184,8 +184,10 @@ private func plan(for data: NodeosData, _ chain: Chain, replacing: Bool = false)
             plugin = eosio::state_history_plugin
             chain-state-db-size-mb = 9
             """
-        let lines = SnapshotLoader.configuration(EffectiveOptions(file: text, commandLine: []), socket: "/s")
-            .split(separator: "\n")
+        let lines = SnapshotLoader.configuration(
+            EffectiveOptions(file: text, commandLine: []), data: "/d", socket: "/s"
+        )
+        .split(separator: "\n")
         #expect(lines.filter { text.contains($0) } == text.split(separator: "\n").suffix(2))
     }
 
@@ -196,19 +198,32 @@ private func plan(for data: NodeosData, _ chain: Chain, replacing: Bool = false)
             trace-dir = /traces
             blocks-archive-dir =
             read-only-threads = 0
+            trace-rpc-abi = eosio=abis/eosio.abi
+            trace-rpc-abi = token=/token.abi
             """
         let options = EffectiveOptions(file: text, commandLine: [])
-        let lines = SnapshotLoader.configuration(options, socket: "/s").split(separator: "\n")
+        let lines = SnapshotLoader.configuration(options, data: "/d", socket: "/s").split(separator: "\n")
         #expect(lines.contains("blocks-dir = \"/my blocks\"") && lines.contains("plugin = eosio::trace_api_plugin"))
         #expect(!lines.joined().contains("net_api") && lines.count { $0 == "read-only-threads = 0" } == 1)
         #expect(
-            SnapshotLoader.configuration(.init(file: "", commandLine: []), socket: "/s").contains(
+            SnapshotLoader.configuration(.init(file: "", commandLine: []), data: "/d", socket: "/s").contains(
                 "read-only-threads = 0"))
+        #expect(
+            lines.contains("trace-rpc-abi = eosio=/d/abis/eosio.abi")
+                && lines.contains("trace-rpc-abi = token=/token.abi"))
         // The trial must not touch the folders of the nodeos that still runs.
         #expect(
             SnapshotLoader.trialArguments(options).filter { $0.contains("-dir") } == [
                 "--blocks-dir=blocks-dir", "--trace-dir=trace-dir",
             ])
+    }
+
+    @Test(arguments: [
+        "error 12:00 nodeos main.cpp:2 main ] base.cpp(341): Throw in function\nDynamic exception type: x\nstd::exception::what: Unknown option 'spam'",
+        "info 12:00 nodeos a.cpp:1 f ] starting\nerror 12:00 nodeos main.cpp:2 main ] 3110006 plugin_config_exception\nUnknown option 'spam'",
+    ]) func theRefusalQuotesWhatNodeosObjectsTo(log: String) throws {
+        let scratch = try Scratch()
+        #expect(SnapshotLoader.complaint(in: try scratch.write("log", log)).hasSuffix("Unknown option 'spam'"))
     }
 
     @Test(arguments: [false, true]) func aPrunedLogBeginsWhereItsCountSays(isHistory: Bool) throws {

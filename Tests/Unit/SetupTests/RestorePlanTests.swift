@@ -176,6 +176,14 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         #expect(try [plan(facts).blockLog, plan(facts).history, plan(facts).traces] == [.kept, .kept, .kept])
     }
 
+    @Test func aBranchIsNotGivenUpWhileNoRegionIsActive() throws {
+        var facts = facts()
+        (facts.blockLog, facts.isBranchUndecided) = (log(1...900, orphaned: true), true)
+        #expect(refusal(facts).contains("Choose a branch") && refusal(facts, .init(isForced: true)).isEmpty)
+        facts.blockLog = log(1...400)
+        #expect(refusal(facts).isEmpty)
+    }
+
     @Test func blocksThatNobodyKnowsDoNotFitWhereTheRegionHasLostSome() throws {
         var facts = facts(inNodeos: 1...500, inLogs: 400...500)
         (facts.chainHeight, facts.blockLog, facts.offers) = (500, log(1...600, orphaned: true), [offer(400)])
