@@ -76,7 +76,7 @@ extension Check {
         "safety", .critical, label: "alarm", promise: "one peer at most may produce, and nobody else has the key",
         remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's", alert: nil
     ) { facts in
-        let stranger = SecondSigner(seenBy: facts.all).map { [Symptom($0.text, remedy: $0.remedy)] }
+        let stranger = SecondSigner(seenBy: facts.all, at: facts.now).map { [Symptom($0.text, remedy: $0.remedy)] }
         return Outcome((facts.survey?.alarms ?? []) + (stranger ?? []))
     }
 

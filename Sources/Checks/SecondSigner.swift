@@ -8,7 +8,7 @@ public struct SecondSigner: Sendable {
     public let text: String
     let remedy: String
 
-    public init?(seenBy statuses: [StatusDocument]) {
+    public init?(seenBy statuses: [StatusDocument], at now: UTCInstant) {
         guard let own = statuses.max(by: { $0.production.epoch < $1.production.epoch }) else { return nil }
         let reports = statuses.flatMap { $0.regions ?? [] }
         let others = reports.grouped(by: \.name).compactMap { _, reports in
@@ -19,7 +19,7 @@ public struct SecondSigner: Sendable {
             let forked = reports.filter { $0.forked == true }.map(\.name)
             guard own.production.regionActive, let rival = silent.first(where: { forked.contains($0.name) })
             else { return nil }
-            let names = Names(own, rival)
+            let names = Names(own, rival, at: now)
             text =
                 "two regions sign, as after a forced switch to \(names.later), unless \(names.there) has stopped: its nodeos are "
                 + "on another fork, and its API does not answer; if both are active, stop \(names.earlier)"
@@ -33,7 +33,7 @@ public struct SecondSigner: Sendable {
                 + "If none of yours does, the key is stolen: register a new one. The alarm ends ten minutes after its last block"
             return
         }
-        let names = Names(own, rival)
+        let names = Names(own, rival, at: now)
         let cause = "two regions sign, as after a forced switch to \(names.later)"
         let evidence = "\(names.here) has not made block \(block)"
         text =
@@ -48,25 +48,30 @@ public struct SecondSigner: Sendable {
     private struct Names {
         let here, there, earlier, later: String
 
-        init(_ own: StatusDocument, _ rival: StatusDocument.OtherRegion) {
+        init(_ own: StatusDocument, _ rival: StatusDocument.OtherRegion, at now: UTCInstant) {
             here = printable(own.peer.region, limit: 64)
             there = printable(rival.name, limit: 64)
-            let isLater = SecondSigner.wasActivatedLater(own, than: rival)
+            let isLater = SecondSigner.wasActivatedLater(own, than: rival, at: now)
             earlier = isLater ? there : here
             later = isLater ? here : there
         }
 
         var remedy: String {
-            "repair the network between their APIs, and \(earlier) stops by itself. Or, if prodha status in \(there) says that "
+            "if the switch to \(later) was a mistake, first run in \(earlier): \(Check.ownBranch(of: earlier)), and stop \(later) instead. "
+                + "Otherwise repair the network between their APIs, and \(earlier) stops by itself. Or, if prodha status in \(there) says that "
                 + "it is active, on a machine of \(earlier): " + shell("prodha deactivate --region \(earlier)")
         }
     }
 
     /// Both regions must come to the answer that their epochs would give, without hearing each other. A region that was last
-    /// heard as a standby, and signs now, has been forced since.
-    private static func wasActivatedLater(_ own: StatusDocument, than rival: StatusDocument.OtherRegion) -> Bool {
+    /// heard as a standby, and signs now, has been forced since. If this one has been forced since, too, it has taken that back.
+    private static func wasActivatedLater(
+        _ own: StatusDocument, than rival: StatusDocument.OtherRegion, at now: UTCInstant
+    ) -> Bool {
         let epoch = own.production.activatedEpoch ?? .unset
         guard let report = rival.report else { return epoch.isForced }
+        let heardAt = now.unixMilliseconds - Int64(min(max(rival.ageMS?.value ?? 0, 0), 1e15))
+        if epoch.isForced, !rival.isRecent, epoch > Epoch.unset.forced(at: heardAt) { return true }
         return report.state == .active && report.activatedEpoch < epoch
     }
 }

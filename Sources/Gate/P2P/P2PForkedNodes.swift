@@ -24,7 +24,9 @@ struct P2PForkedNodes {
 
     /// - Parameter linked: the nodes that have a lasting link again, because they were restored.
     func names(at now: Instant, besides linked: Set<String>) -> [String] {
-        nodes.filter { now - $0.at < Self.memory && !linked.contains($0.name) }.map(\.name).sorted()
+        // A restored node may keep the link that it has dialled itself, so the gate's own need never last.
+        nodes.filter { now - $0.at < ($0.isListed ? Self.longestPause : Self.memory) && !linked.contains($0.name) }
+            .map(\.name).sorted()
     }
 
     /// For each listed node whose links still end so: from the first of them to the latest.

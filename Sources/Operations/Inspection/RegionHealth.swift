@@ -11,7 +11,9 @@ extension RegionView {
 
     /// Safety violations.
     public var alarms: [String] {
-        contradictions + [SecondSigner(seenBy: answers.map(\.status))?.text].compactMap(\.self)
+        contradictions
+            + [answers.first.flatMap { SecondSigner(seenBy: answers.map(\.status), at: $0.at) }?.text].compactMap(
+                \.self)
     }
 
     /// The violations that show when the peers' answers are compared.

@@ -13,6 +13,7 @@ import Testing
         #expect(
             nodes.names(at: start, besides: []).count == 9 && nodes.names(at: start, besides: []).last == "api:9876")
         #expect(!nodes.names(at: start, besides: ["api:9876"]).contains("api:9876"))
+        #expect(nodes.names(at: start + .seconds(30), besides: []).count == 8)
         start = start + P2PForkedNodes.memory
         #expect(nodes.names(at: start, besides: []).isEmpty)
     }

@@ -119,6 +119,17 @@ import Testing
         #expect(!Preflight(view.regions, for: request).refusals.contains { $0.check == .alarm })
     }
 
+    @Test func aRegionThatHasTakenASwitchBackDoesNotAdviseItsOwnStop() {
+        let view = view(without: "west") {
+            $0.regions?[0].forked = true
+            $0.regions?[0].ageMS = 60_000
+            $0.production.activatedEpoch = Epoch.first.forced(at: PeerFixture.now - 5000)
+        }
+        #expect(
+            screen(view).contains("prodha deactivate --region west")
+                && !screen(view).contains("deactivate --region east"))
+    }
+
     @Test func aForkIsNoAlarmInAStandbyOrWhileTheRegionsHearEachOther() {
         for silent in [nil, "east"] {
             let view = view(without: silent) { $0.regions?[0].forked = true }
