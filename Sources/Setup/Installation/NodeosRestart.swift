@@ -37,7 +37,8 @@ struct NodeosRestart {
     private static let grace = Duration.seconds(15)
     /// A supervisor that starts a failing nodeos again and again would otherwise be waited for without end.
     private static let mostEnds = 3
-    /// A producer that is restarted between two turns must not wait for this command.
+    /// A producer that is restarted between two turns must not wait for this command. Each look reads all processes, so a
+    /// long wait looks less often.
     private static let interval = Duration.milliseconds(50)
 
     /// The operator's limit for the time after the command's end.
@@ -115,7 +116,7 @@ struct NodeosRestart {
                         + "nodeos needs another command, give that to --restart")
             }
             waiting.show(obstacle)
-            Pause.until(.now + Self.interval)
+            Pause.until(.now + min(Self.interval + (.now - last.since) / 100, .seconds(1)))
         }
     }
 
