@@ -97,7 +97,7 @@ extension StatusDocument {
         public var state = State.idle
         /// Why it is not consumed, if it is failing or an operator has stopped it. While consuming: why it may stand.
         @Nullable public var reason: String?
-        /// Only present in a standby region: why this peer could not consume the queue, or could not reply.
+        /// Why this peer could not consume the queue, or could not reply. Absent if its last try has worked.
         public var brokerProblem: String?
         /// Messages that were delivered and are still in progress.
         public var waiting = 0

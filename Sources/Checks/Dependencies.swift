@@ -71,11 +71,24 @@ extension Facts {
 
     /// Leadership does not move for the queue's sake, so one peer without a broker is enough.
     private func needForBroker(of candidates: [StatusDocument], in outage: Outage) -> Dependency? {
-        candidates.map(\.brokers).first { !$0.isEmpty && $0.allSatisfy { dies($0, in: outage) } }.map {
-            Dependency(
-                duty: .queue, text: "the broker, \(enumeration($0)), runs there",
+        if let lost = candidates.map(\.brokers).first(where: { !$0.isEmpty && $0.allSatisfy { dies($0, in: outage) } })
+        {
+            return Dependency(
+                duty: .queue, text: "the broker, \(enumeration(lost)), runs there",
                 remedy: "run the broker on other machines, and write its address under amqp in every file")
         }
+        let endsConsumer = all.contains {
+            outage.peers.contains($0.peer.id) && $0.transactions?.queue?.state == .consuming
+        }
+        guard endsConsumer || outage.region != nil else { return nil }
+        for status in candidates {
+            guard let problem = status.transactions?.queue?.brokerProblem else { continue }
+            return Dependency(
+                duty: .queue,
+                text: "peer \(status.peer.id) of \(name) cannot use the broker: \(printable(problem, limit: 400))",
+                remedy: "let \(name) reach the broker, or correct the keys under amqp in its files")
+        }
+        return nil
     }
 
     private func needForBlocks(of status: StatusDocument, in outage: Outage) -> Dependency? {

@@ -301,7 +301,7 @@ extension Check {
             promise: "no machine has the only finalizer key, or a relay, keosd or broker that the others need",
             remedy: "give the other machines what only this one has; prodha doctor names it",
             alert: Alert("ProdhaSinglePointOfFailure", after: "10m"),
-            explainedBy: [.anywhere("finalizer_key")]
+            explainedBy: [.anywhere("finalizer_key"), .anywhere("queue")]
         ) { Outcome($0.singlePointsOfFailure) },
         Check(
             "nodeos_versions", .note, label: "versions differ", promise: "all nodeos have the same version",

@@ -395,10 +395,13 @@ extension Check {
                     "queue \(queue.name)", reason,
                 ])
             }
-            return queue.state == .failing
-                ? .it("cannot consume the queue \(queue.name): \(queue.reason ?? "why is not known")").from([
+            if queue.state == .failing {
+                return .it("cannot consume the queue \(queue.name): \(queue.reason ?? "why is not known")").from([
                     "queue \(queue.name)", queue.reason ?? "",
-                ]) : .passed
+                ])
+            }
+            guard let problem = queue.brokerProblem else { return .passed }
+            return .it("cannot use the broker: \(problem)").from([problem])
         },
     ]
 

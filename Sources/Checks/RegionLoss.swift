@@ -59,13 +59,6 @@ extension Facts {
                 remedy:
                     "give the peers of \(name) the same section amqp, and restart them; prodha setup --queue writes it")
         }
-        for peer in candidates {
-            guard let problem = peer.transactions?.queue?.brokerProblem else { continue }
-            return Dependency(
-                duty: .queue,
-                text: "peer \(peer.peer.id) of \(name) cannot use the broker: \(printable(problem, limit: 400))",
-                remedy: "let \(name) reach the broker, or correct the keys under amqp in its files")
-        }
         return nil
     }
 

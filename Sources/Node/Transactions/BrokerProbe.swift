@@ -4,8 +4,8 @@ import AMQP
 import NIOCore
 import Raft
 
-/// Finds out in a standby region whether this peer could consume the queue: it logs in, and tries its rights. Otherwise a
-/// firewall, a wrong password or a missing permission would show only after the switch. Runs on the node's event loop.
+/// Finds out whether this peer could consume the queue and reply: it logs in, and tries its rights. Otherwise a firewall, a
+/// wrong password or a missing permission would show only after a takeover or a switch. Runs on the node's event loop.
 final class BrokerProbe {
     /// The broker logs each connection.
     private static let (usualPause, pauseAfterFailure) = (Duration.seconds(60), Duration.seconds(2))
@@ -24,10 +24,15 @@ final class BrokerProbe {
         self.settings.purpose = .checkRights
     }
 
-    func follow(isWanted: Bool) {
-        guard isWanted != self.isWanted else { return }
-        (self.isWanted, problem, failuresInARow) = (isWanted, nil, 0)
-        if isWanted { return timer.wake(by: Clock.now()) }
+    /// Does nothing if it has been started.
+    func start() {
+        guard !isWanted else { return }
+        isWanted = true
+        timer.wake(by: Clock.now())
+    }
+
+    func stop() {
+        isWanted = false
         timer.cancel()
         session?.close()
     }

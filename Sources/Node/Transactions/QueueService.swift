@@ -99,7 +99,7 @@ final class QueueService {
     func follow() {
         guard !isStopped else { return }
         let now = Clock.now()
-        probe.follow(isWanted: group.replica.state.region.activity == .standby && !group.replica.regions.others.isEmpty)
+        probe.start()
         inherited?.follow()
         let mayConsume = !isHeld && group.visibleObstacle(with: attachment, at: now) == nil && !transactions.isLoading
         if mayConsume, inherited?.holdsQueue != true, feed.allowsSession { return open(now) }
@@ -145,7 +145,7 @@ final class QueueService {
     func stop() -> EventLoopFuture<Void> {
         isStopped = true
         timer.cancel()
-        probe.follow(isWanted: false)
+        probe.stop()
         inherited?.stop()
         guard session != nil else { return group.eventLoop.makeSucceededVoidFuture() }
         let promise = group.eventLoop.makePromise(of: Void.self)

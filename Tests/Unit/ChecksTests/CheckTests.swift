@@ -63,6 +63,15 @@ import Testing
             }
         ),
         (
+            "queue", "cannot use the broker: no right to publish",
+            Group { group in
+                var queue = StatusDocument.Queue()
+                (queue.state, queue.brokerProblem) = (.consuming, "no right to publish")
+                group.peers[0].transactions = .init()
+                group.peers[0].transactions?.queue = queue
+            }
+        ),
+        (
             "queue", "cannot consume",
             Group { group in
                 var queue = StatusDocument.Queue()

@@ -48,6 +48,18 @@ import Testing
         #expect(losses(named) == ["unknown", "unknown", "survives"])
     }
 
+    @Test func theQueueStopsIfASuccessorCannotUseTheBroker() {
+        var group = Group()
+        group.everywhere { status in
+            status.transactions = .init()
+            status.transactions?.queue = .init()
+        }
+        group.peers[0].transactions?.queue?.state = .consuming
+        #expect(losses(group) == ["survives", "survives", "survives"])
+        group.peers[2].transactions?.queue?.brokerProblem = "login refused"
+        #expect(losses(group) == ["blocks continue, the queue stops", "survives", "survives"])
+    }
+
     @Test func aStandbyMayLoseAMachineForARestartButNotItsQuorum() {
         var group = CheckTests.standby
         group.everywhere { $0.evidence?.chain?.productionTest?.proved = false }
