@@ -64,8 +64,9 @@ extension RegionSwitch {
         if to.activity != .standby { return .turnBack("\(to.sentence), not standby") }
         if hasOtherSwitch(to) { return .turnBack("another switch runs in \(to.name): \(to.openSwitch?.id ?? "")") }
         // The new region would refuse such a base, but only after the old one has stopped.
+        let wasOvertaken = to.isSuperseded || from.activatedEpoch > to.activatedEpoch
         if let theirs = to.head, let ours = from.head, theirs != ours,
-            theirs.blockNum >= max(ours.blockNum, to.isSuperseded ? from.chainHeight ?? 0 : 0)
+            theirs.blockNum >= max(ours.blockNum, wasOvertaken ? from.chainHeight ?? 0 : 0)
         {
             let remedy = from.isPaused ? shell("prodha resume --region \(from.name)") + ", and " : ""
             return .turnBack(

@@ -170,8 +170,11 @@ public struct Preflight: Sendable {
                 .oldPaused, old, "\(old.label) is paused \(pause.attribution())",
                 "\(target) will produce nevertheless")
         }
-        // Among other producers, the chain passes a lost region's last blocks by itself.
-        let ofChain = new.leaderStatus?.production.superseded == nil ? nil : old.leaderStatus?.chainHeight
+        // Among other producers, the chain passes the last block of an overtaken region by itself.
+        let wasOvertaken =
+            new.leaderStatus?.production.superseded != nil
+            || old.activatedEpoch ?? .unset > new.activatedEpoch ?? .unset
+        let ofChain = wasOvertaken ? old.leaderStatus?.chainHeight : nil
         if let theirs = new.head?.blockNum, let ours = ofChain ?? old.head?.blockNum, theirs > ours {
             add(
                 .headAhead, new, "\(new.label) holds block \(theirs) and \(old.label) has come to block \(ours) only",

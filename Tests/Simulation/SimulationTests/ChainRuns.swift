@@ -27,6 +27,12 @@ import Testing
         if runner.seeds >= 100 { #expect(report.shortfallsOfTwoRegions() == []) }
     }
 
+    /// Outside the schedule, the active region's log stays below the block from which the other was forced.
+    @Test func aRegionThatWasForcedAndMadeNoBlockCanTakeOverAgain() {
+        let (_, violation) = TwoRegionPlan(seed: 307).run()
+        if let violation { Issue.record("\(violation)") }
+    }
+
     @Test func aSeedWithTwoRegionsAlwaysGivesTheSameRun() {
         let hashes = (0..<2).map { _ in TwoRegionPlan(seed: 1).run().0.traceHash }
         #expect(hashes[0] == hashes[1])
