@@ -59,9 +59,10 @@ struct CatchUp {
             guard now > movedAt + patience else {
                 return .waiting("catching up: \(head > 0 && head < target ? "block \(head) of \(target)" : obstacle)")
             }
-            return .failed(
-                "nodeos does not catch up: \(obstacle). Check that nodeos.p2p.peers has a node with the blocks after \(best.head)"
-            )
+            let remedy =
+                sighting.otherFault.map { "The cause may be that \($0); prodha doctor has the remedy" }
+                ?? "Check that nodeos.p2p.peers has a node with the blocks after \(best.head)"
+            return .failed("nodeos does not catch up: \(obstacle). \(remedy)")
         }
         let isSettled = now > movedAt + Self.settleTime
         if isTargetHead || age <= (isSettled ? Self.recentHead : Self.freshHead).value {

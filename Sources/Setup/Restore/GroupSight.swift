@@ -42,6 +42,8 @@ struct GroupSight {
             return status.nodeos?.condition == .well ? nil : "nodeos is not at the head of the chain"
         }
 
+        var otherFault: String? { faults.first { !GroupSight.checksOfNodeos.contains($0.check.name) }?.sentence }
+
         var isOffTheChain: Bool { [.diverged, .wrongChain].contains(status.nodeos?.condition) }
         var isLive: Bool { status.liveChain?.headAgeMS.map { $0 < GroupSight.liveHead } ?? false }
         var head: UInt32? { status.nodeos?.reachable == true ? status.nodeos?.head?.blockNum : nil }

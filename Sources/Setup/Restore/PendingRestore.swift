@@ -37,6 +37,8 @@ struct PendingRestore: Codable {
     var load: Load?
     var aside: [Aside]?
     var refusal: Refusal?
+    /// A run has waited in vain for nodeos to catch up, so the operator may want another snapshot.
+    var hasStalled: Bool?
 
     private static func file(in folder: String) -> String { "\(folder)/reinit.pending" }
 

@@ -21,6 +21,7 @@ extension Reinit {
             return
                 "The nodeos of an earlier run is still loading the snapshot. Plan: wait for it, start nodeos, and wait until it has caught up."
         }
+        if pending.hasStalled == true, options.isForced { return nil }
         guard pending.isLoaded, pending.load.map({ $0.version == site.versionText }) ?? true else { return nil }
         if answers {
             // The restore has ended by itself, so this run is about something else.
@@ -132,15 +133,17 @@ extension Reinit {
             report.movedAside += folders.map(\.path)
             report.retained += folders.filter { aside.retainsLog && $0.hasBlockLog }.map(\.path)
         }
-        // If it does not catch up, the next run has to plan anew.
-        defer { PendingRestore.remove(in: files.folder) }
         do {
             let (line, isReady) = try catchUp()
             report.lines.append(line)
             report.isReady = isReady
         } catch {
-            throw Self.unfinished(error)
+            var record = pending
+            record?.hasStalled = true
+            try record?.write(in: files.folder)
+            throw .halfway("\(Self.unfinished(error)). With --force it begins anew")
         }
+        PendingRestore.remove(in: files.folder)
         return report
     }
 
@@ -155,7 +158,7 @@ extension Reinit {
             var sighting = CatchUp.Sighting(
                 head: own?.head, headAge: own?.status.liveChain?.headAgeMS,
                 nodeosFault: own.map(\.nodeosFault) ?? "the peer does not answer",
-                otherFault: own?.faults.first?.sentence)
+                otherFault: own?.otherFault)
             if isVisible, processes.isEmpty {
                 sighting.process = .ended
             } else if isVisible, own?.head == nil, options.wait == nil, !answers {

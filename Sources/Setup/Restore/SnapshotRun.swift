@@ -50,7 +50,8 @@ struct SnapshotRun {
             }
             let state = RunningNodeos.usedState(settings) ?? nodeos.stateBytes
             try requireAccess(to: nodeos.layout.snapshots)
-            try requireRoom(for: attempt.estimate(forState: state, isHopeful: isHopeful), atNodeos: true, nodeos)
+            try requireRoom(
+                for: attempt.estimate(forState: state, isHopeful: isHopeful), ofState: state, atNodeos: true, nodeos)
             let info = try RunningNodeos.info(at: url)
             attempt.order = .init(head: info.head.blockNumber, besides: fileNames(in: nodeos.layout.snapshots))
             try account.perform { try store.record(attempt) }
@@ -82,7 +83,9 @@ struct SnapshotRun {
     }
 
     /// - Parameter atNodeos: nodeos's file is yet to be written.
-    private func requireRoom(for bytes: UInt64, atNodeos: Bool, _ nodeos: MachineNodeos) throws(CommandError) {
+    private func requireRoom(for bytes: UInt64, ofState state: UInt64, atNodeos: Bool, _ nodeos: MachineNodeos)
+        throws(CommandError)
+    {
         let needs: [DiskNeed]
         do {
             let (layout, ofStore) = (nodeos.layout, try DiskRoom(of: store.folder))
@@ -101,7 +104,8 @@ struct SnapshotRun {
         }
         guard let shortage = Array(needs.suffix(atNodeos ? 2 : 1)).shortage else { return }
         let guess =
-            attempt.sizes == nil ? " That is the size of the state; a snapshot is smaller, and --force tries it." : ""
+            attempt.sizes == nil && bytes >= state
+            ? " That is the size of the state; a snapshot is smaller, and --force tries it." : ""
         throw .cannotWrite(
             "\(shortage).\(guess) Free some space, or choose another volume with snapshots-dir in config.ini or with "
                 + "nodeos.kept_snapshots_dir")
@@ -197,7 +201,7 @@ struct SnapshotRun {
     {
         attempt.sizes = .init(snapshot: file.size, state: state)
         try account.perform { try store.record(attempt) }
-        try requireRoom(for: file.size, atNodeos: false, nodeos)
+        try requireRoom(for: file.size, ofState: state, atNodeos: false, nodeos)
         return try account.perform {
             try store.add(file, chain: info.chainID, isRequested: isRequested) {
                 waiting.show("copying \(progressBar($0, of: file.size))")

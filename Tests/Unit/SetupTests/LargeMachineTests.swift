@@ -141,6 +141,17 @@ private func layout(_ lines: String...) -> NodeosLayout {
                 == .ended("nodeos has caught up to block 4500, and its peer is ready.", isReady: true))
     }
 
+    @Test func aNodeosThatStaysBehindNamesItsPeersOtherFinding() {
+        var catchUp = CatchUp(target: 900, isTargetHead: true, patience: .seconds(300))
+        let sighting = CatchUp.Sighting(head: 500, otherFault: "peer 2's gate cannot reach nodeos")
+        _ = catchUp.verdict(on: sighting, at: .zero)
+        guard case .failed(let text) = catchUp.verdict(on: sighting, at: .seconds(301)) else {
+            Issue.record("it still waits")
+            return
+        }
+        #expect(text.contains("gate cannot reach nodeos") && !text.contains("nodeos.p2p.peers"))
+    }
+
     @Test func onlyANodeosThatAnswersAndStaysBehindOrHasEndedEndsTheWait() {
         var catchUp = CatchUp(target: 900, isTargetHead: true, patience: .seconds(300))
         func hasFailed(_ sighting: CatchUp.Sighting, at second: Int) -> Bool {
