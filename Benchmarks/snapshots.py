@@ -2,8 +2,8 @@
 """How fast `prodha reinit` copies a large snapshot from a follower, and what that costs the group.
 
 The machines are network namespaces with real nodeos and the files of `prodha setup`. A contract stores token balances and NFTs
-in tables, and the snapshot of that state is repeated up to the wanted size. prodha compresses each part of 252 KiB by itself, so the
-repetition does not help it. Without a distance, the same file is then copied over a plain TLS connection.
+in tables, and their sections of the snapshot are repeated up to the wanted size. prodha compresses each part of 252 KiB by itself, so
+the repetition does not help it. Without a distance, the same file is then copied over a plain TLS connection.
 
 It needs root, twice the size on the disk, and /dev/net/tun for --distance.
 """
@@ -78,9 +78,20 @@ def fill_tables(node: Nodeos) -> None:
     node.wait_for_blocks(5)
 
 
+def table_sections(snapshot: bytes) -> bytes:
+    """The rest of a young chain's snapshot is mostly zeros. Leap has one section for all tables, and Spring one for each kind of row."""
+    start, sections = 8, b''
+    while (size := struct.unpack_from('<q', snapshot, start)[0]) >= 0:
+        section = snapshot[start + 16:start + 8 + size]
+        if section.partition(b'\0')[0].endswith((b'contract_tables', b'table_id_object', b'key_value_object')):
+            sections += section
+        start += 8 + size
+    return sections
+
+
 def enlarge(file: Path) -> None:
     """Puts a section before the end marker, and corrects the record."""
-    filler = file.read_bytes()
+    filler = table_sections(file.read_bytes())
     require('the snapshot has the rows', len(filler) > PART, len(filler))
     parts = int(options.gigabytes * 1e9) // len(filler)
     with file.open('r+b') as snapshot:
