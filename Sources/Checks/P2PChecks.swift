@@ -70,7 +70,8 @@ extension Check {
     }
 
     private static let otherChainRemedy =
-        "on {host}, list only nodes of this chain in nodeos.p2p.peers in {file}, then: systemctl reload {service}"
+        "keep the gates of other regions listed, and follow that region's own finding. Otherwise, "
+        + "on {host}, list only nodes of this chain in nodeos.p2p.peers in {file}, then: systemctl reload {service}"
 
     private static let p2pPeers = Check(
         "p2p_peers", .warning, label: "p2p peer down", promise: "all of nodeos.p2p.peers are linked",
