@@ -68,7 +68,7 @@ class LargeMachine(Container):
         folder = self.folder / name
         folder.mkdir()
         subprocess.run(['mount', '-t', 'tmpfs', '-o', f'size={size},mode=755', name, folder], check=True)
-        self.workspace.callback(subprocess.run, ['umount', '--lazy', folder], check=False)
+        self.workspace.callback(lambda: subprocess.run(['umount', '--lazy', folder], check=False))
         return folder
 
     def install_state(self, state: LargeState, user: str) -> None:
