@@ -16,10 +16,28 @@ extension Facts {
         return asked.first ?? heard.first
     }
 
+    static let remedyOfNewRegion =
+        "if this region is new, give the older ones their archives with prodha setup --update"
+
+    /// A new region hears no other before that is updated, but the p2p links already show a wrong chain. One wrong entry
+    /// in the list proves nothing against a nodeos that has blocks.
+    func isTurnedAway(_ status: StatusDocument) -> Bool {
+        guard isNew, status.regions?.isEmpty == false, let nodeos = status.nodeos else { return false }
+        let outside = (nodeos.p2p?.peers ?? []).filter { peers(at: $0.address).isEmpty }
+        let refusals = outside.count { status.liveChain?.peersOfOtherChains?.contains($0.address) == true }
+        return refusals > 0 && !outside.contains(where: \.linked)
+            && (refusals == outside.count || nodeos.head?.blockNum == 1)
+    }
+
     /// Nil if both the peer's log and its nodeos are on the right chain.
     func otherChain(of nodeos: StatusDocument.Nodeos) -> Symptom? {
         let isRefused = nodeos.condition == .wrongChain
         guard let active = activeRegion else {
+            if isTurnedAway(status) {
+                return Symptom(
+                    .its, "nodeos is on another chain than the nodes in nodeos.p2p.peers",
+                    remedy: "\(Self.remedyOfNewRegion); then, on {host}: prodha reinit{config}")
+            }
             let remedy =
                 "on {host}: prodha reinit{config}; if that is the nodeos of another chain, correct nodeos.http in {file} instead, "
                 + "then: systemctl restart {service}"

@@ -40,6 +40,10 @@ extension Facts {
                 : ""
             return Symptom("region \(region.name) does not answer", remedy: start + risk).from(region.hosts)
         case .producing(let arrival): return arrival.symptom(of: region.name)?.from(region.hosts)
+        case .perhapsActive where all.contains(where: isTurnedAway):
+            return Symptom(
+                "region \(region.name) does not answer", remedy: "\(Self.remedyOfNewRegion); otherwise \(start)"
+            ).from(region.hosts)
         case .perhapsActive:
             let force = shell("prodha failover --region \(status.peer.region) --force --accept-loss")
             let choice = hasOrphanedBranch ? caution(before: "restore nodeos with prodha reinit, and look again") : nil

@@ -40,6 +40,24 @@ import Testing
         #expect(fit(region(log: "aa", nodeos: "aa")) == nil)
     }
 
+    /// - Parameter listed: `relay:9876` says that it is on another chain, and the others are down.
+    @Test(arguments: [(1, 2, true), (500, 1, true), (500, 2, false)] as [(UInt32, Int, Bool)])
+    func aNewRegionThatHearsNoOtherGoesByItsLinks(head: UInt32, listed: Int, isWrong: Bool) throws {
+        var group = region(log: "bb", nodeos: "bb")
+        var entry = try #require(group.peers[0].nodeos?.p2p?.peers.first)
+        entry.linked = false
+        let entries = ["relay:9876", "seed:9876"].prefix(listed).map {
+            entry.address = $0
+            return entry
+        }
+        group.everywhere {
+            $0.regions?[0].report = nil
+            ($0.nodeos!.head!.blockNum, $0.evidence!.chain!.peersOfOtherChains) = (head, ["relay:9876"])
+            $0.nodeos?.p2p?.peers = entries
+        }
+        #expect((fit(group)?.remedy.contains("prodha setup --update") == true) == isWrong)
+    }
+
     @Test func neitherAStandbyNorARivalMakesAChainWrong() {
         #expect(fit(region(log: "bb", nodeos: "bb", west: .standby)) == nil)
         #expect(fit(region(log: "bb", nodeos: "bb", isActive: true)) == nil)
