@@ -70,7 +70,7 @@ extension PeerFiles {
         guard descriptor >= 0 else { throw .cannotWrite("cannot write \(folder): \(errorText()); run this as root") }
         guard lockFile(descriptor) else {
             close(descriptor)
-            throw .refused("another prodha key or prodha reinit runs on this machine; wait for its end")
+            throw .refused("another prodha key, reinit or restart runs on this machine; wait for its end")
         }
         return descriptor
     }
