@@ -36,9 +36,10 @@ extension Check {
                 guard let failure = status.evidence?.snapshots?.failure, isRecent(failure.at) else { return nil }
                 let lasted = Double(failure.at.unixMilliseconds - failure.since.unixMilliseconds)
                 guard !failure.refused || !isCovered && lasted >= Margin.snapshotRuns.value else { return nil }
-                let verb = failure.refused ? "has refused for \(span(lasted))" : "has failed"
+                let what =
+                    failure.refused ? "prodha snapshot has refused for \(span(lasted))" : "prodha snapshot has failed"
                 return Symptom(
-                    "prodha snapshot \(verb) on peer \(status.peer.id): \(failure.problem)",
+                    "\(what) on peer \(status.peer.id): \(failure.problem)",
                     remedy: facts.whereabouts(of: status.peer.id).fill(
                         "correct that, and run on {host}: prodha snapshot{config}"),
                     relation: .unrelated)
