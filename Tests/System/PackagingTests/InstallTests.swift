@@ -32,7 +32,8 @@ struct InstallTests {
     private func place(of file: String) throws -> String {
         let name = file.split(separator: "/").last.map(String.init) ?? file
         switch file {
-        case _ where file.hasSuffix(".service") || file.hasSuffix(".timer"): return "usr/lib/systemd/system/\(name)"
+        case _ where [".service", ".timer", ".path"].contains(where: file.hasSuffix):
+            return "usr/lib/systemd/system/\(name)"
         case "Config/prodha.sysusers": return "usr/lib/sysusers.d/prodha.conf"
         case "Config/prodha.tmpfiles": return "usr/lib/tmpfiles.d/prodha.conf"
         case "Config/prodha.needrestart": return "usr/share/prodha/needrestart.conf"

@@ -42,18 +42,12 @@ import Testing
 
     /// - Parameter listed: `relay:9876` says that it is on another chain, and the others are down.
     @Test(arguments: [(1, 2, true), (500, 1, true), (500, 2, false)] as [(UInt32, Int, Bool)])
-    func aNewRegionThatHearsNoOtherGoesByItsLinks(head: UInt32, listed: Int, isWrong: Bool) throws {
+    func aNewRegionThatHearsNoOtherGoesByItsLinks(head: UInt32, listed: Int, isWrong: Bool) {
         var group = region(log: "bb", nodeos: "bb")
-        var entry = try #require(group.peers[0].nodeos?.p2p?.peers.first)
-        entry.linked = false
-        let entries = ["relay:9876", "seed:9876"].prefix(listed).map {
-            entry.address = $0
-            return entry
-        }
+        for address in ["relay:9876", "seed:9876"].prefix(listed) { group.unlink(1, from: address) }
         group.everywhere {
             $0.regions?[0].report = nil
             ($0.nodeos!.head!.blockNum, $0.evidence!.chain!.peersOfOtherChains) = (head, ["relay:9876"])
-            $0.nodeos?.p2p?.peers = entries
         }
         #expect((fit(group)?.remedy.contains("prodha setup --update") == true) == isWrong)
     }
