@@ -23,10 +23,11 @@ extension Facts {
     /// in the list proves nothing against a nodeos that has blocks.
     func isTurnedAway(_ status: StatusDocument) -> Bool {
         guard isNew, status.regions?.isEmpty == false, let nodeos = status.nodeos else { return false }
-        let outside = (nodeos.p2p?.peers ?? []).filter { peers(at: $0.address).isEmpty }
-        let refusals = outside.count { status.liveChain?.peersOfOtherChains?.contains($0.address) == true }
-        return refusals > 0 && !outside.contains(where: \.linked)
-            && (refusals == outside.count || nodeos.head?.blockNum == 1)
+        let refusing = Set(status.liveChain?.peersOfOtherChains ?? [])
+        let others = (nodeos.p2p?.peers ?? []).filter {
+            !refusing.contains($0.address) && peers(at: $0.address).isEmpty
+        }
+        return !refusing.isEmpty && (others.isEmpty || nodeos.head?.blockNum == 1 && !others.contains(where: \.linked))
     }
 
     /// Nil if both the peer's log and its nodeos are on the right chain.
