@@ -14,10 +14,6 @@ struct GroupSight {
     /// A busy nodeos falls behind for a moment, which is no reason to restore it, nor to do without it.
     static let settleTime = Duration.seconds(10)
     private static let interval = Duration.milliseconds(250)
-    /// The findings about nodeos's blocks.
-    private static let checksOfNodeos = [
-        "snapshot_pause", "nodeos_answers", "nodeos_fits", "nodeos_branch", "nodeos_head",
-    ]
 
     struct Member {
         var peer: RestoreFacts.Peer
@@ -36,13 +32,13 @@ struct GroupSight {
 
         /// Nil if its nodeos is at the head of the chain.
         var nodeosFault: String? {
-            if let finding = faults.first(where: { GroupSight.checksOfNodeos.contains($0.check.name) }) {
+            if let finding = faults.first(where: { $0.check.inSwitch == .nodeosNotReady }) {
                 return finding.sentence
             }
             return status.nodeos?.condition == .well ? nil : "nodeos is not at the head of the chain"
         }
 
-        var otherFault: String? { faults.first { !GroupSight.checksOfNodeos.contains($0.check.name) }?.sentence }
+        var otherFault: String? { faults.first { $0.check.inSwitch != .nodeosNotReady }?.sentence }
 
         var isOffTheChain: Bool { [.diverged, .wrongChain].contains(status.nodeos?.condition) }
         var isLive: Bool { status.liveChain?.headAgeMS.map { $0 < GroupSight.liveHead } ?? false }
