@@ -138,7 +138,7 @@ lint:
 	@Tests/lint-sources Sources
 	@! grep -rnE 'try!|Thread\.sleep' Sources || (echo 'Sources must not use these' && false)
 	@! grep -rnE '\.(connect|bind)\(host:|ResolvingHost|gethostbyname|getaddrinfo\([^n]' Sources --exclude-dir=Names \
-	    || (echo 'Only Sources/Names may look up a name' && false)
+	    || (echo 'Only Sources/IO/Networking/Names may look up a name' && false)
 
 # The linters are installed from PyPI, into a folder of their own.
 PYTHON_LINTERS := ruff==0.17.8 mypy==2.5.0

@@ -14,384 +14,374 @@ let areas = (Context.environment["PRODHA_TEST_TARGETS"] ?? "").split(separator: 
 // one a line.
 let prebuilt = (Context.environment["PRODHA_PREBUILT"] ?? "").split(separator: "\n").map(String.init)
 
-func product(_ name: String, _ package: String) -> Target.Dependency { .product(name: name, package: package) }
-
-// The layers, bottom to top. A layer depends on layers above it in this list only; Tests/Unit/LayersTests checks that.
-let layers: [Target] = [
-    .target(name: "POSIX"),
-    .target(name: "Vocabulary"),
-    .target(name: "API", dependencies: ["Vocabulary"]),
-    .target(name: "Checks", dependencies: ["API"]),
-    .target(name: "Raft", dependencies: [product("DequeModule", "swift-collections")]),
-    .target(name: "Antelope", dependencies: ["Vocabulary", product("Crypto", "swift-crypto")]),
-    .systemLibrary(name: "CZlib", providers: [.apt(["zlib1g-dev"])]),
-    .systemLibrary(name: "CZstd", providers: [.apt(["libzstd-dev"])]),
-    .target(
-        name: "ChainFiles",
-        dependencies: ["API", "Antelope", "CZlib", "CZstd", "POSIX", "Vocabulary", product("Crypto", "swift-crypto")]),
-    .systemLibrary(name: "CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
-    .target(
-        name: "Keys",
-        dependencies: ["Antelope", "CSecp256k1", "POSIX", "Vocabulary", product("Crypto", "swift-crypto")]),
-    .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
-    .target(name: "Configuration", dependencies: ["API", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
-    .target(name: "ProducerHA", dependencies: ["Antelope", "Raft", "Vocabulary"]),
-    .target(name: "Leadership", dependencies: ["Antelope", "ProducerHA", "Raft", "Vocabulary"]),
-    .target(
-        name: "Guard",
-        dependencies: [
-            "Antelope", "Keys", "Leadership", "ProducerHA", "Raft", "Vocabulary",
-            product("DequeModule", "swift-collections"),
-        ]),
-    .target(name: "Failover", dependencies: ["API", "Vocabulary"]),
-    .target(
-        name: "RegionRules", dependencies: ["API", "Antelope", "Failover", "Guard", "ProducerHA", "Raft", "Vocabulary"]),
-    .target(name: "Slots", dependencies: ["API", "Antelope", "Guard", "ProducerHA", "Raft"]),
-    .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
-    .target(
-        name: "Storage",
-        dependencies: ["CSQLite", "POSIX", "ProducerHA", "Raft", product("NIOConcurrencyHelpers", "swift-nio")]),
-    .target(
-        name: "Names",
-        dependencies: [
-            "POSIX", "Vocabulary", product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
-            product("NIOPosix", "swift-nio"),
-        ]),
-    .target(
-        name: "Pacing",
-        dependencies: [
-            product("DequeModule", "swift-collections"), product("NIOConcurrencyHelpers", "swift-nio"),
-            product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
-        ]),
-    .target(
-        name: "Transport",
-        dependencies: [
-            "Configuration", "Names", "POSIX", "Pacing", "Raft", "Vocabulary",
-            product("DequeModule", "swift-collections"),
-            product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
-            product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
-            product("NIOTLS", "swift-nio"), product("SwiftASN1", "swift-asn1"),
-        ]),
-    .target(
-        name: "HTTP",
-        dependencies: [
-            "Names", "POSIX", "Pacing", "Vocabulary", product("Logging", "swift-log"), product("NIOCore", "swift-nio"),
-            product("NIOPosix", "swift-nio"),
-            product("NIOHTTP1", "swift-nio"), product("NIOTLS", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
-            product("NIOConcurrencyHelpers", "swift-nio"),
-        ]),
-    .target(
-        name: "NodeosAPI",
-        dependencies: [
-            "Antelope", "Guard", "HTTP", "Keys", "Vocabulary", product("NIOCore", "swift-nio"),
-            product("NIOHTTP1", "swift-nio"),
-        ]),
-    .target(
-        name: "Transactions",
-        dependencies: [
-            "API", "Antelope", "CZlib", "ProducerHA", "Raft", product("DequeModule", "swift-collections"),
-            product("HeapModule", "swift-collections"),
-        ]),
-    .target(
-        name: "Gate",
-        dependencies: [
-            "API", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Names", "NodeosAPI", "Pacing", "ProducerHA",
-            "Raft",
-            "Transactions", "Transport", "Vocabulary",
-            product("DequeModule", "swift-collections"),
-            product("Logging", "swift-log"), product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
-            product("NIOHTTP1", "swift-nio"), product("NIOConcurrencyHelpers", "swift-nio"),
-        ]),
-    .target(
-        name: "Queue",
-        dependencies: [
-            "API", "Antelope", "Keys", "ProducerHA", "Raft", "Transactions", "Vocabulary",
-            product("DequeModule", "swift-collections"),
-        ]),
-    .systemLibrary(name: "CRabbitMQ", providers: [.apt(["librabbitmq-dev"])]),
-    .target(
-        name: "AMQP",
-        dependencies: [
-            "CRabbitMQ", "Configuration", "Names", "POSIX", "Queue", "Vocabulary", product("Logging", "swift-log"),
-            product("NIOConcurrencyHelpers", "swift-nio"),
-            product("NIOCore", "swift-nio"),
-        ]),
-    .target(
-        name: "Node",
-        dependencies: [
-            "AMQP", "API", "Antelope", "ChainFiles", "Checks", "Configuration", "Gate", "HTTP", "Keys", "Leadership",
-            "NodeosAPI", "POSIX",
-            "Pacing", "ProducerHA", "Queue", "Raft", "RegionRules", "Slots", "Storage", "Transactions", "Transport",
-            "Vocabulary",
-            product("DequeModule", "swift-collections"),
-            product("Logging", "swift-log"),
-            product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
-            product("NIOConcurrencyHelpers", "swift-nio"), product("NIOEmbedded", "swift-nio"),
-        ]),
-    .target(
-        name: "Operations",
-        dependencies: [
-            "API", "Antelope", "CZlib", "ChainFiles", "Checks", "Configuration", "Failover", "HTTP", "Keys", "Names",
-            "POSIX", "Transport", "Vocabulary",
-            product("Crypto", "swift-crypto"),
-            product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
-            product("NIOPosix", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
-        ]),
-    .target(
-        name: "Setup",
-        dependencies: [
-            "API", "Antelope", "ChainFiles", "Checks", "Configuration", "HTTP", "Keys", "NodeosAPI", "Operations",
-            "POSIX", "Vocabulary",
-            product("Crypto", "swift-crypto"), product("SwiftASN1", "swift-asn1"),
-            product("X509", "swift-certificates"), product("NIOConcurrencyHelpers", "swift-nio"),
-            product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
-        ], resources: [.embedInCode("../../Config/alerts.yaml")]),
-    .target(
-        name: "Lab",
-        dependencies: [
-            "API", "Antelope", "HTTP", "Keys", "NodeosAPI", "Operations", "POSIX", "Vocabulary",
-            product("ArgumentParser", "swift-argument-parser"), product("NIOConcurrencyHelpers", "swift-nio"),
-            product("NIOCore", "swift-nio"), product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
-        ],
-        resources: [
-            .embedInCode("Local/Nodeos/config.ini"), .embedInCode("Local/Nodeos/genesis.json"),
-        ]),
-    .systemLibrary(name: "CReadline", providers: [.apt(["libreadline-dev"])]),
-    .target(name: "CLineEditor", dependencies: ["CReadline"], linkerSettings: [.linkedLibrary("readline")]),
-    .target(
-        name: "Console",
-        dependencies: [
-            "API", "CLineEditor", "Checks", "Operations", "POSIX", "Vocabulary",
-            product("ArgumentParser", "swift-argument-parser"),
-            product("NIOConcurrencyHelpers", "swift-nio"),
-            product("NIOCore", "swift-nio"), product("NIOPosix", "swift-nio"),
-        ]),
-    .plugin(name: "CommitStamp", capability: .buildTool(), path: "Sources/CommitStamp"),
-    .executableTarget(
-        name: "prodha",
-        dependencies: [
-            "API", "Checks", "Configuration", "Console", "Lab", "Node", "Operations", "POSIX", "Setup", "Vocabulary",
-            product("ArgumentParser", "swift-argument-parser"),
-        ], plugins: ["CommitStamp"]),
+// The packages that prodha depends on, and their modules that it imports.
+let packages: [(name: String, version: Version, modules: [String])] = [
+    ("swift-argument-parser", "1.8.2", ["ArgumentParser"]),
+    ("swift-asn1", "1.7.4", ["SwiftASN1"]),
+    ("swift-certificates", "1.21.1", ["X509"]),
+    ("swift-collections", "1.6.0", ["DequeModule", "HeapModule"]),
+    ("swift-crypto", "4.5.2", ["Crypto"]),
+    ("swift-log", "1.16.2", ["Logging"]),
+    ("swift-nio", "2.101.2", ["NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOTLS"]),
+    ("swift-nio-ssl", "2.37.6", ["NIOSSL"]),
 ]
 
-let tests: [Target] = [
-    .target(name: "Repository", path: "Tests/Support/Repository"),
-    .target(name: "LongProofs", path: "Tests/Support/LongProofs"),
-    .target(name: "CSerialTests", path: "Tests/Support/CSerialTests"),
-    .testTarget(name: "LayersTests", dependencies: ["CSerialTests", "Repository"]),
-    .testTarget(name: "ConfigurationTests", dependencies: ["Configuration", "Repository"]),
-    .testTarget(name: "AntelopeTests", dependencies: ["Antelope", "Raft"], resources: [.copy("Fixtures")]),
-    .target(name: "KeyRecovery", dependencies: ["Antelope", "CSecp256k1", "Keys"], path: "Tests/Support/KeyRecovery"),
-    .testTarget(
-        name: "KeysTests",
-        dependencies: ["Antelope", "KeyRecovery", "Keys", "Repository", product("Crypto", "swift-crypto")]),
-    .testTarget(
-        name: "NamesTests",
-        dependencies: [
-            "Names", "Vocabulary", product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
-            product("NIOPosix", "swift-nio"),
-        ]),
-    .testTarget(
-        name: "PacingTests",
-        dependencies: [
-            "Pacing", product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
-            product("NIOEmbedded", "swift-nio"), product("NIOPosix", "swift-nio"),
-        ]),
-    .testTarget(
-        name: "TransportTests",
-        dependencies: [
-            "Configuration", "Names", "Pacing", "Transport", "Raft", product("Logging", "swift-log"),
-            product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
-            product("NIOEmbedded", "swift-nio"),
-            product("NIOPosix", "swift-nio"), product("NIOSSL", "swift-nio-ssl"),
-        ]),
-    .testTarget(
-        name: "HTTPTests",
-        dependencies: [
-            "HTTP", "Pacing", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
-            product("NIOCore", "swift-nio"), product("NIOEmbedded", "swift-nio"), product("NIOHTTP1", "swift-nio"),
-            product("NIOPosix", "swift-nio"),
-        ]),
-    .target(
-        name: "Simulation",
-        dependencies: [
-            "API", "Antelope", "Failover", "Guard", "ProducerHA", "Raft", "RegionRules", "SimulatedDisk", "Storage",
-            "Transactions", "Vocabulary",
-        ], path: "Tests/Simulation/Replicas"),
-    .target(
-        name: "ChainSimulation",
-        dependencies: [
-            "API", "Antelope", "Checks", "Failover", "Guard", "Keys", "Leadership", "NodeosFaults", "Operations",
-            "ProducerHA", "Queue", "Raft",
-            "RegionRules", "Simulation", "Slots", "Transactions", "Vocabulary",
-        ], path: "Tests/Simulation/Chain"),
-    .testTarget(
-        name: "SimulationTests", dependencies: ["ChainSimulation", "LongProofs", "Simulation"],
-        path: "Tests/Simulation/SimulationTests"),
-    .target(name: "Scenarios", dependencies: ["Raft"], path: "Tests/Simulation/Scenarios/Player"),
-    .testTarget(name: "RaftTests", dependencies: ["Raft", "Repository", "Scenarios"]),
-    .executableTarget(
-        name: "soak",
-        dependencies: [
-            "ChainSimulation", "Scenarios", "Simulation", product("ArgumentParser", "swift-argument-parser"),
-        ],
-        path: "Tests/Simulation/Soak"),
-    .target(
-        name: "ReplicaFixtures", dependencies: ["Antelope", "ProducerHA", "Raft", "Vocabulary"],
-        path: "Tests/Support/ReplicaFixtures"),
-    .testTarget(
-        name: "ProducerHATests",
-        dependencies: [
-            "API", "Antelope", "Guard", "ProducerHA", "Raft", "RegionRules", "ReplicaFixtures", "Vocabulary",
-        ]),
-    .testTarget(
-        name: "RegionRulesTests",
-        dependencies: [
-            "API", "Antelope", "Guard", "ProducerHA", "Raft", "RegionRules", "ReplicaFixtures", "Vocabulary",
-        ]),
-    .testTarget(
-        name: "GuardTests",
-        dependencies: [
-            "API", "Antelope", "Guard", "Keys", "Leadership", "LongProofs", "ProducerHA", "Raft", "ReplicaFixtures",
-            "Vocabulary",
-        ]),
-    .testTarget(
-        name: "SlotsTests",
-        dependencies: ["API", "Antelope", "Guard", "ProducerHA", "Raft", "ReplicaFixtures", "Slots"]),
-    .testTarget(
-        name: "NodeosAPITests",
-        dependencies: ["Antelope", "Keys", "NodeosAPI", "Vocabulary", product("NIOCore", "swift-nio")]),
-    .testTarget(
-        name: "LeadershipTests",
-        dependencies: ["Antelope", "Leadership", "ProducerHA", "Raft", "ReplicaFixtures", "Vocabulary"]),
-    .testTarget(
-        name: "GateTests",
-        dependencies: [
-            "API", "Antelope", "Configuration", "Gate", "Guard", "HTTP", "Harness", "KeyRecovery", "Keys",
-            "Pacing", "ProducerHA", "Raft", "Repository", "Vocabulary", product("Logging", "swift-log"),
-            product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
-            product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
-        ]),
-    .testTarget(
-        name: "TransactionsTests",
-        dependencies: [
-            "API", "Antelope", "CZlib", "LongProofs", "NodeosFaults", "ProducerHA", "Raft", "Repository",
+// The six folders below Sources. A module uses only modules that stand before it, and Tests/Unit/LayersTests checks what
+// each folder may use.
+
+// The operating system and its C libraries.
+let system = folder(
+    "Sources/System",
+    [
+        module("POSIX"),
+        library("CRabbitMQ", apt: "librabbitmq-dev"),
+        library("CReadline", apt: "libreadline-dev"),
+        library("CSQLite", apt: "libsqlite3-dev"),
+        library("CSecp256k1", apt: "libsecp256k1-dev"),
+        library("CYAML", apt: "libyaml-dev"),
+        library("CZlib", apt: "zlib1g-dev"),
+        library("CZstd", apt: "libzstd-dev"),
+        module("CLineEditor", uses: ["CReadline"], links: "readline"),
+        .plugin(name: "CommitStamp", capability: .buildTool()),
+    ])
+
+// Data and its parsers.
+let formats = folder(
+    "Sources/Formats",
+    [
+        module("Vocabulary"),
+        module("APITypes", uses: ["Vocabulary"]),
+        module("Antelope", uses: ["Vocabulary", "Crypto"]),
+        module("Keys", uses: ["Antelope", "CSecp256k1", "POSIX", "Vocabulary", "Crypto"]),
+        module("Configuration", uses: ["APITypes", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
+        module("ChainFiles", uses: ["APITypes", "Antelope", "CZlib", "CZstd", "POSIX", "Crypto"]),
+    ])
+
+// Decisions, without I/O: facts and the time go in, and actions come out.
+let core = folder(
+    "Sources/Core",
+    [
+        module("Raft", uses: ["DequeModule"]),
+        module("ReplicatedState", uses: ["Antelope", "Raft", "Vocabulary"]),
+        module("Leadership", uses: ["Antelope", "Raft", "ReplicatedState", "Vocabulary"]),
+        module(
+            "Guard", uses: ["Antelope", "Keys", "Leadership", "Raft", "ReplicatedState", "Vocabulary", "DequeModule"]),
+        module("SwitchEngine", uses: ["APITypes", "Vocabulary"]),
+        module(
+            "RegionRules",
+            uses: ["APITypes", "Antelope", "Guard", "Raft", "ReplicatedState", "SwitchEngine", "Vocabulary"]),
+        module("Slots", uses: ["APITypes", "Antelope", "Guard", "Raft", "ReplicatedState"]),
+        module(
             "Transactions",
-        ]),
-    .testTarget(
-        name: "QueueTests",
-        dependencies: ["Antelope", "Keys", "NodeosFaults", "ProducerHA", "Queue", "Raft", "Transactions", "Vocabulary"]),
-    .target(name: "NodeosFaults", dependencies: ["Antelope"], path: "Tests/Support/NodeosFaults"),
-    .testTarget(
-        name: "NodeTests",
-        dependencies: [
-            "API", "Antelope", "Configuration", "Guard", "HTTP", "Leadership", "Node", "NodeosAPI", "Pacing",
-            "ProducerHA",
-            "Raft",
-            "RegionRules", "ReplicaFixtures", "Repository", "Slots", "StatusFixtures", "Storage", "Transactions",
-            "Transport", "Vocabulary", product("Logging", "swift-log"), product("NIOConcurrencyHelpers", "swift-nio"),
-            product("NIOCore", "swift-nio"),
-            product("NIOEmbedded", "swift-nio"),
-        ]),
-    .target(
-        name: "FuzzTargets",
-        dependencies: [
-            "API", "Antelope", "ChainFiles", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI", "Operations",
-            "ProducerHA", "Queue", "Raft",
-            "Transactions", "Transport", "Vocabulary",
-        ], path: "Fuzz/Targets", exclude: ["Main.swift"]),
-    .testTarget(name: "FuzzTests", dependencies: ["FuzzTargets", "Repository"]),
-    .testTarget(name: "APITests", dependencies: ["API", "Raft", "Repository", "Vocabulary"]),
-    .testTarget(name: "ChecksTests", dependencies: ["API", "Checks", "Operations", "Repository", "StatusFixtures"]),
-    .testTarget(name: "FailoverTests", dependencies: ["Failover", "LongProofs", "Raft", "Vocabulary"]),
-    .target(
-        name: "Harness", dependencies: ["Antelope", "Lab", "Repository", "Vocabulary"], path: "Tests/Support/Harness"),
-    .testTarget(name: "HarnessTests", dependencies: ["Harness"], path: "Tests/Support/HarnessTests"),
-    .target(
-        name: "BrokerHarness",
-        dependencies: ["CRabbitMQ", "Harness", product("NIOConcurrencyHelpers", "swift-nio")],
-        path: "Tests/Support/BrokerHarness"),
-    .testTarget(
-        name: "AMQPTests",
-        dependencies: [
-            "AMQP", "BrokerHarness", "CRabbitMQ", "Configuration", "Harness", "Queue", product("Logging", "swift-log"),
-            product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
-            product("NIOPosix", "swift-nio"),
-        ], path: "Tests/System/AMQPTests"),
-    // The daemon of a later version, for tests of how versions follow each other.
-    .executableTarget(
-        name: "prodha-next",
-        dependencies: ["Configuration", "Node", "Storage", "Transport", product("NIOCore", "swift-nio")],
-        path: "Tests/Support/NextVersion"),
-    .testTarget(name: "PackagingTests", dependencies: ["Harness", "Repository"], path: "Tests/System/PackagingTests"),
-    .target(name: "CHeldThread", path: "Tests/Support/CHeldThread"),
-    .testTarget(
-        name: "AcceptanceTests", dependencies: ["API", "Antelope", "CHeldThread", "Harness", "Raft", "Repository"],
-        path: "Tests/System/Acceptance"),
-    .testTarget(
-        name: "NodeosTests",
-        dependencies: [
-            "Antelope", "BrokerHarness", "Harness", "Keys", "Lab", "NodeosFaults", "Raft", "Repository",
-            product("Crypto", "swift-crypto"),
-        ],
-        path: "Tests/System/Nodeos", exclude: ["README.md", "get-nodeos"]),
-    .target(name: "CSimulatedDisk", dependencies: ["CSQLite"], path: "Tests/Support/CSimulatedDisk"),
-    .target(name: "SimulatedDisk", dependencies: ["CSimulatedDisk", "CSQLite"], path: "Tests/Support/SimulatedDisk"),
-    .testTarget(
-        name: "StorageTests",
-        dependencies: [
-            "Antelope", "CSQLite", "LongProofs", "ProducerHA", "Raft", "SimulatedDisk", "Storage", "Vocabulary",
-            product("NIOConcurrencyHelpers", "swift-nio"),
-        ]),
-    .testTarget(
-        name: "LabTests",
-        dependencies: [
-            "API", "Antelope", "Guard", "HTTP", "Harness", "KeyRecovery", "Keys", "Lab", "Operations", "POSIX",
-            "Vocabulary", product("Logging", "swift-log"),
-            product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
-            product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
-        ]),
-    .target(
-        name: "StatusFixtures", dependencies: ["API", "Configuration", "Operations", "Vocabulary"],
-        path: "Tests/Support/StatusFixtures"),
-    .testTarget(
-        name: "ConsoleTests",
-        dependencies: ["API", "Configuration", "Console", "Operations", "StatusFixtures", "Vocabulary"]),
-    .testTarget(
-        name: "OperationsTests",
-        dependencies: [
-            "API", "Checks", "Configuration", "Failover", "HTTP", "LongProofs", "Operations", "StatusFixtures",
+            uses: ["APITypes", "Antelope", "CZlib", "Raft", "ReplicatedState", "DequeModule", "HeapModule"]),
+        module(
+            "Queue",
+            uses: [
+                "APITypes", "Antelope", "Keys", "Raft", "ReplicatedState", "Transactions", "Vocabulary", "DequeModule",
+            ]),
+        module("Checks", uses: ["APITypes"]),
+    ])
+
+// Sockets and disks.
+let io = folder(
+    "Sources/IO",
+    [
+        module(
+            "Networking", uses: ["POSIX", "Vocabulary", "DequeModule", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix"]),
+        module("Storage", uses: ["CSQLite", "POSIX", "Raft", "ReplicatedState", "NIOConcurrencyHelpers"]),
+        module(
+            "Transport",
+            uses: [
+                "Configuration", "Networking", "POSIX", "Raft", "Vocabulary", "DequeModule", "Logging",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOSSL", "NIOTLS", "SwiftASN1",
+            ]),
+        module(
+            "HTTP",
+            uses: [
+                "Networking", "POSIX", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
+                "NIOPosix", "NIOTLS",
+            ]),
+        module("NodeosAPI", uses: ["Antelope", "Guard", "HTTP", "Keys", "Vocabulary", "NIOCore", "NIOHTTP1"]),
+        module(
+            "Gate",
+            uses: [
+                "APITypes", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Networking", "NodeosAPI", "Raft",
+                "Transactions", "Vocabulary", "DequeModule", "Logging", "NIOCore", "NIOPosix",
+            ]),
+        module(
+            "AMQP",
+            uses: [
+                "CRabbitMQ", "Configuration", "Networking", "POSIX", "Queue", "Vocabulary", "Logging",
+                "NIOConcurrencyHelpers", "NIOCore",
+            ]),
+    ])
+
+// `prodha run`.
+let daemon = folder(
+    "Sources/Daemon",
+    [
+        module(
+            "PeerDaemon",
+            uses: [
+                "AMQP", "APITypes", "Antelope", "ChainFiles", "Checks", "Configuration", "Gate", "HTTP", "Keys",
+                "Leadership", "Networking", "NodeosAPI", "POSIX", "Queue", "Raft", "RegionRules", "ReplicatedState",
+                "Slots", "Storage", "Transactions", "Transport", "Vocabulary", "DequeModule", "Logging",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOSSL",
+            ])
+    ])
+
+// The other commands, and the program.
+let tools = folder(
+    "Sources/Tools",
+    [
+        module(
+            "Operations",
+            uses: [
+                "APITypes", "Antelope", "CZlib", "ChainFiles", "Checks", "Configuration", "HTTP", "Networking", "POSIX",
+                "SwitchEngine", "Transport", "Vocabulary", "Crypto", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
+                "NIOPosix",
+            ]),
+        module(
+            "Setup",
+            uses: [
+                "APITypes", "Antelope", "ChainFiles", "Checks", "Configuration", "HTTP", "Keys", "NodeosAPI",
+                "Operations", "POSIX", "Vocabulary", "Crypto", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+                "SwiftASN1", "X509",
+            ], resources: [.embedInCode("../../../Config/alerts.yaml")]),
+        module(
+            "DemoAndBench",
+            uses: [
+                "APITypes", "Antelope", "HTTP", "Keys", "NodeosAPI", "Operations", "POSIX", "Vocabulary",
+                "ArgumentParser", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+            ], resources: [.embedInCode("Local/Nodeos/config.ini"), .embedInCode("Local/Nodeos/genesis.json")]),
+        module(
+            "Console",
+            uses: [
+                "APITypes", "CLineEditor", "Checks", "Operations", "POSIX", "Vocabulary", "ArgumentParser",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+            ]),
+        program(
+            "prodha",
+            uses: [
+                "APITypes", "Checks", "Configuration", "Console", "DemoAndBench", "Operations", "POSIX", "PeerDaemon",
+                "Setup", "ArgumentParser",
+            ], plugins: ["CommitStamp"]),
+    ])
+
+let layers = [system, formats, core, io, daemon, tools].flatMap(\.self)
+
+// The unit tests, in the same folders.
+let formatsTests = folder(
+    "Tests/Unit/Formats",
+    [
+        tests("APITypesTests", uses: ["APITypes", "Raft", "Repository", "Vocabulary"]),
+        tests("AntelopeTests", uses: ["Antelope", "Raft", "Vocabulary"], resources: [.copy("Fixtures")]),
+        tests("KeysTests", uses: ["Antelope", "KeyRecovery", "Keys", "Repository", "Crypto"]),
+        tests("ConfigurationTests", uses: ["APITypes", "Configuration", "Keys", "Repository", "Vocabulary"]),
+    ])
+
+let coreTests = folder(
+    "Tests/Unit/Core",
+    [
+        tests("RaftTests", uses: ["Raft", "Repository", "Scenarios"]),
+        tests(
+            "ReplicatedStateTests",
+            uses: ["Antelope", "Guard", "Raft", "ReplicaFixtures", "ReplicatedState", "Vocabulary"]),
+        tests(
+            "LeadershipTests",
+            uses: ["Antelope", "Leadership", "Raft", "ReplicaFixtures", "ReplicatedState", "Vocabulary"]),
+        tests(
+            "GuardTests",
+            uses: [
+                "Antelope", "Guard", "Keys", "Leadership", "LongProofs", "Raft", "ReplicaFixtures", "ReplicatedState",
+                "Vocabulary",
+            ]),
+        tests("SwitchEngineTests", uses: ["LongProofs", "Raft", "SwitchEngine", "Vocabulary"]),
+        tests(
+            "RegionRulesTests",
+            uses: [
+                "APITypes", "Antelope", "Guard", "Raft", "RegionRules", "ReplicaFixtures", "ReplicatedState",
+                "Vocabulary",
+            ]),
+        tests(
+            "SlotsTests",
+            uses: ["APITypes", "Antelope", "Guard", "Raft", "ReplicaFixtures", "ReplicatedState", "Slots"]),
+        tests(
+            "TransactionsTests",
+            uses: [
+                "APITypes", "Antelope", "CZlib", "LongProofs", "NodeosFaults", "Raft", "ReplicatedState", "Repository",
+                "Transactions",
+            ]),
+        tests(
+            "QueueTests",
+            uses: [
+                "Antelope", "Keys", "NodeosFaults", "Queue", "Raft", "ReplicatedState", "Transactions", "Vocabulary",
+            ]),
+        tests("ChecksTests", uses: ["APITypes", "Checks", "Operations", "Repository", "StatusFixtures"]),
+    ])
+
+let ioTests = folder(
+    "Tests/Unit/IO",
+    [
+        tests(
+            "NetworkingTests",
+            uses: ["Networking", "Vocabulary", "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOPosix"]),
+        tests(
+            "StorageTests",
+            uses: [
+                "Antelope", "CSQLite", "LongProofs", "Raft", "ReplicatedState", "SimulatedDisk", "Storage",
+                "Vocabulary", "NIOConcurrencyHelpers",
+            ]),
+        tests(
+            "TransportTests",
+            uses: [
+                "Configuration", "Networking", "Raft", "Transport", "Vocabulary", "Logging", "NIOConcurrencyHelpers",
+                "NIOCore", "NIOPosix", "NIOSSL",
+            ]),
+        tests(
+            "HTTPTests",
+            uses: [
+                "HTTP", "Networking", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded",
+                "NIOHTTP1", "NIOPosix",
+            ]),
+        tests("NodeosAPITests", uses: ["Antelope", "Keys", "NodeosAPI", "Vocabulary", "NIOCore"]),
+        tests(
+            "GateTests",
+            uses: [
+                "APITypes", "Antelope", "Configuration", "Gate", "Guard", "HTTP", "Harness", "KeyRecovery", "Keys",
+                "Networking", "Raft", "Repository", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore",
+                "NIOPosix",
+            ]),
+    ])
+
+let daemonTests = folder(
+    "Tests/Unit/Daemon",
+    [
+        tests(
+            "PeerDaemonTests",
+            uses: [
+                "APITypes", "Antelope", "Checks", "Configuration", "Gate", "Guard", "HTTP", "Keys", "Leadership",
+                "Networking", "NodeosAPI", "PeerDaemon", "Raft", "RegionRules", "ReplicaFixtures", "ReplicatedState",
+                "Repository", "Slots", "StatusFixtures", "Storage", "Transactions", "Transport", "Vocabulary",
+                "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded",
+            ])
+    ])
+
+let toolsTests = folder(
+    "Tests/Unit/Tools",
+    [
+        tests(
+            "OperationsTests",
+            uses: [
+                "APITypes", "Checks", "Configuration", "HTTP", "LongProofs", "Operations", "StatusFixtures",
+                "SwitchEngine", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix",
+            ], exclude: ["Snapshots"]),
+        tests(
+            "SetupTests",
+            uses: [
+                "APITypes", "Antelope", "ChainFiles", "Checks", "Configuration", "HTTP", "Keys", "NodeosAPI",
+                "Operations", "POSIX", "Raft", "Repository", "Setup", "Vocabulary", "Logging", "NIOConcurrencyHelpers",
+                "NIOCore", "NIOPosix", "SwiftASN1", "X509",
+            ]),
+        tests(
+            "DemoAndBenchTests",
+            uses: [
+                "APITypes", "Antelope", "DemoAndBench", "Guard", "HTTP", "Harness", "KeyRecovery", "Keys", "Operations",
+                "POSIX", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix",
+            ]),
+        tests("ConsoleTests", uses: ["APITypes", "Console", "Operations", "StatusFixtures"]),
+    ])
+
+// Of the sources as a whole.
+let sourcesTests = folder(
+    "Tests/Unit",
+    [
+        tests("LayersTests", uses: ["CSerialTests", "Repository"]),
+        module(
+            "FuzzTargets",
+            uses: [
+                "APITypes", "Antelope", "ChainFiles", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI",
+                "Operations", "Queue", "Raft", "ReplicatedState", "Transactions", "Transport", "Vocabulary", "Logging",
+                "NIOCore", "NIOEmbedded", "NIOHTTP1",
+            ], in: "Fuzz/Targets", exclude: ["Main.swift"]),
+        tests("FuzzTests", uses: ["FuzzTargets", "Repository"]),
+    ])
+
+let simulation = [
+    module("Scenarios", uses: ["Raft"], in: "Tests/Simulation/Scenarios/Player"),
+    module(
+        "Simulation",
+        uses: [
+            "APITypes", "Antelope", "Guard", "Raft", "RegionRules", "ReplicatedState", "SimulatedDisk", "Storage",
+            "SwitchEngine", "Transactions", "Vocabulary",
+        ], in: "Tests/Simulation/Replicas"),
+    module(
+        "ChainSimulation",
+        uses: [
+            "APITypes", "Antelope", "Checks", "Guard", "Keys", "Leadership", "NodeosFaults", "Operations", "Queue",
+            "Raft", "RegionRules", "ReplicatedState", "Simulation", "Slots", "SwitchEngine", "Transactions",
             "Vocabulary",
-            product("Logging", "swift-log"),
-            product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
-            product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
-        ], exclude: ["Snapshots"]),
-    .testTarget(
-        name: "SetupTests",
-        dependencies: [
-            "API", "Antelope", "ChainFiles", "Checks", "Configuration", "Keys", "NodeosAPI", "Operations", "POSIX",
-            "HTTP", "Raft", "Repository", "Setup", "Vocabulary", product("Logging", "swift-log"),
-            product("NIOConcurrencyHelpers", "swift-nio"), product("NIOCore", "swift-nio"),
-            product("NIOHTTP1", "swift-nio"), product("NIOPosix", "swift-nio"),
-            product("SwiftASN1", "swift-asn1"),
-            product("X509", "swift-certificates"),
-        ]),
+        ], in: "Tests/Simulation/Chain"),
+    tests(
+        "SimulationTests", uses: ["ChainSimulation", "LongProofs", "Simulation"], in: "Tests/Simulation/SimulationTests"
+    ),
+    program(
+        "soak", uses: ["ChainSimulation", "Scenarios", "Simulation", "ArgumentParser"], in: "Tests/Simulation/Soak"),
 ]
 
-// A test target without a path is a unit test.
-for target in tests where target.path == nil {
-    target.path = "Tests/Unit/\(target.name)"
-}
+let systemTests = [
+    tests(
+        "AcceptanceTests", uses: ["APITypes", "Antelope", "CHeldThread", "Harness", "Raft", "Repository"],
+        in: "Tests/System/Acceptance"),
+    tests(
+        "NodeosTests",
+        uses: [
+            "Antelope", "BrokerHarness", "DemoAndBench", "Harness", "Keys", "NodeosFaults", "Raft", "Repository",
+            "Crypto",
+        ], in: "Tests/System/Nodeos", exclude: ["README.md", "get-nodeos"]),
+    tests(
+        "AMQPTests",
+        uses: [
+            "AMQP", "BrokerHarness", "Configuration", "Harness", "Queue", "Vocabulary", "Logging",
+            "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+        ], in: "Tests/System/AMQPTests"),
+    tests("PackagingTests", uses: ["Harness", "Repository"], in: "Tests/System/PackagingTests"),
+]
 
-let compiled = (layers + tests).filter { $0.type != .system && $0.type != .plugin }
+let support = folder(
+    "Tests/Support",
+    [
+        module("Repository"),
+        module("LongProofs"),
+        module("CSerialTests"),
+        module("CHeldThread"),
+        module("CSimulatedDisk", uses: ["CSQLite"]),
+        module("SimulatedDisk", uses: ["CSimulatedDisk"]),
+        module("KeyRecovery", uses: ["Antelope", "CSecp256k1", "Keys"]),
+        module("NodeosFaults", uses: ["Antelope"]),
+        module("ReplicaFixtures", uses: ["Antelope", "Raft", "ReplicatedState", "Vocabulary"]),
+        module("StatusFixtures", uses: ["APITypes", "Configuration", "Operations", "Vocabulary"]),
+        module("Harness", uses: ["Antelope", "DemoAndBench", "Repository", "Vocabulary"]),
+        module("BrokerHarness", uses: ["CRabbitMQ", "Harness", "NIOConcurrencyHelpers"]),
+        tests("HarnessTests", uses: ["Harness"]),
+        // The daemon of a later version, for tests of how versions follow each other.
+        program(
+            "prodha-next", uses: ["Configuration", "PeerDaemon", "Storage", "Transport", "NIOCore"],
+            in: "Tests/Support/NextVersion"),
+    ])
+
+let testTargets = [
+    formatsTests, coreTests, ioTests, daemonTests, toolsTests, sourcesTests, simulation, systemTests, support,
+].flatMap(\.self)
+
+let compiled = (layers + testTargets).filter { $0.type != .system && $0.type != .plugin }
 
 for target in compiled {
     target.swiftSettings = (target.swiftSettings ?? []) + strict
 }
 
 // No block waits for these layers, and their code is a large part of an idle peer's memory.
-let small: Set = ["API", "ChainFiles", "Checks", "Configuration", "Console", "Operations", "Setup", "prodha"]
+let small: Set = ["APITypes", "ChainFiles", "Checks", "Configuration", "Console", "Operations", "Setup", "prodha"]
 for target in layers where small.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Osize"], .when(configuration: .release)))
 }
@@ -410,21 +400,51 @@ if let library = prebuilt.first {
     }
 }
 
-let packages: [Package.Dependency] = [
-    .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
-    .package(url: "https://github.com/apple/swift-asn1", exact: "1.7.4"),
-    .package(url: "https://github.com/apple/swift-certificates", exact: "1.21.1"),
-    .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
-    .package(url: "https://github.com/apple/swift-crypto", exact: "4.5.2"),
-    .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
-    .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
-    .package(url: "https://github.com/apple/swift-nio-ssl", exact: "2.37.6"),
-]
-
 let package = Package(
     name: "prodha",
     products: [.executable(name: "prodha", targets: ["prodha"])],
-    dependencies: prebuilt.isEmpty ? packages : [],
-    targets: layers + tests.filter { $0.type != .test || areas.isEmpty || areas.contains($0.name) },
+    dependencies: prebuilt.isEmpty
+        ? packages.map { .package(url: "https://github.com/apple/\($0.name)", exact: $0.version) } : [],
+    targets: layers + testTargets.filter { $0.type != .test || areas.isEmpty || areas.contains($0.name) },
     swiftLanguageModes: [.v6]
 )
+
+/// Gives each target without a path the folder of its name below `path`.
+func folder(_ path: String, _ targets: [Target]) -> [Target] {
+    for target in targets where target.path == nil { target.path = "\(path)/\(target.name)" }
+    return targets
+}
+
+@MainActor func dependencies(_ modules: [String]) -> [Target.Dependency] {
+    modules.map { name in
+        packages.first { $0.modules.contains(name) }.map { .product(name: name, package: $0.name) }
+            ?? .target(name: name)
+    }
+}
+
+@MainActor func module(
+    _ name: String, uses modules: [String] = [], in path: String? = nil, exclude: [String] = [],
+    resources: [Resource]? = nil,
+    links library: String? = nil
+) -> Target {
+    .target(
+        name: name, dependencies: dependencies(modules), path: path, exclude: exclude, resources: resources,
+        linkerSettings: library.map { [.linkedLibrary($0)] })
+}
+
+@MainActor func program(
+    _ name: String, uses modules: [String], in path: String? = nil, plugins: [Target.PluginUsage]? = nil
+) -> Target {
+    .executableTarget(name: name, dependencies: dependencies(modules), path: path, plugins: plugins)
+}
+
+@MainActor func tests(
+    _ name: String, uses modules: [String], in path: String? = nil, exclude: [String] = [], resources: [Resource]? = nil
+) -> Target {
+    .testTarget(name: name, dependencies: dependencies(modules), path: path, exclude: exclude, resources: resources)
+}
+
+/// A C library of the system.
+func library(_ name: String, apt package: String) -> Target {
+    .systemLibrary(name: name, providers: [.apt([package])])
+}

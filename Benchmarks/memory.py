@@ -25,21 +25,21 @@ from harness.workspace import Workspace, program
 BLOCKS, TRANSACTIONS = 1500, 3000
 # The collections that grow with blocks, transactions or connections for longer than these take: the file, the text before the limit, and the short limit.
 WINDOWS = (
-    ('Transactions/CommittedTransactions.swift', 'public init(limit: Int = ', TRANSACTIONS),
-    ('Transactions/CommittedTransactions.swift', 'blockLimit: Int = ', BLOCKS),
-    ('Transactions/TransactionTracker.swift', 'CommittedTransactions(limit: ', TRANSACTIONS),
-    ('Transactions/TrackerEvents.swift', 'public var expired = ', TRANSACTIONS),
-    ('Transactions/TrackerEvents.swift', 'longestWait = Duration.seconds(', BLOCKS // 3),
+    ('Core/Transactions/CommittedTransactions.swift', 'public init(limit: Int = ', TRANSACTIONS),
+    ('Core/Transactions/CommittedTransactions.swift', 'blockLimit: Int = ', BLOCKS),
+    ('Core/Transactions/TransactionTracker.swift', 'CommittedTransactions(limit: ', TRANSACTIONS),
+    ('Core/Transactions/TrackerEvents.swift', 'public var expired = ', TRANSACTIONS),
+    ('Core/Transactions/TrackerEvents.swift', 'longestWait = Duration.seconds(', BLOCKS // 3),
     # The index grows to twice its limit before it is cut.
-    ('ProducerHA/BlockIndex.swift', 'static let idsKept = ', BLOCKS // 3),
-    ('Pacing/FairQueue.swift', 'maxAccounts: Int { ', TRANSACTIONS // 12),
-    ('Guard/P2P/CommittedIDs.swift', 'static let most = ', BLOCKS),
-    ('Guard/P2P/PublicBlocks.swift', 'static let capacity = ', BLOCKS),
+    ('Core/ReplicatedState/BlockIndex.swift', 'static let idsKept = ', BLOCKS // 3),
+    ('IO/Networking/Pacing/FairQueue.swift', 'maxAccounts: Int { ', TRANSACTIONS // 12),
+    ('Core/Guard/P2P/CommittedIDs.swift', 'static let most = ', BLOCKS),
+    ('Core/Guard/P2P/PublicBlocks.swift', 'static let capacity = ', BLOCKS),
     # Only about one block in seven comes back to the leader.
-    ('Guard/P2P/ArrivedBlocks.swift', 'static let capacity = ', BLOCKS // 30),
-    ('Guard/P2P/ArrivedBlocks.swift', 'static let signatureCapacity = ', BLOCKS // 30),
-    ('Gate/P2P/P2PTransactionIDs.swift', 'static let limit = ', TRANSACTIONS),
-    ('Node/Transactions/QueueService.swift', 'RecentIDs<TransactionID>(limit: ', TRANSACTIONS // 6))
+    ('Core/Guard/P2P/ArrivedBlocks.swift', 'static let capacity = ', BLOCKS // 30),
+    ('Core/Guard/P2P/ArrivedBlocks.swift', 'static let signatureCapacity = ', BLOCKS // 30),
+    ('IO/Gate/P2P/P2PTransactionIDs.swift', 'static let limit = ', TRANSACTIONS),
+    ('Daemon/PeerDaemon/Transactions/QueueService.swift', 'RecentIDs<TransactionID>(limit: ', TRANSACTIONS // 6))
 # The log is cut at twice this length.
 SNAPSHOT_DISTANCE = BLOCKS // 5
 CLIENT_SECONDS = 0.25

@@ -29,59 +29,70 @@ let linked: [LinkerSetting] = [
     .unsafeFlags(["-sanitize=fuzzer,address", "-use-ld=lld", "-lstdc++"] + prebuilt.prefix(1))
 ]
 
-/// A layer of ours. `Layers` is a link to the project's `Sources`, which `Fuzz/run` makes.
-func layer(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .target(name: name, dependencies: dependencies + products, path: "Layers/\(name)", swiftSettings: checked)
+/// A module of ours. `Layers` is a link to the project's `Sources`, which `Fuzz/run` makes.
+@MainActor func module(_ name: String, uses modules: [String] = [], in folder: String) -> Target {
+    .target(
+        name: name, dependencies: modules.map { .target(name: $0) } + products, path: "Layers/\(folder)/\(name)",
+        swiftSettings: checked)
+}
+
+@MainActor func program(_ name: String, uses modules: [String]) -> Target {
+    .executableTarget(
+        name: name, dependencies: modules.map { .target(name: $0) }, path: "Targets", swiftSettings: checked,
+        linkerSettings: linked)
+}
+
+func library(_ name: String, apt package: String) -> Target {
+    .systemLibrary(name: name, path: "Layers/System/\(name)", providers: [.apt([package])])
 }
 
 let package = Package(
     name: "prodha-fuzz",
     dependencies: compiled.map { .package(url: "https://github.com/apple/\($0.name)", exact: $0.version) },
     targets: [
-        layer("POSIX", []),
-        layer("Vocabulary", []),
-        layer("Raft", []),
-        layer("Antelope", ["Vocabulary"]),
-        .systemLibrary(name: "CSecp256k1", path: "Layers/CSecp256k1", providers: [.apt(["libsecp256k1-dev"])]),
-        layer("Keys", ["Antelope", "CSecp256k1", "POSIX", "Vocabulary"]),
-        .systemLibrary(name: "CYAML", path: "Layers/CYAML", providers: [.apt(["libyaml-dev"])]),
-        layer("Configuration", ["API", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
-        layer("ProducerHA", ["Antelope", "Raft", "Vocabulary"]),
-        layer("Names", ["POSIX", "Vocabulary"]),
-        layer("Pacing", []),
-        layer("Transport", ["Configuration", "Names", "POSIX", "Pacing", "Raft", "Vocabulary"]),
-        layer("HTTP", ["Names", "POSIX", "Pacing", "Vocabulary"]),
-        layer("Leadership", ["Antelope", "ProducerHA", "Raft", "Vocabulary"]),
-        layer("Guard", ["Antelope", "Keys", "Leadership", "ProducerHA", "Raft", "Vocabulary"]),
-        layer("NodeosAPI", ["Antelope", "Guard", "HTTP", "Keys", "Vocabulary"]),
-        layer(
+        library("CSecp256k1", apt: "libsecp256k1-dev"),
+        library("CYAML", apt: "libyaml-dev"),
+        library("CZlib", apt: "zlib1g-dev"),
+        library("CZstd", apt: "libzstd-dev"),
+        module("POSIX", in: "System"),
+        module("Vocabulary", in: "Formats"),
+        module("APITypes", uses: ["Vocabulary"], in: "Formats"),
+        module("Antelope", uses: ["Vocabulary"], in: "Formats"),
+        module("Keys", uses: ["Antelope", "CSecp256k1", "POSIX", "Vocabulary"], in: "Formats"),
+        module("Configuration", uses: ["APITypes", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"], in: "Formats"),
+        module("ChainFiles", uses: ["APITypes", "Antelope", "CZlib", "CZstd", "POSIX"], in: "Formats"),
+        module("Raft", in: "Core"),
+        module("ReplicatedState", uses: ["Antelope", "Raft", "Vocabulary"], in: "Core"),
+        module("Leadership", uses: ["Antelope", "Raft", "ReplicatedState", "Vocabulary"], in: "Core"),
+        module("Guard", uses: ["Antelope", "Keys", "Leadership", "Raft", "ReplicatedState", "Vocabulary"], in: "Core"),
+        module("SwitchEngine", uses: ["APITypes", "Vocabulary"], in: "Core"),
+        module("Transactions", uses: ["APITypes", "Antelope", "CZlib", "Raft", "ReplicatedState"], in: "Core"),
+        module(
+            "Queue", uses: ["APITypes", "Antelope", "Keys", "Raft", "ReplicatedState", "Transactions", "Vocabulary"],
+            in: "Core"),
+        module("Checks", uses: ["APITypes"], in: "Core"),
+        module("Networking", uses: ["POSIX", "Vocabulary"], in: "IO"),
+        module("Transport", uses: ["Configuration", "Networking", "POSIX", "Raft", "Vocabulary"], in: "IO"),
+        module("HTTP", uses: ["Networking", "POSIX", "Vocabulary"], in: "IO"),
+        module("NodeosAPI", uses: ["Antelope", "Guard", "HTTP", "Keys", "Vocabulary"], in: "IO"),
+        module(
             "Gate",
-            [
-                "API", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Names", "NodeosAPI", "Pacing",
-                "ProducerHA",
-                "Raft", "Transactions", "Transport", "Vocabulary",
-            ]),
-        .systemLibrary(name: "CZlib", path: "Layers/CZlib", providers: [.apt(["zlib1g-dev"])]),
-        .systemLibrary(name: "CZstd", path: "Layers/CZstd", providers: [.apt(["libzstd-dev"])]),
-        layer("ChainFiles", ["API", "Antelope", "CZlib", "CZstd", "POSIX", "Vocabulary"]),
-        layer("Transactions", ["API", "Antelope", "CZlib", "ProducerHA", "Raft"]),
-        layer("Queue", ["API", "Antelope", "Keys", "ProducerHA", "Raft", "Transactions", "Vocabulary"]),
-        layer("API", ["Vocabulary"]),
-        layer("Checks", ["API"]),
-        layer("Failover", ["API", "Vocabulary"]),
-        layer(
+            uses: [
+                "APITypes", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Networking", "NodeosAPI", "Raft",
+                "Transactions", "Vocabulary",
+            ], in: "IO"),
+        module(
             "Operations",
-            [
-                "API", "Antelope", "CZlib", "ChainFiles", "Checks", "Configuration", "Failover", "HTTP", "Keys",
-                "Names", "POSIX", "Transport", "Vocabulary",
+            uses: [
+                "APITypes", "Antelope", "CZlib", "ChainFiles", "Checks", "Configuration", "HTTP", "Networking", "POSIX",
+                "SwitchEngine", "Transport", "Vocabulary",
+            ], in: "Tools"),
+        program(
+            "fuzz",
+            uses: [
+                "APITypes", "Antelope", "ChainFiles", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI",
+                "Operations", "Queue", "Raft", "ReplicatedState", "Transactions", "Transport", "Vocabulary",
             ]),
-        .executableTarget(
-            name: "fuzz",
-            dependencies: [
-                "API", "Antelope", "ChainFiles", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI", "Operations",
-                "ProducerHA", "Queue",
-                "Raft", "Transactions", "Transport", "Vocabulary",
-            ], path: "Targets", swiftSettings: checked, linkerSettings: linked),
     ],
     swiftLanguageModes: [.v6]
 )

@@ -4,7 +4,7 @@
 
 PACKAGE_PACKAGES := debhelper dpkg-dev fakeroot
 PACKAGE_TEST_PACKAGES := debootstrap iproute2 lintian procps systemd-container
-VERSION = $(shell sed -n 's/.*static let current = "\(.*\)"/\1/p' Sources/Node/Process/Settings.swift)
+VERSION = $(shell sed -n 's/.*static let current = "\(.*\)"/\1/p' Sources/Daemon/PeerDaemon/Process/Settings.swift)
 # Behind the program's version, for another package of the same program.
 DEB_SUFFIX ?=
 DEB_VERSION = $(VERSION)$(DEB_SUFFIX)

@@ -2,10 +2,10 @@
 
 import Antelope
 import Configuration
-import ProducerHA
+import ReplicatedState
 import Vocabulary
 
-@testable import API
+@testable import APITypes
 @testable import HTTP
 @testable import Operations
 

@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
+import APITypes
 import NIOCore
 
 @testable import Antelope

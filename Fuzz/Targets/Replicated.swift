@@ -3,7 +3,7 @@
 import Antelope
 import Raft
 
-@testable import ProducerHA
+@testable import ReplicatedState
 
 extension Target {
     /// Entries: of each a byte of its kind, two of its length, and its payload. All go through a group's state.

@@ -33,11 +33,11 @@ PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
 # Tests that take longer run only if the quick ones do not find a bug, one at a time and the slowest last.
 QUICK_SECONDS = 0.2
 # Layers that the tests of other layers cover, too.
-TESTED_IN = {"Raft": ["Raft", "ProducerHA"], "Guard": ["Guard", "Gate", "Node", "ProducerHA", "RegionRules"],
-             "ProducerHA": ["ProducerHA", "RegionRules", "Leadership"],
-             "RegionRules": ["RegionRules", "ProducerHA", "Node"],
+TESTED_IN = {"Raft": ["Raft", "ReplicatedState"], "Guard": ["Guard", "Gate", "PeerDaemon", "ReplicatedState", "RegionRules"],
+             "ReplicatedState": ["ReplicatedState", "RegionRules", "Leadership"],
+             "RegionRules": ["RegionRules", "ReplicatedState", "PeerDaemon"],
              "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks"],
-             "Vocabulary": ["Operations", "Failover"], "ChainFiles": ["Setup"]}
+             "Vocabulary": ["Operations", "SwitchEngine"], "ChainFiles": ["Setup"]}
 # Those that need a real nodeos.
 NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.
@@ -62,6 +62,9 @@ let activeMutation = getenv("PRODHA_BUG").flatMap { Int(String(cString: $0)) } ?
 class Bug:
     def __init__(self, number, name, meaning, file, line, symptoms):
         self.number, self.name, self.meaning, self.file, self.line = number, name, meaning, file, line
+        # Of its module, such as Sources/Core/Raft.
+        self.folder = "/".join(file.split("/")[:3])
+        self.layer = os.path.basename(self.folder)
         self.kind = next((options for start, options in KINDS.items() if name.startswith(start)), [])
         # Only those of guarantees.txt have symptoms, as patterns.
         if any(re.search(pattern, "") for pattern in symptoms.values()):
@@ -141,17 +144,17 @@ def plant(bugs, tree):
     changed, stale = mutated_files(bugs)
     if stale:
         sys.exit("\n".join(f"{name}: {what}" for name, what in stale.items()))
-    layers = {name.split("/")[1] for name in changed}
+    layers = {bug.folder for bug in bugs}
     for layer in layers:
-        changed[f"Sources/{layer}/ActiveMutation.swift"] = SWITCH
+        changed[f"{layer}/ActiveMutation.swift"] = SWITCH
     with open(os.path.join(ROOT, "Package.swift")) as file:
         wanted = {"Tests": None, "Fuzz": None, "Documentation": None, "Man": None, "Config": None,
                   "Package.swift": file.read()}
-    for layer in os.listdir(os.path.join(ROOT, "Sources")):
+    for layer in glob.glob("Sources/*/*", root_dir=ROOT):
         if layer not in layers:
-            wanted[f"Sources/{layer}"] = None
+            wanted[layer] = None
             continue
-        for folder, _, names in os.walk(os.path.join(ROOT, "Sources", layer)):
+        for folder, _, names in os.walk(os.path.join(ROOT, layer)):
             for name in names:
                 with open(os.path.join(folder, name)) as file:
                     wanted[os.path.relpath(os.path.join(folder, name), ROOT)] = file.read()
@@ -277,7 +280,7 @@ def simulate(bugs, tree, options):
 
 def test(bugs, tree, options):
     """The same, by unit tests; what they need of a real nodeos is left to others."""
-    layers = sorted({bug.file.split("/")[1] for bug in bugs})
+    layers = sorted({bug.layer for bug in bugs})
     targets = sorted({f"{name}Tests" for layer in layers for name in TESTED_IN.get(layer, [layer])})
     build(options.swift, tree, ["--product", "prodhaPackageTests"], {"PRODHA_TEST_TARGETS": ",".join(targets)})
     bundle = os.path.join(PLACE, "build/debug/prodhaPackageTests.xctest")
@@ -298,7 +301,7 @@ def test(bugs, tree, options):
 
     def find(bug):
         """The first test that fails."""
-        layer = bug.file.split("/")[1]
+        layer = bug.layer
         names = f"^({'|'.join(TESTED_IN.get(layer, [layer]))})Tests[.]"
         own = sorted((name for name in seconds if re.match(names, name)), key=seconds.get)
         if not own:

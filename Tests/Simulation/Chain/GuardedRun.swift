@@ -2,8 +2,8 @@
 
 import Antelope
 import Guard
-import ProducerHA
 import Raft
+import ReplicatedState
 import Simulation
 import Transactions
 

@@ -3,8 +3,8 @@
 import Antelope
 import Guard
 import Keys
-import ProducerHA
 import Raft
+import ReplicatedState
 import Simulation
 
 /// One of the group's machines: a nodeos, the peer that guards it, and the local calls between them.

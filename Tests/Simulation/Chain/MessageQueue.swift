@@ -2,9 +2,9 @@
 
 import Antelope
 import Guard
-import ProducerHA
 import Queue
 import Raft
+import ReplicatedState
 import Simulation
 import Transactions
 

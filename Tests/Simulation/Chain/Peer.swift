@@ -3,8 +3,8 @@
 import Antelope
 import Guard
 import Leadership
-import ProducerHA
 import Raft
+import ReplicatedState
 import Simulation
 import Slots
 
@@ -86,7 +86,7 @@ final class Peer {
     }
 
     /// Gives the replica work, after the present event.
-    func perform(_ work: @escaping (inout Replica, Instant) -> [ProducerHA.Action]) {
+    func perform(_ work: @escaping (inout Replica, Instant) -> [ReplicatedState.Action]) {
         after(0) { $0.run.group.perform(on: $0.host, work) }
     }
 

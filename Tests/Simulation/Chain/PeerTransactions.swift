@@ -2,8 +2,8 @@
 
 import Antelope
 import Guard
-import ProducerHA
 import Raft
+import ReplicatedState
 import Simulation
 import Transactions
 
@@ -48,7 +48,7 @@ extension Peer {
 
     // MARK: - Blocks
 
-    func followWithTransactions(_ action: ProducerHA.Action) {
+    func followWithTransactions(_ action: ReplicatedState.Action) {
         let lastKnown = transactions.reader?.lastRead ?? transactions.tracker.index.last?.id
         let actions = transactions.applied.follow(action) {
             AppliedBlocks.Facts(

@@ -2,8 +2,8 @@
 
 import Antelope
 import Guard
-import ProducerHA
 import Raft
+import ReplicatedState
 import Simulation
 
 /// A time in which a nodeos outside the group makes a sole producer's blocks. The group must neither compete with it, nor

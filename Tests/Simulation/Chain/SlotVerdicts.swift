@@ -2,8 +2,8 @@
 
 import Antelope
 import Guard
-import ProducerHA
 import Raft
+import ReplicatedState
 import Simulation
 import Slots
 
@@ -19,7 +19,7 @@ final class SlotBook {
 }
 
 extension Peer {
-    func followWithSlots(_ action: ProducerHA.Action) {
+    func followWithSlots(_ action: ReplicatedState.Action) {
         switch action {
         case .applied(let entry, .accepted, let block):
             slots.watch.applied(entry, block, mayBeDropped: nodeosGuard.mayBlocksBeDropped)

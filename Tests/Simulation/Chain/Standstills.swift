@@ -3,8 +3,8 @@
 import Antelope
 import Guard
 import Leadership
-import ProducerHA
 import Raft
+import ReplicatedState
 import Simulation
 
 // Runs with faults that nobody repairs. They demand that no fault outlives its cause: if a restart of a peer would bring blocks,

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import ProducerHA
 import Raft
+import ReplicatedState
 
 /// True time: nanoseconds since the run began. Only the simulator knows it.
 typealias TrueTime = Int64

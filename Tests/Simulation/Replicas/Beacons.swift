@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
-import ProducerHA
+import APITypes
 import Raft
 import RegionRules
+import ReplicatedState
 
 // The exchange of reports between regions, as `RegionBeacon` and the peer reports do it in the daemon.
 

@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
+import APITypes
 import Antelope
-import Failover
-import ProducerHA
 import Raft
+import ReplicatedState
+import SwitchEngine
 import Vocabulary
 
 // Operators' changes outside a switch: pause, confirm and rebase.

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import ProducerHA
 import Raft
+import ReplicatedState
 import Storage
 
 // How the simulated disks handle writes.

@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Failover
-import ProducerHA
 import Raft
+import ReplicatedState
+import SwitchEngine
 import Vocabulary
 
 // Operators who have nothing but the configuration files. They edit them and restart peers in any order, and keep to one rule:

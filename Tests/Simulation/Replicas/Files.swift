@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import ProducerHA
 import Raft
+import ReplicatedState
 
 // The region flag in the configuration files, and its exchange between peers, as `FlagFollowing` does it in the daemon.
 

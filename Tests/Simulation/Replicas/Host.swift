@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import ProducerHA
 import Raft
 import RegionRules
+import ReplicatedState
 
 /// A machine: its clock, its disk and its process. It is a class because copies are expensive.
 package final class Host {

@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import ProducerHA
 import Raft
+import ReplicatedState
 
 /// Checks when a region first shows a block that it had on its way when all its peers went down. If that block is older
 /// than the return gate, an operator or the other region must have answered before, and the other region must not have

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import ProducerHA
 import Raft
+import ReplicatedState
 
 // Operators who add and remove members, and what becomes of the machines.
 

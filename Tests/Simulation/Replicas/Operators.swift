@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Failover
-import ProducerHA
 import Raft
+import ReplicatedState
+import SwitchEngine
 import Vocabulary
 
 // Operators: commands that see a switch through, several at once, killed at any request.

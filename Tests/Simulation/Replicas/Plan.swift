@@ -8,8 +8,8 @@
 // Faults and Clients (what goes wrong, who asks for what), Checkers (what must hold), Runner (many seeds).
 // A new fault belongs into Faults, a new promise into Checkers; neither knows of the other.
 
-import ProducerHA
 import Raft
+import ReplicatedState
 
 /// Everything that one run starts from. Made from a seed alone; a test may change a field before the run.
 public struct Plan: Sendable {

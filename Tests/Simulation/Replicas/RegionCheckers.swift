@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Failover
-import ProducerHA
 import Raft
+import ReplicatedState
+import SwitchEngine
 import Vocabulary
 
 /// The invariants of two regions. Each group's `Checkers` check its own.

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Failover
 import Raft
+import SwitchEngine
 import Vocabulary
 
 // Faults between the groups, and faults of whole groups.

@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
-import Failover
-import ProducerHA
+import APITypes
 import Raft
 import RegionRules
+import ReplicatedState
+import SwitchEngine
 import Vocabulary
 
 // Takes requests to a peer, and carries out what the product's `RegionRules` decide.
@@ -109,7 +109,7 @@ extension TwoRegions {
         }
     }
 
-    func propose(_ change: ProducerHA.Change, at host: Int, of region: Int, for caller: Caller?) {
+    func propose(_ change: ReplicatedState.Change, at host: Int, of region: Int, for caller: Caller?) {
         let world = enter(region)
         guard world.hosts[host].replica != nil, !world.hosts[host].isStopped else { return }
         // The answer may come before `hand` returns.

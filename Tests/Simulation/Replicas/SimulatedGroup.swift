@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Failover
-import ProducerHA
 import Raft
+import ReplicatedState
+import SwitchEngine
 
 /// What runs in a peer's process around its replica. The methods must not call the group at once, only from the
 /// `Timeline`.

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import ProducerHA
+import ReplicatedState
 import Transactions
 
 /// The outside node of a run with a survivor. Its checks use only what it is sent, and what clients are told.

@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
+import APITypes
 import Antelope
-import Failover
-import ProducerHA
 import Raft
+import ReplicatedState
+import SwitchEngine
 
 // Two groups in one simulated time, each a `World` with faults of its own; between them the beacon, above them operators
 // with the engine that `prodha failover` runs. Read in this order: TwoRegions (the plan, the loop), RegionFaults, Beacons,

@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import ProducerHA
 import Raft
+import ReplicatedState
 
 /// Names a caller that waits for an answer.
 typealias Ticket = UInt64

@@ -1,15 +1,15 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import DemoAndBench
 import Foundation
-import Lab
 
 // The tests use the processes, sockets and ports of `prodha demo` and `prodha bench`.
-typealias ChildProcess = Lab.ChildProcess
-typealias Ending = Lab.Ending
-typealias Listener = Lab.Listener
-typealias Socket = Lab.Socket
-typealias SocketError = Lab.SocketError
-package typealias Ports = Lab.Ports
+typealias ChildProcess = DemoAndBench.ChildProcess
+typealias Ending = DemoAndBench.Ending
+typealias Listener = DemoAndBench.Listener
+typealias Socket = DemoAndBench.Socket
+typealias SocketError = DemoAndBench.SocketError
+package typealias Ports = DemoAndBench.Ports
 
 /// A test could not set up what it needs.
 struct CannotStart: Error, CustomStringConvertible {
@@ -17,7 +17,7 @@ struct CannotStart: Error, CustomStringConvertible {
 }
 
 func withAddress(_ host: UInt32, _ port: Int, _ body: (UnsafePointer<sockaddr>, socklen_t) -> Int32) -> Int32 {
-    Lab.withAddress(host, port, body)
+    DemoAndBench.withAddress(host, port, body)
 }
 
 extension ChildProcess {

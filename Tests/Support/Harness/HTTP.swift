@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import DemoAndBench
 import Foundation
-import Lab
 import Testing
 
-typealias Response = Lab.PlainHTTP.Answer
+typealias Response = DemoAndBench.PlainHTTP.Answer
 
 extension Response {
     var text: String { String(decoding: body, as: UTF8.self) }

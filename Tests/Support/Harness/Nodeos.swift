@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import DemoAndBench
 import Foundation
-import Lab
 import Repository
 import Testing
 

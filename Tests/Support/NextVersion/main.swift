@@ -8,7 +8,7 @@
 import Configuration
 import Foundation
 import NIOCore
-import Node
+import PeerDaemon
 import Storage
 import Transport
 

@@ -10,5 +10,5 @@ package enum Repository {
     package static func file(_ path: String) -> URL { root.appending(path: path) }
 
     /// Blocks and transactions that were recorded from a real nodeos.
-    package static let recordings = file("Tests/Unit/AntelopeTests/Fixtures")
+    package static let recordings = file("Tests/Unit/Formats/AntelopeTests/Fixtures")
 }

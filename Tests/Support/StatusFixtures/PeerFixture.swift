@@ -1,5 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import API
+import APITypes
 import Configuration
 import Operations
 import Vocabulary

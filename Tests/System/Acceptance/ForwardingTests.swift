@@ -3,7 +3,7 @@
 import Foundation
 import Testing
 
-import enum API.Endpoints
+import enum APITypes.Endpoints
 
 @testable import Harness
 

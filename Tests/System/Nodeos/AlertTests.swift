@@ -4,7 +4,7 @@ import Foundation
 import Repository
 import Testing
 
-import struct Lab.HostCallContract
+import struct DemoAndBench.HostCallContract
 
 @testable import Harness
 

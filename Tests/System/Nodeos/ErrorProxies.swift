@@ -3,7 +3,7 @@
 import Foundation
 import NodeosFaults
 
-import enum Lab.PlainHTTP
+import enum DemoAndBench.PlainHTTP
 
 @testable import Harness
 

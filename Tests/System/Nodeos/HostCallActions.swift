@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Lab
+import DemoAndBench
 
 extension HostCallContract {
     /// The action that installs the contract on the account `eosio`.

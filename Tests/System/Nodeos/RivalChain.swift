@@ -4,7 +4,7 @@ import Antelope
 import Foundation
 import Testing
 
-import struct Lab.HostCallContract
+import struct DemoAndBench.HostCallContract
 
 @testable import Harness
 

@@ -5,7 +5,7 @@ import Foundation
 import Keys
 import Testing
 
-import struct Lab.HostCallContract
+import struct DemoAndBench.HostCallContract
 
 @testable import Harness
 

@@ -1,11 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
+import APITypes
 import Checks
-import Failover
 import Operations
-import ProducerHA
+import ReplicatedState
 import Simulation
+import SwitchEngine
 
 // The operator's commands. The product's `Preflight` decides whether a switch begins, and of which kind it is.
 

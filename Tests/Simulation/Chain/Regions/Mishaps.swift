@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
+import APITypes
 import Checks
 import Operations
-import ProducerHA
+import ReplicatedState
 import Simulation
 
 // The episodes in which a command is killed, only some links fail, or the operator is wrong.

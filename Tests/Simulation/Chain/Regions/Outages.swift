@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
+import APITypes
 import Antelope
 import Operations
-import ProducerHA
 import Raft
+import ReplicatedState
 import Simulation
 
 // The episodes in which a region is lost: the standby, the active one for a time, and the active one in a disaster.

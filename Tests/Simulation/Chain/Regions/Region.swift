@@ -2,8 +2,8 @@
 
 import Antelope
 import Guard
-import ProducerHA
 import Raft
+import ReplicatedState
 import Simulation
 
 /// One of two regions: its machines, how they fail together, and what must hold of a region that was lost.

@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
+import APITypes
 import Guard
-import ProducerHA
 import Raft
 import RegionRules
+import ReplicatedState
 import Simulation
 
 // Stands in for `RegionCalls`, `RegionService` and `ActivationWaiters`: carries out what the product's `RegionRules` decide.

@@ -1,12 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
+import APITypes
 import Antelope
 import Guard
 import Operations
-import ProducerHA
 import Raft
 import RegionRules
+import ReplicatedState
 import Simulation
 
 // Stands in for the route `status`, so that the product's checks, its `Preflight` and its screen judge the simulated regions.

@@ -1,13 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import API
+import APITypes
 import Antelope
 import Checks
-import Failover
 import Guard
-import ProducerHA
 import Raft
+import ReplicatedState
 import Simulation
+import SwitchEngine
 
 /// Stands in for `prodha failover` after its checks: reads both regions, asks the product's `RegionSwitch`, and sends its
 /// requests. It runs on a machine of the new region.
@@ -107,7 +107,7 @@ final class SwitchCommand {
         }
         let chain = new.run.chain
         let headOfChain = chain.isSole ? nil : old.leader?.peer?.usableHead
-        facts.chain = Failover.Chain(
+        facts.chain = SwitchEngine.Chain(
             heads, needed: new.run.plan.group.quorum,
             last: from.flatMap { $0.activity == .active ? nil : $0.head } ?? engine.lastBlock,
             height: [from?.head, headOfChain].compactMap(\.self).map(\.blockNum).max())

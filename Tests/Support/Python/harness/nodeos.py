@@ -16,7 +16,7 @@ from .slots import slot_in
 from .waiting import NO_ANSWER, until
 from .workspace import LOOPBACK, PROJECT, Address, written
 
-GENESIS = PROJECT / 'Sources/Lab/Local/Nodeos/genesis.json'
+GENESIS = PROJECT / 'Sources/Tools/DemoAndBench/Local/Nodeos/genesis.json'
 # Every config.ini begins with these lines. A test of `prodha setup` adds those of the file that it is about.
 MINIMAL = '''plugin = eosio::chain_api_plugin
 chain-state-db-size-mb = 256

@@ -1,0 +1,64 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+
+/// What the chain says about a region that cannot be asked: whether its blocks still reach this region's nodeos.
+///
+/// Say a firewall blocks only the API port. East is silent, but west's nodeos accept its blocks 51, 52 and 53. A forced switch
+/// would make both regions sign block 54, and neither would hear of the other.
+public enum BlockArrival: Hashable, Sendable {
+    /// This block was signed after contact had ended, and such blocks have not stopped.
+    /// - endShowsIn: how long it would take to see them stop; nil unless that is in a later turn.
+    case continues(block: UInt32, endShowsIn: Milliseconds?)
+    /// Contact has only just ended, and the next block may be on its way.
+    case unsettled
+    /// The producer has had too few slots since, and will have had enough after this time.
+    case notDue(tellsIn: Milliseconds)
+    /// No blocks arrive, or no nodeos can tell. This region may be the one that is cut off.
+    case noSign
+
+    /// A block's slot can be this much later than its signature, and a running producer leaves no longer gap.
+    private static let leadMS = 1000.0
+    /// A region can have lived for so long after the last poll that it answered: until the next one has reached it.
+    private static let pollMS = 1500.0
+
+    /// - Parameters:
+    ///   - statuses: those of the region that would take over.
+    ///   - unreachableMS: for how long the command itself has known that it cannot reach the other region.
+    public init(from region: String, at statuses: [StatusDocument], unreachableMS: Double = 0) {
+        let watchers = statuses.filter { $0.nodeos?.arrivals != nil }
+        let all = watchers.compactMap(\.nodeos?.arrivals)
+        let heard = statuses.flatMap { $0.regions ?? [] }.filter { $0.name == region }.compactMap(\.currentAgeMS).min()
+        guard let unheard = heard ?? watchers.map(\.peer.uptimeMS).max(), let due = all.map(\.dueAgeMS).min() else {
+            self = .noSign
+            return
+        }
+        let silentMS = max(unheard.value - Self.pollMS, unreachableMS) - Self.leadMS
+        let turn = watchers.compactMap(\.liveChain?.nextTurnInMS).min()
+        let tellsIn = turn.map { Milliseconds($0.value + Double(StatusDocument.Arrivals.emptySlots) * slotMS) }
+        let recent = all.compactMap(\.last).filter { min($0.slotAgeMS, $0.acceptedAgeMS) <= due }
+        // A block that nodeos has only just fetched may be old, and a slot may lie ahead.
+        func ageMS(_ block: StatusDocument.Arrivals.Block) -> Double { max(block.slotAgeMS, block.acceptedAgeMS).value }
+        if let block = recent.filter({ ageMS($0) < silentMS }).map(\.blockNum).max() {
+            self = .continues(block: block, endShowsIn: turn == 0 ? nil : tellsIn)
+        } else if recent.contains(where: { ageMS($0) < Self.leadMS }) {
+            self = .unsettled
+        } else if let tellsIn, !recent.isEmpty || unheard < due {
+            self = .notDue(tellsIn: tellsIn)
+        } else {
+            self = .noSign
+        }
+    }
+
+    /// Nil unless the blocks continue.
+    public func symptom(of region: String, severity: Check.Severity? = nil) -> Symptom? {
+        guard case .continues(let block, let wait) = self else { return nil }
+        let end = wait.map { "The chain shows that in its next turn, in \(span($0.value))" }
+        return Symptom(
+            "region \(region) produces, and only its API is unreachable: its blocks still arrive here, most recently \(block)",
+            remedy:
+                "repair the network to the APIs of \(region); a planned switch works then. If \(region) must stop before that, "
+                + "on one of its machines: " + shell("prodha deactivate --region \(region)")
+                + "; then look again. \(end ?? "The chain shows that within seconds")", severity: severity)
+    }
+}

@@ -1,0 +1,137 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+//
+// Checks answers two questions: will the producer's next turn be made, and would it be made if any one machine died now?
+// `PeerChecks.swift` and `GroupChecks.swift` are the table. A check is a pure function of status documents, so a peer
+// (for `/health/ready`, its metrics and its log) and the commands reach the same verdict. `CommandChecks.swift` has the
+// rows about a switch and about a file. `Causes.swift` finds out which findings follow from others.
+
+import APITypes
+
+/// One row of the table.
+public struct Check: Hashable, Sendable {
+    public enum Severity: String, CaseIterable, Comparable, Sendable {
+        /// Worth knowing. The verdict stays well.
+        case note
+        /// A margin is used up. The peer could still take over.
+        case warning
+        /// The peer could not take over, or the group could not afford a loss.
+        case fault
+        /// The group loses blocks now, or will in its next turn.
+        case critical
+
+        private var rank: Int { Self.allCases.firstIndex(of: self) ?? 0 }
+        public static func < (a: Self, b: Self) -> Bool { a.rank < b.rank }
+    }
+
+    public enum Outcome: Hashable, Sendable {
+        case passed
+        /// The check does not apply, or its facts cannot be had, for this reason.
+        case skipped(String)
+        /// Never empty.
+        case found([Symptom])
+
+        init(_ symptoms: [Symptom]) { self = symptoms.isEmpty ? .passed : .found(symptoms) }
+        init(finding: String?) { self = finding.map { .failed($0) } ?? .passed }
+
+        static func failed(_ symptom: Symptom) -> Self { .found([symptom]) }
+        static func failed(_ text: String, remedy: String? = nil) -> Self { .failed(Symptom(text, remedy: remedy)) }
+        static func it(_ text: String, remedy: String? = nil) -> Self { .failed(Symptom(.it, text, remedy: remedy)) }
+        static func its(_ text: String, remedy: String? = nil) -> Self { .failed(Symptom(.its, text, remedy: remedy)) }
+
+        /// Sets `Symptom.sources`.
+        func from(_ sources: [String]) -> Self {
+            if case .found(let symptoms) = self { .found(symptoms.map { $0.from(sources) }) } else { self }
+        }
+    }
+
+    /// The Prometheus alert of a check.
+    public struct Alert: Sendable {
+        public let name: String
+        /// How long the check must have failed, as Prometheus writes a duration.
+        public let delay: String
+        /// `info`, `warning` or `critical`: how urgently somebody is needed.
+        public let severity: String
+
+        init(_ name: String, _ severity: String = "warning", after delay: String = "1m") {
+            self.name = name
+            self.severity = severity
+            self.delay = delay
+        }
+    }
+
+    /// Used in JSON and in metrics, so it never changes.
+    public let name: String
+    public let severity: Severity
+    /// The failure in two or three words, for the table of `status`.
+    public let label: String
+    /// What holds while the check passes.
+    public let promise: String
+    /// For symptoms without a remedy of their own. `Whereabouts` has the placeholders.
+    let remedyTemplate: String
+    /// Nil if only a command, which asks all peers, can make the check, or if it is a note for `doctor` alone.
+    public let alert: Alert?
+    /// The findings from which a failure of this check follows. The first one that is there counts.
+    let causes: [Cause]
+    let evaluate: @Sendable (Facts) -> Outcome
+
+    init(
+        _ name: String, _ severity: Severity, label: String, promise: String, remedy: String, alert: Alert?,
+        explainedBy causes: [Cause] = [], evaluate: @escaping @Sendable (Facts) -> Outcome
+    ) {
+        self.name = name
+        self.severity = severity
+        self.label = label
+        self.promise = promise
+        remedyTemplate = remedy
+        self.alert = alert
+        self.causes = causes
+        self.evaluate = evaluate
+    }
+
+    /// What `status` and `doctor` check.
+    public static var all: [Check] { ofGroup + ofPeer }
+
+    /// The remedy for no peer in particular, for alerts and the manual.
+    /// - Parameter unit: is not quoted, so it may be a template of Prometheus.
+    public func remedy(peer: String, unit: String) -> String {
+        Whereabouts(peer: peer).fill(remedyTemplate.replacing("{service}", with: unit))
+    }
+
+    public static func == (a: Self, b: Self) -> Bool { a.name == b.name }
+    public func hash(into hasher: inout Hasher) { hasher.combine(name) }
+}
+
+/// The outcome of one check, for one peer or for the group.
+public struct CheckResult: Hashable, Sendable {
+    public let check: Check
+    /// Nil for a check of the group.
+    public let peer: Int?
+    public let outcome: Check.Outcome
+    public internal(set) var findings: [Finding] = []
+
+    init(_ check: Check, _ facts: Facts, isOfPeer: Bool) {
+        let peer = isOfPeer ? facts.status.peer.id : nil
+        self.check = check
+        self.peer = peer
+        outcome = check.evaluate(facts)
+        guard case .found(let symptoms) = outcome else { return }
+        findings = symptoms.map { symptom in
+            let subject = symptom.peer ?? peer
+            return Finding(check, symptom.about(subject), at: facts.whereabouts(of: subject ?? facts.status.peer.id))
+        }
+    }
+
+    /// The gravest one.
+    public var finding: Finding? { findings.max { $0.severity < $1.severity } }
+
+    /// A finding that is milder than its check wakes nobody.
+    public var raisesAlert: Bool { findings.contains { $0.severity >= check.severity } }
+}
+
+extension [CheckResult] {
+    /// The gravest first, and otherwise in the order of the table.
+    public var findings: [Finding] { flatMap(\.findings).sorted { $0.severity > $1.severity } }
+
+    /// The one reason why the peer could not take over; nil if it is ready.
+    public var obstacle: Finding? { findings.first { $0.severity >= .fault } }
+}

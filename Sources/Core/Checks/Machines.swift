@@ -1,0 +1,65 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+
+// Which machine an address belongs to.
+
+/// "10.0.0.1" of "10.0.0.1:8988", and "::1" of "[::1]:8988".
+func host(of address: String) -> String {
+    let host = address[..<(address.lastIndex(of: ":") ?? address.endIndex)].filter { $0 != "[" && $0 != "]" }
+    return String(host.lowercased().trimmingPrefix("::ffff:"))
+}
+
+func isNumeric(host: String) -> Bool { host.contains(":") || host.allSatisfy { $0 == "." || $0.isNumber } }
+
+func isLoopback(host: String) -> Bool {
+    ["localhost", "::1"].contains(host) || isNumeric(host: host) && host.hasPrefix("127.")
+}
+
+extension Facts {
+    var members: [Int] { ([status.peer.id] + status.peers.map(\.id)).sorted() }
+
+    func status(of peer: Int) -> StatusDocument? { all.first { $0.peer.id == peer } }
+
+    /// That of the peers' port, as the group lists it.
+    func address(of peer: Int) -> String? {
+        peer == status.peer.id ? status.peer.address : status.peers.first { $0.id == peer }?.address
+    }
+
+    /// What the other peers have seen of this one.
+    func links(to peer: Int) -> [StatusDocument.PeerLink] {
+        all.flatMap { $0.evidence?.links ?? [] }.filter { $0.peer == peer }
+    }
+
+    /// The peers on the machine that has this address.
+    func peers(at address: String) -> [Int] {
+        let machine = { (address: String) in host(of: address) == "localhost" ? "127.0.0.1" : host(of: address) }
+        let wanted = machine(address)
+        return members.filter { peer in
+            ([self.address(of: peer)] + links(to: peer).map(\.address)).contains { $0.map(machine) == wanted }
+        }
+    }
+
+    /// An address that this peer calls, as the other peers would write it.
+    func sharedForm(of address: String) -> String {
+        let machine = host(of: isLoopback(host: host(of: address)) ? status.peer.address : address)
+        return machine + address[(address.lastIndex(of: ":") ?? address.endIndex)...]
+    }
+
+    /// The p2p node ids of the group's own nodeos.
+    var ownNodes: Set<String> { Set(all.compactMap(\.evidence?.chain?.nodeID)) }
+
+    public func whereabouts(of peer: Int) -> Whereabouts {
+        let evidence = status(of: peer)?.evidence
+        // A unit is named after its peer, or on all machines after the group.
+        let groupsUnit = status.evidence.flatMap { $0.service == "prodha@\(status.peer.id)" ? nil : $0.service }
+        var whereabouts = Whereabouts(
+            peer: "\(peer)", host: address(of: peer).map(host), service: evidence?.service ?? groupsUnit)
+        whereabouts.address = address(of: peer)
+        whereabouts.file = evidence?.file
+        if survey?.hasOtherRegions == true || status.regions?.isEmpty == false {
+            whereabouts.region = status.peer.region
+        }
+        return whereabouts
+    }
+}

@@ -1,0 +1,68 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+
+// The rows about the production test.
+
+extension Check {
+    public static let productionTest = Check(
+        "production_test", .fault, label: "test failed",
+        promise: "nodeos asks for the right signature in a slot of the producer",
+        remedy: "on {host}, check producer-name and signature-provider in nodeos's config.ini, and restart nodeos",
+        alert: Alert("ProdhaProductionTestFailed"), explainedBy: [.own("nodeos_fits", "clock", "producer_key")]
+    ) { facts in
+        facts.withProductionTest { test in
+            if let failure = test.failure { return .failed(failure.symptom(in: "its production test")) }
+            return test.proved ? .passed : .skipped("not tested yet")
+        }
+    }
+
+    static let spareTested = Check(
+        "spare_tested", .note, label: "not tested",
+        promise: "nodeos was tested since its start and the last change of keys",
+        remedy: "wait for a turn of the producer whose blocks come neither early nor late", alert: nil
+    ) { facts in
+        facts.withProductionTest { test in
+            if test.failedBefore, test.failure == nil, test.proved || test.hindrance == .turnedOff,
+                !facts.status.production.canProduce
+            {
+                return .its(
+                    "nodeos lost blocks when it last led, and has not done better since",
+                    remedy:
+                        "correct what prodha history and nodeos's log show, then try it: prodha transfer \(facts.status.peer.id){region}"
+                )
+            }
+            guard !test.proved, test.failure == nil else { return .passed }
+            if facts.status.production.canProduce { return .skipped("it leads, so its blocks will show") }
+            let untested = "nodeos has had no production test"
+            return switch test.hindrance {
+            case nil: .its("\(untested) yet")
+            case .turnedOff?: .skipped("nodeos.production_test is false")
+            case .noGates?:
+                .its("\(untested), which needs both gates", remedy: "set nodeos.signer and nodeos.p2p in {file}")
+            case .linksPastGate?:
+                .its(
+                    "\(untested), because it has links past the gate",
+                    remedy: "move those links to nodeos.p2p in {file}")
+            case .linksUnknown?:
+                .its(
+                    "\(untested), because it does not report its p2p links",
+                    remedy: "on {host}, add plugin = eosio::net_api_plugin to nodeos's config.ini, and restart nodeos")
+            case .notScheduled?:
+                .its(
+                    "nodeos cannot be tested, because the producer is not in the schedule",
+                    remedy: "compare producer-name and signature-provider on {host} with a nodeos that has produced")
+            default:
+                .its(
+                    "\(untested) yet, because the group is degraded or changing",
+                    remedy: "correct the other findings, and wait for the producer's next turns")
+            }
+        }
+    }
+}
+
+extension Facts {
+    fileprivate func withProductionTest(_ check: (StatusDocument.ProductionTest) -> Check.Outcome) -> Check.Outcome {
+        withChain { $1.productionTest.map(check) ?? .skipped("this version of prodha does not report it") }
+    }
+}

@@ -1,0 +1,81 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+
+extension Check {
+    /// It never passes, so that `doctor` always shows the age.
+    static let snapshots = Check(
+        "snapshots", .note, label: "snapshots",
+        promise: "the age of the region's newest snapshot of nodeos, from which prodha reinit can restore all of them",
+        remedy: "prodha snapshot makes one on a follower's machine, and its manual page describes a timer for that",
+        alert: nil
+    ) { facts in
+        let kept = facts.all.compactMap { status in status.evidence?.snapshots.map { (status.peer.id, $0.newest) } }
+        guard !kept.isEmpty, !facts.isNew else { return .skipped("no peer reports snapshots, or the group is new") }
+        let times = kept.compactMap { peer, newest in newest.map { (peer: peer, time: $0) } }
+        guard let newest = times.max(by: { $0.time < $1.time }) else {
+            return .failed("no peer keeps a snapshot of nodeos, which you need if all machines lose power")
+        }
+        let age = Double(facts.now.unixMilliseconds - newest.time.unixMilliseconds)
+        return .failed("the newest snapshot of nodeos is \(span(age)) old, and peer \(newest.peer) keeps it")
+    }
+
+    /// The leader always refuses, so refusals count only while no other machine of the region makes a snapshot.
+    static let snapshotRuns = Check(
+        "snapshot_runs", .warning, label: "snapshots fail",
+        promise: "the last prodha snapshot has not failed on any machine, nor has it refused on all for 16 hours",
+        remedy: "correct that, and run on that machine: prodha snapshot",
+        alert: Alert("ProdhaSnapshotsFail", after: "10m")
+    ) { facts in
+        func isRecent(_ time: UTCInstant?) -> Bool {
+            time.map { Double(facts.now.unixMilliseconds - $0.unixMilliseconds) < Margin.snapshotRuns.value } ?? false
+        }
+        let isCovered = facts.all.contains { isRecent($0.evidence?.snapshots?.newest) }
+        return Outcome(
+            facts.all.sorted { $0.peer.id < $1.peer.id }.compactMap { status in
+                guard let failure = status.evidence?.snapshots?.failure, isRecent(failure.at) else { return nil }
+                let lasted = Double(failure.at.unixMilliseconds - failure.since.unixMilliseconds)
+                guard !failure.refused || !isCovered && lasted >= Margin.snapshotRuns.value else { return nil }
+                let what =
+                    failure.refused ? "prodha snapshot has refused for \(span(lasted))" : "prodha snapshot has failed"
+                return Symptom(
+                    "\(what) on peer \(status.peer.id): \(failure.problem)",
+                    remedy: facts.whereabouts(of: status.peer.id).fill(
+                        "correct that, and run on {host}: prodha snapshot{config}"),
+                    relation: .unrelated)
+            })
+    }
+
+    /// The cause of whatever else a nodeos fails meanwhile, because it does nothing else.
+    public static let snapshotPause = Check(
+        "snapshot_pause", .fault, label: "writes snapshot", promise: "nodeos is not busy with a snapshot",
+        remedy: "wait until it has finished and caught up; the alerts allow that for two hours", alert: nil
+    ) { facts in
+        guard let time = facts.snapshotTime, let nodeos = facts.status.nodeos else { return .passed }
+        let chain = facts.status.liveChain
+        guard nodeos.condition != .well || chain?.steady != true || chain?.lagBlocks != nil else { return .passed }
+        let remedy =
+            "on {host}, read nodeos's log; it answers only when the snapshot's block is irreversible, so check the chain, too"
+        return .failed(
+            Symptom(
+                .its, "nodeos is busy with a snapshot, for \(span(time)) so far",
+                remedy: facts.isInSnapshotPause ? nil : remedy, isExpected: facts.isInSnapshotPause))
+    }
+
+    /// Whose pause for a snapshot keeps a check's alert silent.
+    public enum SnapshotAllowance: Sendable { case ownPeer, anyPeer }
+
+    public var snapshotAllowance: SnapshotAllowance? {
+        let scopes = causes.filter { $0.checks?.contains("snapshot_pause") == true }.map(\.scope)
+        return scopes.isEmpty ? nil : scopes.allSatisfy { $0 == .own } ? .ownPeer : .anyPeer
+    }
+}
+
+extension Facts {
+    /// In milliseconds: for how long this peer's nodeos has been making a snapshot, or catching up after it.
+    fileprivate var snapshotTime: Double? {
+        status.evidence?.snapshots?.writingSince.map { Double(now.unixMilliseconds - $0.unixMilliseconds) }
+    }
+
+    public var isInSnapshotPause: Bool { snapshotTime.map { $0 < Margin.snapshotPause.value } ?? false }
+}

@@ -1,0 +1,110 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+
+// The checks that warn before nodeos stops itself for lack of room, or is killed for lack of time.
+
+extension Check {
+    static let diskSpace = Check(
+        "disk_space", .warning, label: "disk nearly full",
+        promise:
+            "the disks of data_dir and of nodeos are more than five percentage points below the share at which nodeos stops, or as far from its absolute limit as nodeos demands",
+        remedy: "free some space on that disk", alert: Alert("ProdhaDiskNearlyFull")
+    ) { facts in
+        facts.withEvidence { evidence in
+            guard let own = evidence.disk else { return .skipped("not measured yet") }
+            let ofNodeos = evidence.nodeosDisks ?? []
+            // Unless the file says otherwise, nodeos is taken to share prodha's disk.
+            let isShared = ofNodeos.isEmpty || ofNodeos.contains(where: own.looksLike)
+            let others = ofNodeos.filter { !own.looksLike($0) }.map {
+                facts.symptom(of: $0, holdsStore: false, holdsChain: true)
+            }
+            return Outcome(
+                ([facts.symptom(of: own, holdsStore: true, holdsChain: isShared)] + others).compactMap(\.self))
+        }
+    }
+
+    static let stateSpace = Check(
+        "state_space", .warning, label: "state nearly full",
+        promise: "nodeos's state database has a tenth of its size free, besides its guard",
+        remedy: "on {host}, raise chain-state-db-size-mb in nodeos's config.ini, and restart nodeos",
+        alert: Alert("ProdhaStateNearlyFull")
+    ) { facts in
+        guard let nodeos = facts.status.nodeos else { return .skipped("no nodeos is attached") }
+        guard let state = facts.status.evidence?.chain?.stateDatabase else {
+            return .skipped("nodeos reports it only with db_size_api_plugin")
+        }
+        // nodeos does not report its guard, and a small database cannot have the default one.
+        let reserve = min(Margin.stateGuardBytes, state.totalBytes / 2)
+        guard state.freeBytes < reserve + state.totalBytes / 10 else { return .passed }
+        let hasStopped = !nodeos.reachable && state.freeBytes < reserve + reserve / 10
+        return .failed(
+            Symptom(
+                .its,
+                "nodeos has only \(size(state.freeBytes)) of \(size(state.totalBytes)) free in its state database, and stops itself at chain-state-db-guard-size-mb",
+                relation: hasStopped ? .usual : .harmless
+            ).from(["the chain's state"]))
+    }
+
+    static let stopTimeout = Check(
+        "stop_timeout", .warning, label: "stop too short",
+        promise: "systemd gives nodeos the time to write its state at 100 MB/s when it is stopped",
+        remedy: "on {host}, set TimeoutStopSec=infinity in nodeos's unit",
+        alert: Alert("ProdhaStopTimeoutShort", after: "10m")
+    ) { facts in
+        facts.withEvidence { evidence in
+            guard let limit = evidence.stopLimit else { return .skipped("no unit with a limit is known") }
+            let used = evidence.chain?.stateDatabase.map(\.usedBytes) ?? evidence.stateFile?.bytes ?? 0
+            guard let shortage = limit.shortage(forWriting: evidence.stateFile?.inMemory == true ? 0 : used) else {
+                return .passed
+            }
+            return .failed(Symptom(shortage, remedy: "on {host}: \(limit.remedy)", relation: .harmless))
+        }
+    }
+}
+
+private func size(_ bytes: UInt64) -> String { bytes < 10 << 30 ? "\(bytes >> 20) MiB" : "\(bytes >> 30) GiB" }
+
+extension StatusDocument.Disk {
+    public var usedBytes: UInt64 { totalBytes - min(freeBytes, totalBytes) }
+
+    /// In percent, rounded down.
+    fileprivate var share: Int { Int(Double(usedBytes) * 100 / Double(max(1, totalBytes))) }
+
+    fileprivate func hasReached(_ limit: DiskLimit) -> Bool {
+        if case .percent(let most) = limit { share >= most } else { freeBytes < limit.reserve(of: totalBytes) }
+    }
+
+    fileprivate func looksLike(_ other: Self) -> Bool { totalBytes == other.totalBytes && share == other.share }
+}
+
+extension Facts {
+    fileprivate func symptom(of disk: StatusDocument.Disk, holdsStore: Bool, holdsChain: Bool) -> Symptom? {
+        let path = disk.path.map { shell("\($0)") } ?? "data_dir"
+        guard disk.totalBytes > 0 else {
+            return Symptom(
+                .it, "cannot measure the disk of \(path)",
+                remedy:
+                    "on {host}, write a directory of that disk which the service can see into nodeos.data_dirs in {file}, then: systemctl reload {service}",
+                severity: .note)
+        }
+        let stopsNodeos = holdsChain && status.nodeos != nil
+        let limit = DiskLimit(
+            percent: status.evidence?.diskThreshold,
+            gibibytes: stopsNodeos ? status.evidence?.diskReserveGibibytes : nil)
+        guard disk.hasReached(limit.warning) else { return nil }
+        let hasStoppedNodeos = stopsNodeos && disk.hasReached(limit) && status.nodeos?.reachable == false
+        let goal =
+            if case .percent = limit { "is less than \(limit.warning.text) full" } else { "has \(limit.warning.text)" }
+        let hasStoppedProdha = holdsStore && disk.share >= 99 && status.evidence?.diskBlocked == true
+        return Symptom(
+            .its,
+            "disk of \(path) is \(disk.share) % full, with \(size(disk.freeBytes)) free"
+                + (stopsNodeos ? "; nodeos stops itself at \(limit.text)" : ""),
+            remedy: "on {host}, free space on that disk until it \(goal)"
+                + (holdsStore ? ", but remove nothing in \(path)" : "")
+                + (hasStoppedNodeos ? "; then start nodeos" : ""),
+            label: hasStoppedProdha || disk.freeBytes < 1 << 20 ? "disk full" : nil,
+            relation: hasStoppedNodeos || hasStoppedProdha ? .usual : .harmless)
+    }
+}

@@ -1,0 +1,216 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import ReplicatedState
+
+// May a region start at this block, its base? Every activation asks `Replica.verdict(on:)`. A base that is too low makes the
+// region sign published heights again.
+//
+// `StartMode.rules` says which rules apply to which kind of start.
+
+/// How a region comes to start.
+package enum StartMode: Hashable {
+    /// From the last block of the region that the switch has stopped.
+    case plannedSwitch
+    /// From its own last block, after a switch has stopped it.
+    case rollback
+    /// From a block that a call of the API names.
+    case namedBase
+    /// From the end of the chain as its nodeos or the logs show it: `prodha activate`, edited files, or a new group.
+    case byHand
+    /// The same, but the operator gives up the blocks of other regions.
+    case forced
+
+    fileprivate var rules: [BaseRule] {
+        switch self {
+        case .plannedSwitch: [.ownBlocks, .provisionalBlock, .localNodeos, .lateBlock]
+        case .rollback: [.laterBlocks]
+        case .namedBase: [.ownBlocks, .provisionalBlock, .localNodeos, .otherRegions, .laterBlocks]
+        case .byHand: [.ownBlocks, .otherRegions, .laterBlocks]
+        case .forced: [.ownBlocks]
+        }
+    }
+
+    /// The region finds its base itself, so it can take its provisional block instead of refusing.
+    var choosesBase: Bool { self == .byHand || self == .forced }
+}
+
+private enum BaseRule {
+    /// The base keeps the blocks that this region has committed.
+    case ownBlocks
+    /// It leaves no room for a rival of the provisional block.
+    case provisionalBlock
+    /// The leader's nodeos can make the block after it.
+    case localNodeos
+    /// It does not turn a late block into a committed one unasked.
+    case lateBlock
+    /// It keeps the blocks that other regions have committed.
+    case otherRegions
+    /// No node is known to have later blocks of a sole producer.
+    case laterBlocks
+}
+
+/// A block from which a region might continue.
+package struct BaseCandidate {
+    package var id: BlockID
+    /// Known only of a named base.
+    package var previous: BlockID?
+    /// Another producer made the block, or it came from outside.
+    package var isFromOutside: Bool
+    /// No further block has arrived for some slots.
+    package var isAtRest: Bool
+
+    package init(_ id: BlockID, previous: BlockID? = nil, isFromOutside: Bool = false, isAtRest: Bool = true) {
+        (self.id, self.previous, self.isFromOutside, self.isAtRest) = (id, previous, isFromOutside, isAtRest)
+    }
+}
+
+/// What a peer's guard knows of the chain's end.
+package struct ChainEvidence {
+    /// The local nodeos's head.
+    package var head: BlockID?
+    /// Its latest heads and irreversible blocks.
+    package var recentBlocks: [BlockID]
+    package var isAmongOthers: Bool
+    /// A sign that a sole producer's chain has continued above a height.
+    package var laterBlocks: (_ above: UInt32) -> BaseObjection?
+
+    package init(
+        head: BlockID?, recentBlocks: [BlockID], isAmongOthers: Bool,
+        laterBlocks: @escaping (_ above: UInt32) -> BaseObjection?
+    ) {
+        (self.head, self.recentBlocks) = (head, recentBlocks)
+        (self.isAmongOthers, self.laterBlocks) = (isAmongOthers, laterBlocks)
+    }
+}
+
+package enum BaseVerdict: Hashable {
+    case accepted
+    /// The region may start, but from its provisional block.
+    case provisional(Head)
+    /// Ask again later.
+    case notYet
+    case refused(BaseObjection)
+}
+
+package enum BaseObjection: Hashable {
+    /// The start would give up this committed block of the region.
+    case discardsOwnBlock(BlockID)
+    /// The same for a block of another region.
+    case discardsOtherRegionsBlock(BlockID)
+    /// That region was active later and ended at this block, so the region's own last blocks are not on the chain.
+    case overtaken(by: String, at: BlockID)
+    /// The log's block of this height may have been published, and the base neither has it nor leads to it.
+    case rivalsProvisionalBlock(height: UInt32)
+    /// Any base would make the late block a committed one, and a switch has not asked whether the chain has it.
+    case hasLateBlock
+    case nodeosLacksBase
+    case chainIsLonger(AnnouncedHead)
+    /// A nodeos of the group has later blocks.
+    case nodeosIsAhead(AnnouncedHead)
+}
+
+extension Replica {
+    /// - Parameters:
+    ///   - chain: nil without a nodeos.
+    ///   - wallClock: in milliseconds since 1970.
+    package func verdict(on base: BaseCandidate, for mode: StartMode, chain: ChainEvidence?, wallClock: Int64)
+        -> BaseVerdict
+    {
+        let choice = mode.choosesBase ? choiceBesideProvisionalBlock(base, wallClock: wallClock) : .accepted
+        var base = base
+        switch choice {
+        case .accepted: break
+        case .provisional(let head): base.id = head.block.id
+        case .notYet, .refused: return choice
+        }
+        for rule in mode.rules {
+            if let objection = objection(by: rule, to: base, mode, chain) { return .refused(objection) }
+        }
+        return choice
+    }
+
+    private func objection(by rule: BaseRule, to base: BaseCandidate, _ mode: StartMode, _ chain: ChainEvidence?)
+        -> BaseObjection?
+    {
+        switch rule {
+        case .ownBlocks:
+            // The base may be a block that this region's nodeos signed and abandoned. So even force keeps the committed one,
+            // unless another region has taken over, or the rival has come from outside.
+            guard let own = state.head?.block.id, base.discards(own) else { return nil }
+            let isReplaced = wasOvertaken || base.isFromOutside && base.id.blockNumber == own.blockNumber
+            if mode == .forced, isReplaced { return nil }
+            // A failback among other producers. Say this region's block 57 was lost, and west has had no turn since it started
+            // at 55. The chain is at 300, so the next block is far above both.
+            let hasChainPassed = chain.map { $0.isAmongOthers && $0.head?.blockNumber ?? 0 > own.blockNumber } ?? false
+            return mode == .plannedSwitch && wasOvertaken && hasChainPassed ? nil : .discardsOwnBlock(own)
+        case .provisionalBlock:
+            guard let last = state.provisional?.block, base.discards(last.id) else { return nil }
+            return .rivalsProvisionalBlock(height: last.number)
+        case .localNodeos:
+            guard let chain, !chain.recentBlocks.contains(base.id) else { return nil }
+            return mode == .plannedSwitch && chain.canContinue(from: base) ? nil : .nodeosLacksBase
+        case .lateBlock: return state.hasLateBlock ? .hasLateBlock : nil
+        case .otherRegions: return objectionOfOtherRegions(to: base)
+        case .laterBlocks: return chain?.laterBlocks(base.id.blockNumber)
+        }
+    }
+
+    /// Chooses so that the next block has neither the height nor the slot of the provisional one.
+    private func choiceBesideProvisionalBlock(_ end: BaseCandidate, wallClock: Int64) -> BaseVerdict {
+        // The chain of a region that took over has decided about the block.
+        guard let provisional = state.provisional, !wasOvertaken else { return .accepted }
+        let block = provisional.block
+        // nodeos takes the first slot after both its head and its clock (`calculate_pending_block_time`).
+        let chainEnd: BaseVerdict = wallClock >= block.slot.unixMilliseconds ? .accepted : .notYet
+        if end.id.blockNumber > block.number { return chainEnd }
+        // Blocks that have replaced it may be on their way.
+        guard end.isAtRest else { return .notYet }
+        if end.id == block.id || end.id == block.previous { return .provisional(provisional) }
+        // Any other block of that height may be one that this machine signed and abandoned.
+        let isReplaced = end.id.blockNumber == block.number && end.isFromOutside
+        return isReplaced ? chainEnd : .refused(.rivalsProvisionalBlock(height: block.number))
+    }
+
+    private func objectionOfOtherRegions(to base: BaseCandidate) -> BaseObjection? {
+        if let higher = regions.head(above: base.id.blockNumber, state) { return .discardsOtherRegionsBlock(higher) }
+        let start: BlockID?
+        switch regions.continuation(of: state) {
+        case .overtaken(let region, let last):
+            return base.id == state.head?.block.id ? .overtaken(by: region, at: last) : nil
+        case .ownHead: start = nil
+        case .block(let last): start = last
+        }
+        // A third region may have a higher block than the one that was active last.
+        let height = (start ?? state.lastBlock?.block.id)?.blockNumber
+        guard let last = height.flatMap({ regions.head(above: $0, state) }) ?? start else { return nil }
+        return base.discards(last) ? .discardsOtherRegionsBlock(last) : nil
+    }
+}
+
+extension BaseCandidate {
+    fileprivate func discards(_ block: BlockID) -> Bool { id != block && id.blockNumber <= block.blockNumber }
+}
+
+extension ChainEvidence {
+    /// Whether nodeos can make the block after the old region's last one, although it has not shown that block lately.
+    ///
+    /// With its parent, nodeos gets the block from the log. Among other producers it needs only a head that is as high, as in
+    /// `NodeosStanding`: the old region's block 57 may be minutes old while the chain is at 300, and the chain may have dropped it.
+    fileprivate func canContinue(from base: BaseCandidate) -> Bool {
+        guard let head else { return false }
+        return head == base.previous || isAmongOthers && head.blockNumber >= base.id.blockNumber
+    }
+}
+
+extension NodeosGuard {
+    package func chainEvidence(_ facts: Facts) -> ChainEvidence {
+        ChainEvidence(head: status.head, recentBlocks: recentBlocks.latestFirst, isAmongOthers: isAmongOthers) {
+            [now = facts.now] height in
+            // Among other producers, the chain grows without the group, and a height says nothing about its blocks.
+            guard producers == .all else { return nil }
+            if let head = announcedHead(above: height, at: now) { return .chainIsLonger(head) }
+            return headInGroup(above: height, at: now).map { .nodeosIsAhead($0) }
+        }
+    }
+}

@@ -1,0 +1,159 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Keys
+import Raft
+import ReplicatedState
+
+/// What a peer tells the others about its nodeos and its region, once a second.
+package struct GuardReport: Hashable, Sendable {
+    package struct Nodeos: Hashable, Sendable {
+        package static let mostBlocks = 16
+
+        package var fitness: NodeosFitness
+        package var chainID: Checksum256
+        /// The number of its last irreversible block.
+        package var irreversible: UInt32
+        /// Its head, and then its recent heads and irreversible blocks below that, latest first.
+        package var recentBlocks: [BlockID]
+
+        var head: BlockID? { recentBlocks.first }
+        package var isHealthy: Bool { fitness == .healthy }
+
+        package init(fitness: NodeosFitness, chainID: Checksum256, irreversible: UInt32, recentBlocks: [BlockID]) {
+            (self.fitness, self.chainID) = (fitness, chainID)
+            (self.irreversible, self.recentBlocks) = (irreversible, recentBlocks)
+        }
+    }
+
+    /// What the other peers need among other producers.
+    package struct Chain: Hashable, Sendable {
+        package static let mostKeys = 16
+
+        /// The peer would follow a log that takes the blocks of some producers only.
+        package var acceptsOtherProducers: Bool
+        /// nil unless nodeos could produce on its head.
+        package var head: ChainHead?
+        /// The finalizer keys of nodeos, as long as it answers.
+        package var finalizerKeys: [FinalizerKey.Fingerprint]
+
+        package init(
+            acceptsOtherProducers: Bool, head: ChainHead? = nil, finalizerKeys: [FinalizerKey.Fingerprint] = []
+        ) {
+            (self.acceptsOtherProducers, self.head, self.finalizerKeys) = (acceptsOtherProducers, head, finalizerKeys)
+        }
+    }
+
+    /// nil until an attached nodeos has answered.
+    package var nodeos: Nodeos?
+    /// nil from the released version 0.1.0.
+    package var chain: Chain?
+    /// Versions up to 0.2.0 report none, and so seem never to have failed.
+    package var record = LeadingRecord()
+    /// See `AnnouncedHead`.
+    package var announcedHeight: UInt32?
+    /// See `StallDetector`.
+    package var isStalling = false
+    /// Blocks may wait in its p2p gate, and later ones unread behind them: see `DeferredBlocks.swift`.
+    package var defersBlocks = false
+    /// See `HeadInquiry`. Versions up to 0.3.0 never ask.
+    package var isAskingForHeads = false
+    /// See `Replica.confirmedActivation`. Versions up to 0.3.0 report none.
+    package var confirmedActivation: Epoch?
+    /// See `GroupState.mayChangeChain`. Versions up to 0.4.0 never report it.
+    package var mayChangeChain = false
+
+    package init(
+        nodeos: Nodeos?, chain: Chain?, record: LeadingRecord, announcedHeight: UInt32?, isStalling: Bool,
+        defersBlocks: Bool, isAskingForHeads: Bool, confirmedActivation: Epoch?, mayChangeChain: Bool
+    ) {
+        (self.isAskingForHeads, self.mayChangeChain) = (isAskingForHeads, mayChangeChain)
+        (self.isStalling, self.defersBlocks, self.confirmedActivation) = (isStalling, defersBlocks, confirmedActivation)
+        (self.nodeos, self.chain, self.record, self.announcedHeight) = (nodeos, chain, record, announcedHeight)
+    }
+
+    package init(withoutNodeos replica: Replica, at now: Instant) {
+        confirmedActivation = replica.confirmedActivation(at: now)
+        mayChangeChain = replica.state.mayChangeChain
+        chain = Chain(acceptsOtherProducers: replica.options.producers == .several || replica.isWitness)
+    }
+}
+
+/// What the other peers have been told of the things that cannot wait for the next report.
+struct ReportedState {
+    fileprivate var fitness = NodeosFitness.unusable
+    fileprivate var isStalling = false
+    fileprivate var head: BlockID?
+}
+
+extension NodeosGuard {
+    /// - Parameter votingKeys: the finalizer keys with which the p2p gate has seen nodeos vote.
+    package func report(votingKeys: [FinalizerKey], _ facts: Facts) -> GuardReport {
+        var report = GuardReport(withoutNodeos: facts.replica, at: facts.now)
+        report.record = record.forOthers
+        report.isStalling = isStalling(at: facts.now)
+        report.defersBlocks = deferralEndsAt != nil
+        report.isAskingForHeads = headInquiry.isOpen
+        report.announcedHeight = ownAnnouncedHead(at: facts.now)?.height
+        report.nodeos = ownNodeosReport(facts)
+        guard status.isReachable else { return report }
+        report.chain?.head = chainHead(facts)
+        report.chain?.finalizerKeys = ((finalizer.map { [$0.settings.key] } ?? []) + votingKeys).map(\.fingerprint)
+        return report
+    }
+
+    func ownNodeosReport(_ facts: Facts) -> GuardReport.Nodeos? {
+        status.chainID.map {
+            GuardReport.Nodeos(
+                fitness: fitness(facts), chainID: $0,
+                irreversible: status.irreversible?.blockNumber ?? 0, recentBlocks: blocksUpToHead)
+        }
+    }
+
+    /// The head, and the recent blocks below it. A nodeos that was restored no longer has the others.
+    var blocksUpToHead: [BlockID] {
+        let blocks = recentBlocks.latestFirst
+        guard let head = status.head else { return blocks }
+        return blocks.filter { $0 == head } + blocks.filter { $0.blockNumber < head.blockNumber }
+    }
+
+    mutating func noteReportToAll(_ facts: Facts) {
+        (reported.fitness, reported.isStalling) = (fitness(facts), isStalling(at: facts.now))
+    }
+
+    /// No status of nodeos shows that a call is late.
+    mutating func reportChangeOfStalls(at now: Instant) {
+        if isStalling(at: now) != reported.isStalling { actions.append(.sendReport(to: nil)) }
+    }
+
+    mutating func reportWhatCannotWait(_ facts: Facts) {
+        // Otherwise, for up to a second, leadership could go to a peer whose nodeos has just ended.
+        if fitness(facts) != reported.fitness { actions.append(.sendReport(to: nil)) }
+        guard let leader = facts.replica.raft.leader, leader != facts.id, status.head != reported.head else { return }
+        // An activation needs the heads of a quorum, and each second that it waits costs a sole producer two blocks.
+        guard facts.state.region.activity != .active || isHeadUrgent(facts) else { return }
+        reported.head = status.head
+        actions.append(.sendReport(to: leader))
+    }
+
+    mutating func keep(_ report: GuardReport?, of peer: PeerID) {
+        let hasOtherKeys = report?.chain?.finalizerKeys != peers[peer]?.chain?.finalizerKeys
+        peers[peer] = report
+        noteIfLastSignedBlockIsLeft()
+        guard hasOtherKeys else { return }
+        actions.append(.setPeerFinalizerKeys(Set(peers.values.flatMap { $0.chain?.finalizerKeys ?? [] })))
+    }
+}
+
+extension Replica {
+    /// Keeps what the choice of a successor, the return gate and a change of the chain need. A witness has no guard, and takes
+    /// part in all three.
+    /// - Parameter report: nil if the link to that peer is down.
+    package mutating func keep(_ report: GuardReport?, of peer: PeerID, at now: Instant) {
+        hear(confirmedActivation: report?.confirmedActivation, from: peer, at: now)
+        leadingRecords[peer] = report?.record
+        nodeosFitness[peer] = report?.nodeos?.fitness
+        peersThatMayChangeChain.remove(peer)
+        if report?.mayChangeChain == true { peersThatMayChangeChain.insert(peer) }
+    }
+}

@@ -1,0 +1,186 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import ReplicatedState
+import Vocabulary
+
+/// Looks on the chain for blocks that the log lacks: those of a survivor or a plain nodeos when the group returns, and those of
+/// the lost peers when this peer is the survivor. `Survival.swift` and `ReturnCheck` have the group's rules.
+struct SurvivorSearch {
+    /// A survivor's nodeos asks again when its stall is over (see `ChainListening`), and has until the second time.
+    fileprivate static let (secondRequest, longestFetch) = (Duration.milliseconds(5200), Duration.seconds(7))
+
+    /// In milliseconds: the time of a takeover, and far less than anybody needs to start another producer.
+    static let recentBlockMS: Int64 = 2000
+
+    var listening = ChainListening()
+    private var latestReturn: ReturnCheck.Return?
+    /// The replica has been told that the check is over, and has not answered yet.
+    var isEnding = false
+    fileprivate var survivedAt: Instant?
+    fileprivate(set) var secondRequestAt: Instant?
+
+    /// Each return needs a search of its own.
+    mutating func follow(_ check: ReturnCheck) {
+        guard check.latest != latestReturn else { return }
+        listening.stop()
+        latestReturn = check.latest
+    }
+}
+
+extension NodeosGuard {
+    /// Somebody has sent a block of this height. If it were genuine, it might show that a survivor has gone on.
+    mutating func noteOffer(of height: UInt32, _ facts: Facts) {
+        guard !isAmongOthers, facts.isActive, height > facts.state.head?.block.number ?? 0 else { return }
+        survivorSearch.listening.wasOffered(height: height, at: facts.now)
+    }
+
+    // MARK: - The group has returned
+
+    /// The gate lets blocks of the group's producers in that the log lacks, for the paused nodeos to verify.
+    func admitsUncommittedBlocks(_ facts: Facts) -> Bool {
+        survivorSearch.listening.isListening
+            && (facts.isLeader ? facts.groupObstacle == .askingMembers : headInquiry.isForReturn)
+    }
+
+    /// nodeos has accepted a survivor's block, and the region is about to become standby. That is no fault of nodeos.
+    func holdsSurvivorsBlock(_ facts: Facts) -> Bool {
+        admitsUncommittedBlocks(facts) && survivorsBlock(isListening: true, facts) != nil
+    }
+
+    /// Every block above the log's last one has the producer's signature, and so competes with the group's next blocks.
+    private func makesAllBlocks(_ facts: Facts) -> Bool {
+        guard producers != .all else { return unexpectedProducers(facts).isEmpty }
+        // A nodeos that is behind may have an old schedule.
+        return turns.active != nil && !isAmongOthers && status.distance ?? .max <= 0
+    }
+
+    /// False if other producers decide what the chain is, or if the group's last block is too recent for anybody to have
+    /// continued from it. So a peer that was merely restarted takes over without delay.
+    func mayChainHaveContinued(_ facts: Facts) -> Bool {
+        guard !isAmongOthers, unexpectedProducers(facts).isEmpty, let last = facts.state.lastBlock?.block else {
+            return false
+        }
+        let age = facts.wallClock - last.slot.unixMilliseconds
+        // After a power failure, the clock may be behind.
+        return !(-NodeosTiming.maxBlockLead...SurvivorSearch.recentBlockMS).contains(age)
+    }
+
+    /// Somebody has announced or sent a block that may continue the chain. That proves nothing yet.
+    private func hasSignOfLaterBlocks(_ facts: Facts) -> Bool {
+        let height = facts.state.lastBlock?.block.number ?? 0
+        return survivorSearch.listening.hasOffer(above: Provenance.highestOwnHeight(above: height), at: facts.now)
+            || announcedHead(above: height, at: facts.now) != nil
+    }
+
+    /// Call this after each event. With all members back, the leader waits only until it has heard all heads.
+    mutating func endReturnCheckIfClear(_ facts: Facts) {
+        guard facts.groupObstacle == .askingMembers, facts.replica.listensToChain(at: facts.now),
+            facts.replica.possibleSurvivors.isEmpty
+        else { return }
+        if mayChainHaveContinued(facts) {
+            guard makesAllBlocks(facts), !awaitsHeads(facts), !hasSignOfLaterBlocks(facts),
+                headInGroup(above: facts.state.lastBlock?.block.number ?? 0, at: facts.now) == nil
+            else { return }
+        }
+        endReturnCheck()
+    }
+
+    private mutating func endReturnCheck() {
+        if !exchange(&survivorSearch.isEnding, with: true) { actions.append(.perform(.listenedToChain)) }
+    }
+
+    /// Call this once a second.
+    ///
+    /// Say all peers are lost after block 11, and the operator continues with a plain nodeos up to block 52. Later all peers
+    /// start together. No member is absent, but a start at block 11 would sign 41 published heights again.
+    mutating func searchForSurvivor(_ facts: Facts) {
+        guard facts.isLeader else { return fetchLaterBlocksForLeader(facts) }
+        let (replica, height) = (facts.replica, facts.state.lastBlock?.block.number ?? 0)
+        let isWhole = replica.possibleSurvivors.isEmpty
+        guard replica.isCurrent(at: facts.now), !isWhole || replica.mustCheckChain && makesAllBlocks(facts) else {
+            return survivorSearch.listening.stop()
+        }
+        let isListening = replica.listensToChain(at: facts.now) && facts.groupObstacle == .askingMembers
+        if let block = survivorsBlock(isListening: isListening, facts), !isBetweenTurns(facts) {
+            return standBy(because: "another nodeos signed block \(block.blockNumber)", facts)
+        }
+        if isListening, makesAllBlocks(facts), let head = headInGroup(above: height, at: facts.now) {
+            return standBy(because: "\(head.source) shows that another nodeos signed block \(head.height)", facts)
+        }
+        guard isListening, isKnownPaused, !isWhole || hasSignOfLaterBlocks(facts) else {
+            return survivorSearch.listening.stop()
+        }
+        let announced = makesAllBlocks(facts) ? announcedHead(above: height, at: facts.now) : nil
+        // The blocks may be slow, or reach only a follower, or nodeos may have asked a stranger for them.
+        guard hasListened(expecting: isWhole ? announced : nil, facts) else { return }
+        // An announcement proves no block. It holds production only if a member is absent, which may have made that block.
+        if let announced, !isWhole {
+            return standBy(
+                because: "\(announced.source) says that another nodeos signed block \(announced.height)", facts)
+        }
+        if let announced { tell(.startsWithoutBlocks(announced)) }
+        endReturnCheck()
+    }
+
+    /// Only this follower's gate may reach the node that has the later blocks. The leader sees them in its report.
+    private mutating func fetchLaterBlocksForLeader(_ facts: Facts) {
+        guard headInquiry.isForReturn, isKnownPaused, makesAllBlocks(facts), let head = ownAnnouncedHead(at: facts.now),
+            head.showsBlocks(above: max(facts.state.lastBlock?.block.number ?? 0, status.head?.blockNumber ?? 0))
+        else { return survivorSearch.listening.stop() }
+        _ = hasListened(expecting: head, facts)
+    }
+
+    private mutating func hasListened(expecting head: AnnouncedHead?, _ facts: Facts) -> Bool {
+        if let head { survivorSearch.listening.wasOffered(height: head.height, at: facts.now) }
+        let step = survivorSearch.listening.step(committedHeight: facts.state.head?.block.number ?? 0, at: facts.now)
+        if step == .relink { actions.append(.relink) }
+        return step == .done
+    }
+
+    /// A block of the group's producers that came from outside, that the local nodeos has accepted, and that is above
+    /// all that the group had committed when it returned.
+    private func survivorsBlock(isListening: Bool, _ facts: Facts) -> BlockID? {
+        let height = facts.replica.returnCheck.latest?.height ?? 0
+        if let id = signedElsewhere.finding(at: facts.now), id.blockNumber > height { return id }
+        guard isListening, let head = status.head, head.blockNumber > height,
+            status.headProducer.map(producers.contains) == true
+        else { return nil }
+        return isMadeElsewhere(head, facts) ? head : nil
+    }
+
+    private mutating func standBy(because sign: String, _ facts: Facts) {
+        let region = facts.state.region
+        let absent = facts.replica.possibleSurvivors.map(\.value)
+        let when = absent.isEmpty ? "the group was down" : "peers were absent (\(idList(absent)))"
+        let reason = "\(sign) while \(when). When it is behind its gates again or stopped, run prodha activate"
+        let act = OperatorAct(
+            operation: "survivor-\(region.epoch)", who: OperatorAct.prodha, from: "peer \(facts.id)", reason: reason,
+            at: facts.wallClock)
+        let change = RegionChange(
+            expects: region.epoch, epoch: region.epochAfterSurvival, activity: .standby, isPaused: region.isPaused,
+            act: act)
+        actions.append(.standBy(change))
+    }
+
+    // MARK: - This peer has gone on alone
+
+    /// The chain seems to have blocks that only the lost peers committed. An activation without them would fork it.
+    func awaitsLostBlocks(at now: Instant) -> Bool {
+        guard let since = survivorSearch.survivedAt, now - since < SurvivorSearch.longestFetch else { return false }
+        return survivorSearch.listening.hasOffer(above: status.head?.blockNumber ?? 0, at: now)
+    }
+
+    mutating func requestLostBlocks(_ facts: Facts) {
+        survivorSearch.survivedAt = facts.now
+        guard awaitsLostBlocks(at: facts.now) else { return }
+        survivorSearch.secondRequestAt = facts.now + SurvivorSearch.secondRequest
+        actions.append(.relink)
+    }
+
+    mutating func repeatRequestForLostBlocks(_ facts: Facts) {
+        survivorSearch.secondRequestAt = nil
+        if awaitsLostBlocks(at: facts.now) { actions.append(.relink) }
+    }
+}

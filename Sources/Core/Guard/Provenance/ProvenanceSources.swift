@@ -1,0 +1,152 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import ReplicatedState
+
+// Computes the `Provenance` of a block. The callers differ only in how much they know of the block besides its id.
+
+extension NodeosGuard {
+    /// How far a block's time can be ahead of its signature, in milliseconds. With a backlog, nodeos ends a turn up to
+    /// six seconds early.
+    static let maxLeadOfBlocks: Int64 = 10_000
+
+    /// Of a block that the local nodeos has sent.
+    func provenance(of block: NodeosHeader, _ facts: Facts) -> Provenance {
+        var found = provenance(of: block.id, isForeign: !producers.contains(block.producer), facts)
+        found.isReceived = publicBlocks.cameFromOutside(block)
+        found.isJustSigned = block.signature.map(isOutstanding) ?? false
+        return found
+    }
+
+    /// Of a block that a vote or a notice of the local nodeos names.
+    func provenance(ofNamed id: BlockID, _ facts: Facts) -> Provenance {
+        provenance(of: id, isForeign: publicBlocks.isOfOtherProducer(id), facts)
+    }
+
+    /// Of a block that nodeos's API has reported. The producer and the slot are nil if they are not known.
+    func provenance(ofReported id: BlockID, madeBy producer: Name?, at slot: BlockTimestamp?, _ facts: Facts)
+        -> Provenance
+    {
+        // The first block of a chain has no producer.
+        let isForeign = id.blockNumber == 1 || producer.map { !producers.contains($0) } == true
+        return provenance(of: id, isForeign: isForeign, at: slot, facts)
+    }
+
+    func provenance(of id: BlockID, isForeign: Bool, at slot: BlockTimestamp? = nil, _ facts: Facts) -> Provenance {
+        var found = Provenance(record(of: id, facts))
+        found.isForeign = isForeign
+        found.isInPublicChain = publicBlocks.isInChain(id)
+        found.isReceived = publicBlocks.cameFromOutside(id)
+        // With Savanna, the signed digest is the block's id.
+        found.isJustSigned = id.checksum == outstandingDigest
+        found.mayBeLost = mayBeLost(id, found.record, facts)
+        let last = facts.state.lastBlock?.block.number ?? 0
+        found.isTooHigh = producers == .all && id.blockNumber > Provenance.highestOwnHeight(above: last)
+        found.signOfOtherRegion = signOfOtherRegion(id, at: slot, isTooHigh: found.isTooHigh, facts)
+        return found
+    }
+
+    /// Whether nodeos's head, a block of a guarded producer, cannot be the group's. Blocks that were committed since a
+    /// peer returned are above its height at the return, but are no sign of a survivor.
+    func isMadeElsewhere(_ head: BlockID, _ facts: Facts) -> Bool {
+        let block = provenance(of: head, isForeign: false, facts)
+        return block.record != .committed && (block.isTooHigh || block.isReceived)
+    }
+
+    // MARK: - The log
+
+    func record(of id: BlockID, _ facts: Facts) -> Provenance.Record {
+        .of(id, in: committedIDs, facts.state, ofAllProducers: !isAmongOthers, shared: lastSharedBlock)
+    }
+
+    /// The log forgets a loss at the next base. Only the log or a later block shows that the chain has such a block.
+    ///
+    /// Say east committed 51e and 52e, which an API node has, and west was forced from 50. After the failback, east's log is at
+    /// 90, and a nodeos of east is restored at 50. The API node, which never left its fork, sends it 51e. That block has come
+    /// from outside with a valid signature, but if that counted as a proof, the gate would spread an orphaned block.
+    private func mayBeLost(_ id: BlockID, _ record: Provenance.Record, _ facts: Facts) -> Bool {
+        if record == .maybeOrphaned { return true }
+        guard record != .committed, mayGetLostBlocks(above: id, facts) else { return false }
+        // While the loss is recorded, the log still tells the other region's blocks from its own.
+        guard let superseded = facts.state.region.superseded else { return true }
+        return id != superseded.by.inherited && committedIDs[id.blockNumber] ?? id == id
+    }
+
+    /// A nodeos with this head can get blocks through the gate that must not be shown.
+    package func mayGetLostBlocks(above head: BlockID, _ facts: Facts) -> Bool {
+        !isAmongOthers && facts.state.region.mayHaveGivenUpBlocks
+            && head.blockNumber < facts.state.head?.block.number ?? 0
+    }
+
+    // MARK: - This peer's signatures
+
+    private func signOfOtherRegion(_ id: BlockID, at slot: BlockTimestamp?, isTooHigh: Bool, _ facts: Facts)
+        -> Provenance.SignOfOtherRegion?
+    {
+        let state = facts.state
+        guard state.region.epoch.isSet, state.region.activity != .active else { return nil }
+        // The rest relies on the signature gate, past which a nodeos with its own key signs in a test.
+        guard !productionTest.mayBeRival(in: slot) else { return nil }
+        // An earlier process may have signed it: by a wrong clock, or under a longer log that `rejoin` has replaced. Say peer 1
+        // signed 61 under a log that ended at 60, and rejoins a survivor whose log ends at 58. Its nodeos's head, 61, is now too
+        // high to be its own, but it was never committed. So only a head that has come later counts.
+        let isAfterFirstHead = firstHeight.map { id.blockNumber > $0 } ?? false
+        guard isAfterFirstHead || isAtOtherPeer(id) else { return nil }
+        guard let last = state.lastBlock?.block else { return .emptyLog }
+        // Another peer may have signed it, on a branch that the region has given up.
+        guard isAmongOthers || id.blockNumber > last.number else { return nil }
+        if isTooHigh { return .tooHigh }
+        guard let slot, hasSignatureGate, !mayHaveLastSignedBlock || isAtOtherPeer(id) else { return nil }
+        return isLongAfterLastSignature(slot) ? .tooLate : nil
+    }
+
+    /// Call this when a peer has reported its nodeos's blocks.
+    mutating func noteIfLastSignedBlockIsLeft() {
+        guard mayHaveLastSignedBlock, control.hasHeadOfPause, let head = status.head, let slot = status.headTime else {
+            return
+        }
+        // An earlier head may be the signed block's parent.
+        guard isLongAfterLastSignature(slot), isAtOtherPeer(head) || publicBlocks.isInChain(head) else { return }
+        mayHaveLastSignedBlock = false
+    }
+
+    private func isLongAfterLastSignature(_ slot: BlockTimestamp) -> Bool {
+        slot.unixMilliseconds > lastSignedAt + Self.maxLeadOfBlocks
+    }
+
+    /// An uncommitted block never leaves the nodeos that has made it.
+    private func isAtOtherPeer(_ id: BlockID) -> Bool {
+        peers.values.contains { $0.nodeos?.recentBlocks.contains(id) == true }
+    }
+}
+
+extension Provenance.Record {
+    /// - Parameter ofAllProducers: the log contains every block of the chain.
+    package static func of(
+        _ id: BlockID, in log: CommittedIDs, _ state: GroupState, ofAllProducers: Bool, shared: SharedBlock?
+    ) -> Self {
+        let number = id.blockNumber
+        guard let head = state.head?.block, number <= head.number else { return .aboveTheHead }
+        if let superseded = state.region.superseded {
+            // The log must prove the blocks that both regions have, because a nodeos with lost blocks cannot.
+            let logHas = { (block: BlockID) in log[block.blockNumber] == block }
+            let lastShared = shared.flatMap { $0.epoch == superseded.by.activatedEpoch && logHas($0.id) ? $0.id : nil }
+            guard number > lastShared?.blockNumber ?? 0, superseded.mayCover(height: number, logHas: logHas) else {
+                return log[number] == id ? .committed : .unknown
+            }
+            // With several producers, the chain may contain blocks that only this region had.
+            guard ofAllProducers, id != superseded.by.inherited else { return .unknown }
+            guard let own = log[number] else { return .maybeOrphaned }
+            guard own == id else { return .unknown }
+            // A region that continued from above this one's blocks may have all of them.
+            let isForkAbove = superseded.by.inherited?.blockNumber ?? 0 > head.number
+            return isForkAbove ? .maybeOrphaned : .orphaned
+        }
+        if number == head.number { return head.id == id ? .committed : .rivalCommitted }
+        guard let own = log[number] else { return .unknown }
+        if own == id { return .committed }
+        // Another region may have replaced a block below the base, so that one must not bar its rival.
+        let isBelowBase = number < state.region.base?.blockNumber ?? 0 && state.region.activatedEpoch > .first
+        return isBelowBase ? .unknown : .rivalCommitted
+    }
+}

@@ -1,0 +1,78 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Raft
+import ReplicatedState
+
+/// What a leader asks of its successor.
+public enum SuccessionNeed: Hashable, Sendable {
+    /// It takes over at once, so that no block is lost.
+    case readiness
+    /// The leader makes no blocks. Only a peer that cannot lead, may not produce, or has no nodeos that answers is left out.
+    case anyChance
+}
+
+/// Why a peer is no successor.
+public enum SuccessionObstacle: Hashable, Sendable, CustomStringConvertible {
+    case notAMember
+    case witness
+    case maintenance
+    case forbiddenByFile
+    case unreachable
+    case noVote
+    case behind(entries: UInt64)
+    case unhealthyNodeos
+    case silentNodeos
+
+    /// The most entries by which the target of a transfer may lag.
+    static let maxLag: UInt64 = 20
+
+    public var description: String {
+        switch self {
+        case .notAMember: "it is not in this group"
+        case .witness: "it is a witness, which has no nodeos"
+        case .maintenance: "it is in maintenance"
+        case .forbiddenByFile: "its file says is_active_raft_cluster: false"
+        case .unreachable: "it cannot be reached"
+        case .noVote: "its vote does not count yet, since it came without data"
+        case .behind(let entries): "it is \(entries) entries behind"
+        case .unhealthyNodeos: "its nodeos is unhealthy"
+        case .silentNodeos: "its nodeos does not answer"
+        }
+    }
+}
+
+extension Replica {
+    /// Nil if the peer is a possible successor. Only a leader knows that.
+    /// - Parameter hasNodeos: this peer has a nodeos, so its successor needs one.
+    public func obstacleToLeading(_ peer: PeerID, hasNodeos: Bool, need: SuccessionNeed = .readiness)
+        -> SuccessionObstacle?
+    {
+        guard peer != raft.id else { return nil }
+        guard let progress = raft.progress[peer] else { return .notAMember }
+        if groupMembers.isWitness(peer) { return .witness }
+        if need == .readiness, isInMaintenance(peer) { return .maintenance }
+        if isForbidden(peer) { return .forbiddenByFile }
+        guard progress.isLinked else { return .unreachable }
+        guard progress.isVoter, raft.members.voters.contains(peer) else { return .noVote }
+        let behind = raft.lastIndex - min(progress.match, raft.lastIndex)
+        if need == .readiness, behind > SuccessionObstacle.maxLag { return .behind(entries: behind) }
+        guard hasNodeos, state.region.activity == .active else { return nil }
+        return switch need {
+        case .readiness: fitness(of: peer) == .healthy ? nil : .unhealthyNodeos
+        case .anyChance: fitness(of: peer) == .unusable ? .silentNodeos : nil
+        }
+    }
+
+    public func possibleSuccessors(hasNodeos: Bool, need: SuccessionNeed = .readiness) -> Set<PeerID> {
+        Set(
+            raft.progress.keys.filter {
+                $0 != raft.id && obstacleToLeading($0, hasNodeos: hasNodeos, need: need) == nil
+            })
+    }
+
+    func expectedLoss(of peer: PeerID) -> Int { Int(leadingRecords[peer]?.expectedLoss ?? 0) }
+
+    func makesNoBlocks(_ peer: PeerID) -> Bool { leadingRecords[peer]?.makesNoBlocks ?? false }
+
+    func hasCleanRecord(_ peer: PeerID) -> Bool { leadingRecords[peer, default: LeadingRecord()] == LeadingRecord() }
+}

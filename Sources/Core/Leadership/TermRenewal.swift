@@ -1,0 +1,23 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Raft
+import ReplicatedState
+
+/// A peer that came without data votes from the next term on. Decides when an active region's leader begins that term.
+public struct TermRenewal: Sendable {
+    /// A peer that starts links with the others within this time.
+    private static let linkingTime = Duration.seconds(2)
+
+    private var awaitedSince: Instant?
+
+    public init() {}
+
+    /// Call this once a second.
+    public mutating func isDue(_ replica: Replica, _ facts: HandOverPolicy.Facts, at now: Instant) -> Bool {
+        awaitedSince = replica.voterAwaitsNextTerm ? awaitedSince ?? now : nil
+        guard let since = awaitedSince, now - since >= Self.linkingTime else { return false }
+        guard replica.raft.transfer == nil, !facts.isHandingOver, !facts.isInTurn else { return false }
+        awaitedSince = nil
+        return true
+    }
+}

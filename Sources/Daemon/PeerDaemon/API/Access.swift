@@ -1,0 +1,158 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Configuration
+import HTTP
+import NIOCore
+
+/// Authenticates and authorizes requests to the API.
+struct Access {
+    /// The authenticated identity of a caller.
+    enum Caller: Hashable {
+        case nobody
+        case reader(name: String)
+        case `operator`(name: String)
+        /// Has a certificate from the authority in `api.tls.client_ca_file`.
+        case certificate(subject: String)
+        /// Connected through the unix socket, whose file mode controls access.
+        case user(UInt32?)
+        /// Was authenticated by the peer that forwarded the request.
+        case vouched
+
+        /// How the caller authenticated, for the history.
+        var proof: String? {
+            switch self {
+            // A voucher includes this in its `from`.
+            case .nobody, .vouched: nil
+            case .reader(let name), .operator(let name): name.isEmpty ? "token" : "token of \(name)"
+            // The distinguishing part of a subject is at its end.
+            case .certificate(let subject): "certificate \(subject.suffix(80))"
+            case .user(nil): "unix socket"
+            case .user(let id?): "unix socket, uid \(id)"
+            }
+        }
+    }
+
+    enum Verdict: Hashable {
+        case permitted(Caller)
+        /// The route needs a token, and the request has none.
+        case tokenMissing
+        /// The request has an unknown token.
+        case tokenWrong
+        /// The caller is known but lacks the permission.
+        case forbidden
+    }
+
+    /// The permission and origin of a caller, as stated by the peer that forwarded its request.
+    struct Voucher {
+        var permission: Permission
+        var from: String
+        /// The forwarding peer has no access control, so its caller proved nothing.
+        var isAnonymous = false
+    }
+
+    var operators: TokenList?
+    var readers: TokenList?
+    /// Operators can authenticate by a client certificate or by the unix socket.
+    var hasOtherAuthentication = false
+
+    /// Everybody who can reach the API may make every request.
+    var isOpen: Bool { operators == nil && readers == nil && !hasOtherAuthentication }
+
+    static func load(_ configuration: Configuration) throws -> Access {
+        let operators = try configuration.tokenFile.map(TokenList.init(file:))
+        let readers = try configuration.readTokenFile.map(TokenList.init(file:))
+        if let operators, let readers, operators.sharesToken(readers) {
+            throw PlainError(
+                "\(configuration.readTokenFile ?? ""): a token of it is also in \(configuration.tokenFile ?? ""): "
+                    + "who may read could also operate")
+        }
+        return Access(
+            operators: operators, readers: readers,
+            hasOtherAuthentication: configuration.apiTLS?.clientCAFile != nil || configuration.apiUnixSocket != nil)
+    }
+
+    func verdict(_ need: Permission, _ request: Request) -> Verdict {
+        if case .nothing = need { return .permitted(.nobody) }
+        if let voucher = request.voucher as? Voucher {
+            // A peer without access control must not be a way around this one's.
+            if voucher.isAnonymous, !isOpen, need != .reading { return .tokenMissing }
+            return voucher.permission.covers(need) ? .permitted(.vouched) : .forbidden
+        }
+        if request.origin == .unixSocket { return .permitted(.user(request.clientUser)) }
+        if let subject = request.clientSubject { return .permitted(.certificate(subject: subject)) }
+        if isOpen { return .permitted(.nobody) }
+        let authorization = request.headers["authorization"]
+        guard let header = authorization.first else {
+            // Local callers may read without a token.
+            if case .reading = need, request.origin.isLocal { return .permitted(.nobody) }
+            return .tokenMissing
+        }
+        guard authorization.count == 1, let caller = caller(header) else { return .tokenWrong }
+        if case .operating = need, case .reader = caller { return .forbidden }
+        return .permitted(caller)
+    }
+
+    /// Whether the caller has proved who it is, so that its request need not wait among those of strangers. Without
+    /// access control nobody can, and every request counts that would otherwise need a proof.
+    func isTrusted(_ request: Request) -> Bool {
+        if isOpen, Self.guardedPaths.contains(ForwardedPath(request.path)?.path ?? request.path) { return true }
+        if let voucher = request.voucher as? Voucher { return !voucher.isAnonymous }
+        guard case .permitted(let caller) = verdict(.inspecting, request) else { return false }
+        return caller != .nobody
+    }
+
+    static let guardedPaths = Set(Endpoints.all.filter { $0.permission != .nothing }.map(\.path))
+
+    /// The caller's highest permission, for forwarding its request. It is at least `reading`.
+    func permission(of request: Request) -> (Permission, Caller) {
+        // Browsers may not change anything.
+        if !request.isFromABrowser, case .permitted(let caller) = verdict(.operating, request) {
+            return (.operating, caller)
+        }
+        if case .permitted(let caller) = verdict(.inspecting, request) { return (.inspecting, caller) }
+        if case .permitted(let caller) = verdict(.reading, request) { return (.reading, caller) }
+        return (.reading, .nobody)
+    }
+
+    private func caller(_ authorization: String) -> Caller? {
+        let scheme = "bearer "
+        guard authorization.prefix(scheme.count).lowercased() == scheme else { return nil }
+        let presented = authorization.utf8.dropFirst(scheme.utf8.count)
+        // Always compare with both lists, so that the timing reveals nothing.
+        let (asOperator, asReader) = (operators?.owner(of: presented), readers?.owner(of: presented))
+        return asOperator.map { .operator(name: $0.name) } ?? asReader.map { .reader(name: $0.name) }
+    }
+}
+
+/// Delays the response to a wrong token, which makes guessing slow.
+struct WrongTokens {
+    static let delay = TimeAmount.seconds(1)
+    /// Limit for delayed responses. Further requests are rejected at once as overload.
+    static let most = 64
+
+    private(set) var waiting = 0
+    private(set) var count: UInt64 = 0
+    private var warnings = WarningLimiter(interval: .seconds(60))
+
+    /// Returns false if too many responses are delayed already.
+    mutating func begin() -> Bool {
+        count += 1
+        guard waiting < Self.most else { return false }
+        waiting += 1
+        return true
+    }
+
+    mutating func end() { waiting -= 1 }
+
+    /// Once a minute, returns the number of wrong tokens since the last warning.
+    mutating func countToReport(at now: ContinuousClock.Instant) -> Int? { warnings.pass("", at: now).map { $0 + 1 } }
+}
+
+extension Request {
+    /// The caller's address, for logs and the history.
+    var originText: String {
+        if let voucher = voucher as? Access.Voucher { return voucher.from }
+        return origin == .unixSocket ? "this machine" : remoteAddress?.ipAddress ?? "?"
+    }
+}

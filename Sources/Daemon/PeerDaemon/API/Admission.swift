@@ -1,0 +1,83 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import HTTP
+import NIOCore
+
+/// What the API has seen since the process started.
+final class APITraffic {
+    var requests: UInt64 = 0
+    var wrongTokens = WrongTokens()
+}
+
+/// Turns away the callers that may not make a request, before any handler sees it.
+struct Admission {
+    let group: any Group
+    let live: LiveSettings
+    let traffic: APITraffic
+
+    private func answer(_ response: Response) -> EventLoopFuture<Response> {
+        group.eventLoop.makeSucceededFuture(response)
+    }
+
+    func guarded(_ need: Permission, _ handler: @escaping (Request) -> EventLoopFuture<Response>) -> Route {
+        guarded(need, withCaller: { request, _ in handler(request) })
+    }
+
+    /// Runs `handler` only for authorized callers, and turns the errors that it throws into responses.
+    func guarded(
+        _ need: Permission, withCaller handler: @escaping (Request, Access.Caller) throws -> EventLoopFuture<Response>
+    ) -> Route {
+        Route(need: need) { request in
+            do {
+                // Following a link must not change anything.
+                if need == .operating, request.isFromABrowser {
+                    throw Rejection(.forbidden, "browsers may not make this call; nothing was done")
+                }
+                switch live.access.verdict(need, request) {
+                // The router serves HEAD wherever it serves GET.
+                case .permitted where need == .operating && request.method == .HEAD:
+                    throw Rejection(.forbidden, "a HEAD request must not change anything; nothing was done")
+                case .permitted(let caller): return try handler(request, caller)
+                case .tokenMissing: throw Rejection(.unauthorized)
+                case .forbidden: throw Rejection(.forbidden)
+                case .tokenWrong: return refuseToken(request)
+                }
+            } catch {
+                // Any other error means that the body, or a value in it, could not be parsed.
+                return answer((error as? Rejection ?? .malformed("\(error)")).response)
+            }
+        }
+    }
+
+    /// Rejects requests from web pages and requests with a foreign `Host` header. Returns nil for all others.
+    func rejectForeign(_ request: Request) -> Response? {
+        if request.isFromAPage {
+            return .error(.forbidden, message: "web pages may not call this API; nothing was done")
+        }
+        // Health checks are exempt, because load balancers send their own name or that of the service.
+        guard !request.path.hasPrefix(Endpoints.healthPrefix),
+            let name = group.settings.apiNames.foreignName(in: request)
+        else { return nil }
+        return .error(
+            .misdirected,
+            message: "this API is not called \(printable(name)); nothing was done; use its address, or add the name to "
+                + "api.host_names")
+    }
+
+    private func refuseToken(_ request: Request) -> EventLoopFuture<Response> {
+        let response = Response.error(.unauthorized, message: "the token is none of this peer's; nothing was done")
+        if let times = traffic.wrongTokens.countToReport(at: .now) {
+            group.logger.warning(
+                "a call of the API with a wrong token, \(printable(request.path)) from \(request.originText)\(times > 1 ? "; \(times) in all lately" : "")"
+            )
+        }
+        guard traffic.wrongTokens.begin() else {
+            return answer(.error(.overloaded, message: "too many wrong tokens"))
+        }
+        return group.eventLoop.assumeIsolated().scheduleTask(in: WrongTokens.delay) {
+            traffic.wrongTokens.end()
+        }
+        .futureResult.map { response }
+    }
+}

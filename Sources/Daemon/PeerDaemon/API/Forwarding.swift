@@ -1,0 +1,206 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Configuration
+import HTTP
+import NIOCore
+import NIOHTTP1
+import Raft
+import Transport
+
+/// A path with the prefix `/v1/prodha/peer/REGION/ID`, which addresses a request to that peer. Operators therefore need
+/// to reach only one peer, and can leave all APIs on loopback.
+struct ForwardedPath: Equatable {
+    var region: String
+    var id: Int
+    /// The path without the prefix.
+    var path: String
+
+    /// Returns nil if the path names no peer.
+    init?(_ path: String) {
+        guard path.hasPrefix(Endpoints.forwardingPrefix) else { return nil }
+        let parts = path.dropFirst(Endpoints.forwardingPrefix.count).split(
+            separator: "/", maxSplits: 2, omittingEmptySubsequences: false)
+        guard parts.count == 3, let id = Int(parts[1]) else { return nil }
+        (region, self.id, self.path) = (String(parts[0]), id, "/" + parts[2])
+    }
+}
+
+/// Forwards requests to the peer that they address: over the peer links within the group, and by HTTP to other regions.
+struct Forwarding {
+    /// Longer than any call of the API takes.
+    static let timeout = Duration.seconds(65)
+    static let maxAnswerBytes = 32 << 20
+    private static let methods = ["GET", "HEAD", "POST"]
+
+    let group: any Group
+    let admission: Admission
+    let router: Routes
+    let attachment: NodeosAttachment?
+    let beacon: RegionBeacon?
+    let lanes: RequestLanes
+    /// Receives nodeos's responses to chain reads, on the API's loop.
+    let chainClient: HTTPClient
+    let chainReads = OpenChainReads()
+
+    func answer(_ response: Response) -> EventLoopFuture<Response> { group.eventLoop.makeSucceededFuture(response) }
+
+    /// Serves the request, or forwards it if its path names another peer.
+    func handle(_ request: Request) -> EventLoopFuture<Response> {
+        let target = ForwardedPath(request.path)
+        let method = request.method.rawValue
+        // The router does not see these requests, and a released peer would pass any method on to its nodeos.
+        if target != nil || ChainReads.isRead(request.path), !Self.methods.contains(method) {
+            let refusal = HTTPRefusal.methodNotAllowed(method: method, path: request.path, allowed: Self.methods)
+            return group.eventLoop.makeFailedFuture(refusal)
+        }
+        guard let target else { return serve(request) }
+        guard ForwardedPath(target.path) == nil else {
+            return answer(.error(.malformedRequest, message: "a call goes to one peer, and not on from there"))
+        }
+        var request = request
+        request.path = target.path
+        // The router knows no such path, and answers as it does to a direct call.
+        guard Routes.isPlain(request.path) else { return router.handle(request) }
+        let need = router.needForForwarding(request.path)
+        if target.region == group.settings.region {
+            if target.id == group.id.value { return serve(request) }
+            guard group.others.contains(PeerID(target.id)) else { return unknown(target) }
+            return admission.guarded(need) { forward($0, to: PeerID(target.id)) }.handle(request)
+        }
+        guard let beacon, let region = beacon.regions.first(where: { $0.name == target.region }),
+            let peer = region.peers.first(where: { $0.id == target.id })
+        else { return unknown(target) }
+        // Try the peer itself first, and then reach it through the other peers of its region.
+        let prefix = Endpoints.prefix(forwardingTo: peer.id, in: region.name)
+        let routes = [(peer.api, "")] + region.peers.filter { $0.id != peer.id }.map { ($0.api, prefix) }
+        // The other region sees this peer as the caller, and may trust it more than the real one.
+        return admission.guarded(need) {
+            // Some changes are made by GET.
+            beacon.forward(
+                $0, over: routes[...], timeout: Self.timeout, repetition: need == .operating ? .harmful : nil)
+        }.handle(request)
+    }
+
+    private func serve(_ request: Request) -> EventLoopFuture<Response> {
+        if ChainReads.isRead(request.path) { return readChain(request) }
+        return needsOtherPeer(request) ? forwardTransaction(request) : router.handle(request)
+    }
+
+    private func unknown(_ target: ForwardedPath) -> EventLoopFuture<Response> {
+        let regions = [group.settings.region] + (beacon?.regions.map(\.name) ?? [])
+        let why =
+            "peer \(group.id) of \(group.settings.region) knows no peer \(target.id) of region "
+            + "\(printable(target.region)), but regions \(regions.joined(separator: ", "))"
+        return answer(Self.unreachable(why))
+    }
+
+    fileprivate static func unreachable(_ why: String) -> Response {
+        .error(.peerUnreachable, message: "\(why); nothing was done")
+    }
+
+    // MARK: - In this region
+
+    func forward(_ request: Request, to peer: PeerID, timeout: Duration = timeout) -> EventLoopFuture<Response> {
+        guard let links = group.links else { return answer(.error(.peerUnreachable)) }
+        let (permission, caller) = admission.live.access.permission(of: request)
+        var call = ForwardedCall(
+            method: request.method.rawValue, path: request.path,
+            query: request.query.items,
+            accept: request.headers.first(name: "accept"), permission: permission,
+            from:
+                "\(request.originText)\(caller.proof.map { " (\($0))" } ?? "") by way of peer \(group.id)")
+        if caller == .nobody { call.anonymous = true }
+        let bytes = PeerCall.request(call.packed(with: request.body.readableBytesView)).encoded()
+        return links.call(bytes, to: peer, timeout: timeout).assumeIsolated().flatMap { reply in
+            guard PeerCall.answer(to: reply) == nil, call.path == Endpoints.status.path else {
+                return answer(Self.response(reply, from: peer))
+            }
+            // The first release of 0.1.0 accepts no forwarded requests, but has a separate call for its status.
+            return links.call(PeerCall.status.encoded(), to: peer, timeout: Self.timeout).map {
+                $0.first == UInt8(ascii: "{") ? .json(.ok, $0) : Self.response($0, from: peer)
+            }
+        }.recover { error in
+            if case CallError.notDelivered(let why) = error { return Self.unreachable("peer \(peer): \(why)") }
+            return .error(.peerSilent, message: "peer \(peer): \(error); whether it did anything is unknown")
+        }.nonisolated()
+    }
+
+    private static func response(_ bytes: [UInt8], from peer: PeerID) -> Response {
+        guard let (answer, body) = PeerCall.answer(to: bytes).flatMap({ try? ForwardedAnswer.unpack($0) }) else {
+            return unreachable("peer \(peer) does not accept forwarded calls: update its prodha")
+        }
+        let headers: HTTPHeaders = answer.contentType.map { ["content-type": $0] } ?? [:]
+        let status = HTTPResponseStatus(statusCode: answer.status)
+        return Response(status: status, headers: headers, body: ByteBuffer(bytes: body))
+    }
+
+    /// Serves a request that another peer of the group has forwarded.
+    func received(_ bytes: [UInt8]) -> EventLoopFuture<[UInt8]> {
+        do {
+            let (call, body) = try ForwardedCall.unpack(bytes[...])
+            var request = Request(
+                method: HTTPMethod(rawValue: call.method), path: call.path,
+                query: Query(call.query),
+                headers: call.accept.map { ["accept": $0] } ?? [:], body: ByteBuffer(bytes: body))
+            request.voucher = Access.Voucher(
+                permission: call.permission, from: printable(call.from, limit: 200),
+                isAnonymous: call.anonymous ?? false)
+            request.isTrusted = admission.live.access.isTrusted(request)
+            let handler = RemoteHandler(on: group.eventLoop, handler: serve)
+            return lanes.pass(request, to: handler, from: group.eventLoop).flatMapErrorThrowing { error in
+                guard let refusal = error as? HTTPRefusal else { throw error }
+                return NodeAPI.refusalDocument(refusal)
+            }.map(Self.packed)
+        } catch {
+            return answer(.error(.malformedRequest, message: "\(error)")).map(Self.packed)
+        }
+    }
+
+    private static func packed(_ response: Response) -> [UInt8] {
+        guard case .bytes(let body) = response.body else {
+            return packed(.error(.forbidden, message: "streams are not forwarded: ask that peer, or use ?once=true"))
+        }
+        let head = ForwardedAnswer(
+            status: Int(response.status.code), contentType: response.headers.first(name: "content-type"))
+        return PeerCall.encodedAnswer(head.packed(with: body.readableBytesView))
+    }
+}
+
+// MARK: - In other regions
+
+extension RegionBeacon {
+    /// Tries the routes in order, as long as it is certain that the request has not been sent.
+    /// - Parameter routes: each an API, and the prefix of the path there.
+    func forward(
+        _ request: Request, over routes: ArraySlice<(ServiceURL, String)>, timeout: Duration,
+        repetition: HTTPCall.Repetition?, errors: [String] = []
+    ) -> EventLoopFuture<Response> {
+        guard let (url, prefix) = routes.first else {
+            return group.eventLoop.makeSucceededFuture(Forwarding.unreachable(errors.joined(separator: "; ")))
+        }
+        var headers: HTTPHeaders = [:]
+        for name in ["accept", "content-type"] {
+            if let value = request.headers.first(name: name) { headers.add(name: name, value: value) }
+        }
+        if url.keepsSecrets {
+            for value in request.headers["authorization"] { headers.add(name: "authorization", value: value) }
+        }
+        let call = HTTPCall(
+            request.method, url.appending(prefix + request.path + request.query.suffix), headers: headers,
+            body: request.body, timeout: TimeAmount(timeout), maxAnswerBytes: Forwarding.maxAnswerBytes,
+            repetition: repetition)
+        return send(call).map { answer in
+            let headers: HTTPHeaders = answer.headers.first(name: "content-type").map { ["content-type": $0] } ?? [:]
+            return Response(status: answer.status, headers: headers, body: answer.body)
+        }.assumeIsolated().flatMapError { [self] error -> EventLoopFuture<Response> in
+            guard (error as? HTTPClientError)?.conclusion == .nothingWasSent else {
+                return group.eventLoop.makeSucceededFuture(
+                    .error(.peerSilent, message: "\(url.place): \(error)"))
+            }
+            return forward(
+                request, over: routes.dropFirst(), timeout: timeout, repetition: repetition,
+                errors: errors + ["\(error)"])
+        }.nonisolated()
+    }
+}

@@ -1,0 +1,132 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Configuration
+import HTTP
+import Raft
+import ReplicatedState
+import Transport
+
+/// The routes that list, add and remove the members of the group.
+struct MemberAPI: APISection {
+    let group: any Group
+    let live: LiveSettings
+    let membership: Membership
+    let snapshot: () -> PeerSnapshot
+
+    var routes: [ServedEndpoint] {
+        [
+            serve(Endpoints.members, by: { _ in answer(members) }),
+            operation(Endpoints.addMember, addMember),
+            operation(Endpoints.removeMember, removeMember),
+            operation(Endpoints.setMember, setMember),
+        ]
+    }
+
+    var members: APIReply<MembersDocument> {
+        var document = MembersDocument(snapshot().status)
+        for index in document.members.indices {
+            document.members[index].problem = problem(of: PeerID(document.members[index].id))
+        }
+        return .document(document)
+    }
+
+    private func problem(of peer: PeerID) -> String? {
+        guard let link = group.links?.links[peer] else { return nil }
+        guard link.connectedSince != nil else { return link.lastFailure }
+        guard group.replica.raft.members.learners.contains(peer), let missing = membership.missingLinks(of: peer),
+            !missing.isEmpty
+        else { return nil }
+        return "it has no link to peer \(idList(missing.map(\.value))); its log says why"
+    }
+
+    private func setMember(_ body: MemberSetRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
+        try requireCurrentVersions(except: nil)
+        let peer = PeerID(body.id)
+        guard let old = group.replica.groupMembers[peer] else {
+            throw memberRefused(MemberRefusal.unknownPeer.message(about: peer))
+        }
+        guard body.site?.isLine(ofAtMost: 255) ?? true else {
+            throw Rejection.malformed("site is not one line of at most 255 bytes")
+        }
+        let site = body.site.map { $0.isEmpty ? nil : $0 } ?? old.site
+        return try change(.place(peer, site: site, isWitness: body.witness ?? old.isWitness), act)
+    }
+
+    private func addMember(_ body: MemberAddRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
+        let peer = try Peer(body, hasTLS: live.configuration.apiTLS != nil)
+        try requireCurrentVersions(except: nil)
+        if let other = group.replica.groupMembers.members.first(where: { $0.address == peer.address.description }) {
+            throw memberRefused(
+                """
+                peer \(other.id) has the address \(peer.address): give the new peer another port, or change the site or \
+                witness of peer \(other.id) in place, with prodha member set
+                """)
+        }
+        return try change(.add(.init(peer)), act)
+    }
+
+    private func removeMember(_ body: MemberRemoveRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
+        try requireCurrentVersions(except: body.id)
+        return try change(.remove(PeerID(body.id), isForced: body.force == true), act)
+    }
+
+    private func requireCurrentVersions(except leaving: Int?) throws {
+        let versions = group.links?.links.filter { $0.value.connectedSince != nil }.mapValues(\.wireVersion) ?? [:]
+        guard let old = Self.outdatedPeer(wireVersions: versions, except: leaving) else { return }
+        throw memberRefused("peer \(old) runs a version that knows no change of members: update it first")
+    }
+
+    /// A remaining peer that would not understand a membership change.
+    static func outdatedPeer(wireVersions: [PeerID: UInt16], except leaving: Int?) -> PeerID? {
+        wireVersions.filter { $0.key.value != leaving && $0.value < LinkSettings.firstWithMembers }.keys.min()
+    }
+
+    private func change(_ request: MemberRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
+        try requireLeadership()
+        if earlier(act) != nil { return answer(members) }
+        return group.change(.member(request, act)).assumeIsolated().map { result in
+            switch result {
+            case .applied: members
+            case .refused(.member(let why)): .rejected(memberRefused(why.message(about: request.peer)))
+            case .refused(let refusal): .rejected(rejection(for: refusal))
+            case .leadershipLost: outcomeUnknown(act)
+            }
+        }.nonisolated()
+    }
+}
+
+extension MemberRefusal {
+    func message(about peer: PeerID) -> String {
+        switch self {
+        case .idTooLow(let highest):
+            "the id of a new peer must be above \(highest), the highest that the group ever had, so that no former peer is taken for it"
+        case .unknownPeer: "there is no peer \(peer) in this group"
+        case .leads: "peer \(peer) leads: hand over first, with prodha transfer"
+        case .unfinished(let other): "peer \(other) is new and has no vote yet: wait for it, or remove it"
+        case .noQuorum(let answering, let needed):
+            "\(answering) of the other peers answer, and \(needed) would have to: the group would stand still"
+        case .tooMany: "a group has at most \(GroupMembers.most) peers"
+        case .tooFew: "a group has at least \(GroupMembers.fewestVoters) peers with a vote: add another one first"
+        }
+    }
+}
+
+extension Peer {
+    /// - Parameter hasTLS: whether this group's APIs use TLS, which sets the default scheme of the new one.
+    fileprivate init(_ request: MemberAddRequest, hasTLS: Bool) throws {
+        self.init()
+        guard (0...Int(Int32.max)).contains(request.id) else {
+            throw Rejection.malformed("id is not 0 to 2147483647")
+        }
+        id = request.id
+        address = try HostPort(parsing: request.address)
+        let text = request.api ?? HostPort(host: address.host, port: address.port + 1000).description
+        api = try ServiceURL(parsing: text.contains("://") ? text : "\(hasTLS ? "https" : "http")://\(text)")
+        if let site = request.site, site.isEmpty || !site.isLine(ofAtMost: 255) {
+            throw Rejection.malformed("site is not 1 to 255 bytes of one line")
+        }
+        site = request.site
+        isWitness = request.witness ?? false
+    }
+}

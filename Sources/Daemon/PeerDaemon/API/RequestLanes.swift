@@ -1,0 +1,99 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import HTTP
+import NIOCore
+import Networking
+import Transactions
+
+/// The ways on which requests reach the node's loop. Callers who have proved nothing get a limited share of its time,
+/// and their requests are refused when too many wait. Used on any thread.
+struct RequestLanes: Sendable {
+    enum Kind: Equatable {
+        /// The caller has proved who it is.
+        case trusted
+        /// Reads the store, whose thread also writes the blocks.
+        case stored
+        /// The response comes from a nodeos or another peer, and may be large.
+        case relayed
+        /// A read that another peer has passed on. In one lane with `relayed`, two peers could wait for each other.
+        case passedOn
+        case other
+    }
+
+    private static let burst = TimeAmount.milliseconds(10)
+    /// Each connection of the API can have one request waiting.
+    private static let most = 4096
+    private static let mostBytes = 128 << 20
+    /// What the node's loop spends on a byte that it receives from another peer, or sends to one.
+    private static let nanosecondsPerByte: Int64 = 2
+    /// And on the answers to the calls that it makes for one request.
+    private static let relayingCost = TimeAmount.microseconds(150)
+
+    private static let paths = Set(Endpoints.all.map(\.path) + TransactionCall.allCases.map(\.path))
+    private static let pathsOfStore = Set([
+        Endpoints.block.path, Endpoints.checkBlock.path, Endpoints.log.path, Endpoints.loss.path,
+        Endpoints.lostBlocks.path, Endpoints.regionHead.path, Endpoints.regionOutline.path,
+        Endpoints.regionRefusals.path, Endpoints.snapshots.path,
+    ])
+
+    private let region: String
+    private let id: Int
+    private let trusted: Lane
+    private let stored: Lane
+    private let relayed: Lane
+    private let passedOn: Lane
+    private let other: Lane
+
+    /// `region` and `id` are this peer's.
+    init(_ queue: WorkQueue, region: String, id: Int) {
+        self.region = region
+        self.id = id
+        let tenth = TimeShare(oneIn: 10, burst: Self.burst)
+        trusted = queue.lane(Lane.Limits(jobs: Self.most, bytes: 2 * Self.mostBytes))
+        // One at a time, and its whole duration counts.
+        stored = queue.lane(Lane.Limits(jobs: 256, share: TimeShare(oneIn: 5, burst: Self.burst), openJobs: 1))
+        // A leader passes reads to at least two followers.
+        relayed = queue.lane(Lane.Limits(jobs: 256, share: tenth, openJobs: 2 * ChainReads.most))
+        passedOn = queue.lane(Lane.Limits(jobs: 256, share: tenth, openJobs: 2 * ChainReads.most))
+        other = queue.lane(
+            Lane.Limits(jobs: Self.most, bytes: Self.mostBytes, share: TimeShare(oneIn: 5, burst: Self.burst)))
+    }
+
+    /// The request's lane, and its topic in it. A flood of one route does not hold up another route of the same client,
+    /// which may be a proxy.
+    func place(of request: Request) -> (kind: Kind, topic: String) {
+        let target = ForwardedPath(request.path)
+        let path = target?.path ?? request.path
+        let topic = Self.paths.contains(path) ? path : ""
+        if request.isTrusted { return (.trusted, topic) }
+        // Its token is wrong. The refusal is slow on purpose, and must not occupy a lane that has few places.
+        if request.voucher == nil, request.headers.contains(name: "authorization"), Access.guardedPaths.contains(path) {
+            return (.other, topic)
+        }
+        if ChainReads.isRead(path) { return (request.voucher == nil ? .relayed : .passedOn, topic) }
+        guard Self.pathsOfStore.contains(path) else { return (.other, topic) }
+        let isOwn = target.map { $0.region == region && $0.id == id } ?? true
+        return (isOwn ? .stored : .relayed, topic)
+    }
+
+    /// Fails with `HTTPRefusal.tooManyRequests`.
+    func pass(_ request: Request, to handler: RemoteHandler, from loop: any EventLoop) -> EventLoopFuture<Response> {
+        let (kind, topic) = place(of: request)
+        let sender = Sender(request.origin, topic: topic)
+        let lane =
+            switch kind {
+            case .trusted: trusted
+            case .stored: stored
+            case .relayed: relayed
+            case .passedOn: passedOn
+            case .other: other
+            }
+        return handler.handle(request, through: lane, topic: topic, from: loop) { response, time in
+            if kind == .stored { lane.close(cost: time, of: sender) }
+            guard kind == .relayed || kind == .passedOn else { return }
+            let bytes = if case .bytes(let body) = response?.body { body.readableBytes } else { 0 }
+            lane.close(cost: Self.relayingCost + .nanoseconds(Int64(bytes) * Self.nanosecondsPerByte), of: sender)
+        }
+    }
+}

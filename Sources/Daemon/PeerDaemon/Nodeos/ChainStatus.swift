@@ -1,0 +1,30 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Raft
+import RegionRules
+
+// What the status says about nodeos's place on the chain.
+
+extension NodeosAttachment {
+    /// If there are several problems, the last one below is reported.
+    func describeChain(in document: inout StatusDocument.Nodeos) {
+        let now = Clock.now()
+        document.scheduled = nodeosGuard.isScheduled
+        document.scheduledForMS = turns.enteredAt.map { Milliseconds(now - $0) }
+        if let id = nodeosGuard.signedElsewhere.finding(at: now) {
+            document.signedElsewhere = BlockReference(blockNum: id.blockNumber, blockID: id.hex)
+        }
+        if let head = nodeosGuard.ownAnnouncedHead(at: now),
+            nodeosGuard.isAhead(head, of: status.head?.blockNumber ?? 0)
+        {
+            document.announcedHead = .init(blockNum: head.height, by: head.source)
+        }
+        document.arrivals = .init(at: nodeosGuard, facts)
+        if let lag = nodeosGuard.lag(facts) {
+            document.condition = .behind
+            document.problem = "it lacks \(lag) blocks that another peer's nodeos has: see its p2p links and its load"
+        }
+        if let text = nodeosGuard.unexpectedProducersText(facts) { document.problem = text }
+    }
+}

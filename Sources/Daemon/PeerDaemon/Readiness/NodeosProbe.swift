@@ -1,0 +1,116 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Antelope
+import Gate
+import HTTP
+import Keys
+import NIOCore
+import NodeosAPI
+import Vocabulary
+
+/// Tests the signer, and turns what `NodeosAttachment` has polled into evidence for the checks. It makes no call to nodeos.
+/// The test blocks, so it runs on the thread of `Readiness`.
+struct NodeosProbe: Sendable {
+    /// What the event loop knows at the start of a round.
+    struct Input: Sendable {
+        var keys: [SigningKey]
+        var status: NodeosStatus
+        var schedule: ActiveSchedule?
+        var readings: NodeosReadings
+        var gatedNodes: Set<String>
+        /// A real signature was just made. That is proof enough, and a test must not delay the next one.
+        var isSigning: Bool
+    }
+
+    /// The digest of the test signature. Digests of blocks and transactions are SHA-256 values, and nobody can find
+    /// data whose value is this text. With Savanna a digest starts with the block's number, which is never 0.
+    static let testDigest = Checksum256([0, 0, 0, 0] + "prodha: test of the signer..".utf8) ?? .zero
+
+    private let producers: GuardedProducers
+    private let finalizerKey: FinalizerKey?
+    private let gatePort: Int?
+    private let keosd: HTTPClient
+
+    /// Only the members that this probe finds out are set.
+    private(set) var chain = StatusDocument.Chain()
+    /// The finalizer policy has other producers.
+    private(set) var hasOtherFinalizers = false
+    /// Those of the last test that passed.
+    private var provedKeys: [PublicKey] = []
+    private var connectionsRound: UInt64?
+    // A keosd may be slow once, and a link may open or close between the two looks at it. So both count the second time.
+    private(set) var signerHasFailed = false
+    private var suspectedLinks: Set<String> = []
+
+    init(producers: GuardedProducers, finalizerKey: FinalizerKey?, gatePort: Int?, keosd: HTTPClient) {
+        (self.producers, self.finalizerKey, self.gatePort, self.keosd) = (producers, finalizerKey, gatePort, keosd)
+    }
+
+    /// Even one that was seen only once. Nil until the running nodeos has been asked.
+    var hasLinksPastGate: Bool? { connectionsRound == nil ? nil : !suspectedLinks.isEmpty }
+
+    /// A test that has passed says nothing about a key that was added since.
+    func signerTest(of keys: [PublicKey]) -> StatusDocument.SignerTest? {
+        chain.signerTest?.problem != nil || keys.allSatisfy(provedKeys.contains) ? chain.signerTest : nil
+    }
+
+    mutating func run(_ input: Input) {
+        let readings = input.readings
+        testSigner(input.keys, isSigning: input.isSigning)
+        judgeLinks(readings, gated: input.gatedNodes)
+        guard input.status.isReachable else { return }
+        chain.version = input.status.version
+        chain.blockLists = readings.blockLists.map { String($0.description.prefix(8)) }
+        chain.stateDatabase = readings.databaseSize.map { .init(freeBytes: $0.freeBytes, totalBytes: $0.totalBytes) }
+        guard let schedule = input.schedule else { return }
+        judgeKeys(Set(input.keys.map(\.publicKey)), readings, schedule)
+        judgeFinalizers(readings, schedule)
+    }
+
+    private mutating func testSigner(_ keys: [SigningKey], isSigning: Bool) {
+        guard !keys.isEmpty else { return }
+        var problem: String?
+        for key in keys where problem == nil && !(isSigning && keys.count == 1) {
+            do {
+                _ = try KeySigner(key, client: keosd).sign(Self.testDigest).wait()
+            } catch {
+                problem = printable("no test signature for \(key.publicKey): \(error)", limit: 400)
+            }
+        }
+        if problem == nil || signerHasFailed { chain.signerTest = .init(problem: problem) }
+        signerHasFailed = problem != nil
+        if problem == nil { provedKeys = keys.map(\.publicKey) }
+    }
+
+    private mutating func judgeKeys(_ keys: Set<PublicKey>, _ readings: NodeosReadings, _ schedule: ActiveSchedule) {
+        let scheduled = schedule.turns.producers
+        let slots = scheduled.count * Int(ProducerSchedule.turn)
+        chain.roundMS = Milliseconds(Double(slots) * Double(BlockTimestamp.slotMilliseconds))
+        let rows = readings.registered.sorted { "\($0.key)" < "\($1.key)" }
+        let registered = rows.compactMap { $0.value?.weighed(with: keys, of: $0.key, stage: "registered") }
+        chain.authorities = schedule.authorities(of: producers, keys: keys) + registered
+        // A private chain may have the contract, and set its schedule without it.
+        let unregistered = rows.filter { $0.value == nil && !scheduled.contains($0.key) }
+        chain.unregistered = rows.isEmpty ? nil : unregistered.map { "\($0.key)" }
+    }
+
+    private mutating func judgeFinalizers(_ readings: NodeosReadings, _ schedule: ActiveSchedule) {
+        chain.activeFinalizers = readings.finalizers.flatMap {
+            $0.info.activeFinalizers(of: producers, in: schedule.turns.producers, head: $0.head)
+        }
+        chain.finalizerPolicy = readings.finalizers?.info.policy
+        hasOtherFinalizers = readings.finalizers?.info.hasFinalizers(besides: producers) ?? false
+        chain.finalizerRegistered = finalizerKey.flatMap { readings.finalizerKeys?.contains($0) }
+    }
+
+    private mutating func judgeLinks(_ readings: NodeosReadings, gated: Set<String>) {
+        defer { connectionsRound = readings.connectionsRound }
+        guard let round = readings.connectionsRound, round != connectionsRound else { return }
+        let found = readings.connections.map {
+            Set($0.compactMap { $0.addressPastGate(gatePort: gatePort, gated: gated) })
+        }
+        chain.linksPastGate = found.map { Array($0.intersection(suspectedLinks).sorted().prefix(8)) }
+        suspectedLinks = found ?? []
+    }
+}

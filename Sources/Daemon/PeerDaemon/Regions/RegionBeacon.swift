@@ -1,0 +1,212 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Antelope
+import Configuration
+import HTTP
+import NIOCore
+import NIOSSL
+import Raft
+import RegionRules
+import ReplicatedState
+import Transport
+
+/// Polls the peers of the other regions for their state, once a second. Runs on the node's event loop.
+final class RegionBeacon {
+    static let interval = TimeAmount.seconds(1)
+    static let maxReportBytes = 64 << 10
+
+    private struct Member: Hashable {
+        var region: String
+        var id: Int
+    }
+
+    let group: any Group
+    /// Where a nodeos is attached, it has the last blocks of the other regions. Only the block of a hand-over is fetched then.
+    private let fetchesHeads: Bool
+    /// Called for each answer, with the peer that gave it.
+    var onReport: (RegionReport, PeerID, _ age: Duration) -> Void = { _, _, _ in }
+    var onDocument: (RegionReportDocument, _ askedAt: Instant) -> Void = { _, _ in }
+    let regions: [Region]
+    private var client: HTTPClient
+    /// On the API's loop, because callers choose how many TLS handshakes it makes.
+    private(set) var forwardingClient: HTTPClient
+    private var isStopped = false
+    private var polls: [Member: PollRecord] = [:]
+    private var heads = FetchedHeads()
+    private var fetching: Set<String> = []
+    /// First-hand reports only; the replica also has second-hand ones.
+    private(set) var watch: RegionWatch
+
+    init(_ regions: [Region], security: ClientSecurity?, fetchesHeads: Bool, group: any Group) {
+        self.regions = regions
+        watch = RegionWatch(others: regions.map(\.name))
+        self.fetchesHeads = fetchesHeads
+        self.group = group
+        client = HTTPClient(eventLoop: group.eventLoop, security: security)
+        forwardingClient = Self.forwardingClient(of: group, security)
+    }
+
+    private static func forwardingClient(of group: any Group, _ security: ClientSecurity?) -> HTTPClient {
+        HTTPClient(eventLoop: group.workers.outerLoop, maxIdleConnectionsPerHost: RegionRelay.most, security: security)
+    }
+
+    func start() { group.eventLoop.assumeIsolated().execute(poll) }
+
+    func stop() -> EventLoopFuture<Void> {
+        isStopped = true
+        return client.close().and(forwardingClient.close()).map { _ in }
+    }
+
+    /// Forwards a client's call to a peer of another region.
+    func send(_ call: HTTPCall) -> EventLoopFuture<HTTPAnswer> { forwardingClient.send(call).hop(to: group.eventLoop) }
+
+    /// Replaces the trusted certificate authorities.
+    func renew(_ security: ClientSecurity?) {
+        for old in [client, forwardingClient] { _ = old.close() }
+        client = HTTPClient(eventLoop: group.eventLoop, security: security)
+        forwardingClient = Self.forwardingClient(of: group, security)
+    }
+
+    /// The last block of another region, in case this one has to go on from there.
+    func block(_ id: BlockID) -> [UInt8]? { heads.block(id, as: group.replica.regions) }
+
+    /// The id of that region's last block, if it was fetched.
+    func held(of region: String) -> BlockID? { fetchesHeads ? heads.held(of: region, as: group.replica.regions) : nil }
+
+    /// The APIs of that region's peers whose last poll has succeeded.
+    func answeringAPIs(of region: String) -> [ServiceURL] {
+        (regions.first { $0.name == region }?.peers ?? []).filter { peer in
+            polls[Member(region: region, id: peer.id)]?.isAnswering(at: Clock.now()) == true
+        }.map(\.api)
+    }
+
+    /// For each peer of that region: when it last answered, and why the last request failed.
+    func contacts(with region: String, at now: Instant) -> [StatusDocument.OtherRegion.Contact] {
+        (regions.first { $0.name == region }?.peers ?? []).map { peer in
+            let record = polls[Member(region: region, id: peer.id)]
+            return .init(
+                id: peer.id, ageMS: record?.contact.map { Milliseconds(now - $0) },
+                trouble: record?.trouble.map { printable($0) })
+        }
+    }
+
+    /// Polls now, and again after each `interval` until `stop`.
+    private func poll() {
+        guard !isStopped else { return }
+        group.eventLoop.assumeIsolated().scheduleTask(in: Self.interval, poll)
+        ask()
+    }
+
+    func ask() {
+        for region in regions where !isStopped {
+            for peer in region.peers {
+                let member = Member(region: region.name, id: peer.id)
+                let askedAt = Clock.now()
+                guard polls[member, default: PollRecord()].begin(at: askedAt) else { continue }
+                client.send(call(peer.api, Endpoints.region.path, maxBytes: Self.maxReportBytes))
+                    .assumeIsolated().whenComplete { [weak self] result in
+                        guard let self else { return }
+                        do { try receive(result.get(), from: member, at: peer.api, askedAt: askedAt) } catch {
+                            note("\(error)", member, askedAt: askedAt)
+                        }
+                    }
+            }
+        }
+    }
+
+    private func call(
+        _ api: ServiceURL, _ path: String, accept: String = "application/json", maxBytes: Int
+    ) -> HTTPCall {
+        HTTPCall(
+            .GET, api.appending(path),
+            headers: ["accept": accept], timeout: TimeAmount(PollRecord.timeout), maxAnswerBytes: maxBytes)
+    }
+
+    /// A report is as old as its question: it may have waited in a socket while this process was frozen.
+    private func receive(_ answer: HTTPAnswer, from member: Member, at api: ServiceURL, askedAt: Instant) throws {
+        let body = answer.body.readableBytesView
+        guard answer.status == .ok else {
+            throw PlainError((try? ErrorDocument(json: body))?.error.name ?? "HTTP \(answer.status.code)")
+        }
+        let document = try RegionReportDocument(json: body)
+        guard document.region == member.region else {
+            throw PlainError("a peer of \(printable(document.region)) answers there")
+        }
+        let state = group.replica.state
+        guard let report = RegionReport(document, heardBy: state.region, on: state.head?.block.id) else {
+            throw PlainError("its report cannot be read")
+        }
+        note(nil, member, askedAt: askedAt)
+        watch.hear(report, from: PeerID(member.id), at: askedAt)
+        onReport(report, PeerID(member.id), Clock.now() - askedAt)
+        onDocument(document, askedAt)
+        fetchHead(of: report, at: api)
+    }
+
+    /// Logs a failure or a recovery once, not every second.
+    private func note(_ why: String?, _ member: Member, askedAt: Instant) {
+        let before = polls[member]?.trouble
+        polls[member]?.end(askedAt, failure: why, at: Clock.now())
+        guard polls[member]?.trouble != before else { return }
+        let peer = "peer \(member.id) of region \(member.region)"
+        guard let why else { return group.logger.info("\(peer) reports its region's state again") }
+        group.logger.info("\(peer) does not report its region's state: \(printable(why, limit: 300))")
+    }
+
+    private func fetchHead(of report: RegionReport, at api: ServiceURL) {
+        guard fetchesHeads || report.activity == .activating, group.replica.state.region.activity != .active,
+            let head = report.head,
+            heads.wants(report, as: group.replica.regions), fetching.insert(report.name).inserted
+        else { return }
+        let path = Endpoints.regionHead.path(query: "id=\(head.hex)")
+        client.send(call(api, path, accept: "application/octet-stream", maxBytes: Endpoints.maxBlockBytes))
+            .assumeIsolated().whenComplete { [weak self] result in
+                guard let self else { return }
+                fetching.remove(report.name)
+                guard let answer = try? result.get(), answer.status == .ok,
+                    case let bytes = Array(answer.body.readableBytesView),
+                    let block = try? SignedBlock(checking: bytes), block.id == head
+                else { return group.logger.info("the last block of region \(report.name) could not be fetched") }
+                heads.keep(bytes, head, of: report)
+            }
+    }
+}
+
+extension ClientSecurity {
+    /// Trusts what `api.tls.ca_file` says, else what the system trusts. nil when no other region's API speaks TLS.
+    /// Fails with `TransportError.tlsFiles`.
+    static func forRegions(of configuration: Configuration) throws -> ClientSecurity? {
+        guard configuration.otherRegions.contains(where: { $0.peers.contains { $0.api.scheme == .https } }) else {
+            return nil
+        }
+        var tls = TLSConfiguration.makeClientConfiguration()
+        tls.minimumTLSVersion = .tlsv12
+        let dialer: TLSDialer
+        do {
+            if let file = configuration.apiAuthorityFile {
+                tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(file))
+            }
+            dialer = try TLSDialer(tls)
+        } catch {
+            throw TransportError.tlsFiles(
+                reason:
+                    "\(configuration.apiAuthorityFile ?? "the system's authorities") cannot be used for the APIs of "
+                    + "other regions (\(error))")
+        }
+        return ClientSecurity(
+            prepare: { channel, url in
+                try channel.pipeline.syncOperations.addHandler(try dialer.handler(for: url))
+            },
+            failure: { error in
+                switch error {
+                case is NIOSSLExtraError, is NIOSSLError, is BoringSSLError: .handshake("TLS failed: \(error)")
+                default: nil
+                }
+            })
+    }
+}
+
+extension Configuration {
+    var otherRegions: [Region] { regions.filter { $0.name != regionName } }
+}

@@ -1,0 +1,132 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Antelope
+import Checks
+import Configuration
+import Gate
+import Raft
+import ReplicatedState
+import Transport
+import Vocabulary
+
+// Puts together the facts of the checks, from the peer's state and from the last results of `Readiness`.
+
+extension PeerSnapshot {
+    var facts: Facts {
+        let others = probes.others.filter { isLinked(to: PeerID($0.peer.id)) }
+        return Facts(status, others: others, now: time)
+    }
+
+    var evidence: StatusDocument.Evidence {
+        var evidence = StatusDocument.Evidence(service: UsualFile.service(of: configuration.file, peer: id.value))
+        evidence.voter = replica.raft.isVoter
+        evidence.inQuorum = replica.isInQuorum(at: now)
+        evidence.shuttingDown = replica.isShuttingDown
+        evidence.forbiddenByFile = replica.isForbidden()
+        evidence.diskBlocked = replica.raft.storageIsBlocked || replica.raft.isBacklogged
+        evidence.peersOfOtherGroups = links.filter(\.value.isOfAnotherGroup).map(\.key.value).sorted()
+        evidence.clockOffsetMS = clockLead.map { Milliseconds($0) }
+        evidence.disk = probes.files.disk
+        evidence.nodeosDisks = probes.files.nodeosDisks
+        evidence.diskThreshold = configuration.nodeos.diskThreshold
+        evidence.diskReserveGibibytes = configuration.nodeos.diskReserveGibibytes
+        evidence.stopLimit = probes.files.stopLimit
+        evidence.stateFile = probes.files.stateFile
+        evidence.file = configuration.file
+        evidence.links = links.sorted { $0.key < $1.key }.map { peer, link in
+            let problem = link.address == nil ? link.lastFailure.map { printable($0, limit: 300) } : nil
+            return .init(peer: peer.value, address: link.address, problem: problem, copies: link.copies)
+        }
+        evidence.services = configuration.remoteServices
+        evidence.authorities = probes.files.authorities
+        evidence.files = probes.files.files
+        evidence.snapshots = probes.files.snapshots
+        evidence.automaticReboot = probes.files.automaticReboot
+        evidence.chain = nodeos?.evidence
+        evidence.stay = nodeos?.stay
+        evidence.standbyReason = replica.state.reasonOfAutomaticStandby
+        return evidence
+    }
+}
+
+extension Configuration {
+    fileprivate var remoteServices: [StatusDocument.Service] {
+        var all: [(StatusDocument.Service.Kind, HostPort?)] = [(.nodeos, nodeos.http?.endpoint)]
+        // One node of the broker is enough, and one on this machine lives as long as the peer.
+        if let brokers = amqp?.addresses.map(\.endpoint), !brokers.contains(where: \.isLoopback) {
+            all += brokers.map { (.broker, $0) }
+        }
+        for case .keosd(let url) in nodeos.signer?.keys.map(\.source) ?? [] where url.unixSocket == nil {
+            all.append((.keosd, url.endpoint))
+        }
+        return all.compactMap { kind, address in address.flatMap { $0.isLoopback ? nil : .init(kind, at: "\($0)") } }
+    }
+}
+
+extension NodeosAttachment {
+    func chainEvidence(_ readiness: Readiness, turns lastTurns: [StatusDocument.Turn]) -> StatusDocument.Chain {
+        let (status, now, wall) = (status, Clock.now(), Clock.unixMilliseconds())
+        let probe = readiness.probes.nodeos
+        var chain = probe?.chain ?? StatusDocument.Chain()
+        chain.steady = nodeosGuard.isSteady(at: now) && !isOrphaned
+        chain.obstacle = nodeosGuard.obstacle(facts) ?? (nodeosGuard.lacksVotes(facts) ? .nodeosWithoutVotes : nil)
+        chain.emptySlots = nodeosGuard.record.emptySlots.map { .init($0) }
+        chain.productionTest = productionTestStatus
+        chain.headAgeMS = status.headTime.map { Milliseconds(Double(max(0, wall - $0.unixMilliseconds))) }
+        chain.irreversibleAgeMS = readiness.progress.irreversibleAge(at: now).map { Milliseconds($0) }
+        chain.amongOthers = isAmongOthers
+        chain.turns = lastTurns
+        chain.signerTest = probe?.signerTest(of: readiness.keys.map(\.publicKey))
+        if nodeosGuard.isSignerFailing(at: now) {
+            chain.signerTest = .init(problem: chain.signerTest?.problem ?? "nodeos's last requests got no signature")
+        }
+        if let clock = BlockTimestamp(containingUnixMilliseconds: wall) {
+            // In a standby region the log does not show whether a nodeos is behind, and nothing else compares them.
+            let isStandby = group.replica.state.region.activity != .active
+            let heads = peerChains.values.compactMap(\.head)
+            chain.lagBlocks =
+                isStandby
+                ? nodeosGuard.chainHead(facts).flatMap { HeadLag.blocks(own: $0, peers: heads, clock: clock) }
+                : nodeosGuard.lag(facts)
+            if isAmongOthers, let slot = turns.schedule?.nextSlot(of: settings.producers.contains, after: clock) {
+                let isOn = slot.slot == clock.slot + 1
+                chain.nextTurnInMS = Milliseconds(isOn ? 0 : Double(slot.unixMilliseconds - wall))
+            }
+        }
+        guard let p2p, let gate = settings.p2p else { return chain }
+        chain.nodeID = p2p.localNode
+        chain.linkedNodes = p2p.outsideNodes.withBlocks
+        chain.linkedAddresses = Array(p2p.linkEvidence.working.prefix(StatusDocument.LinkedNode.limit))
+        chain.peersOfOtherChains = p2p.linkEvidence.peersOfOtherChains
+        chain.forkedNodes = p2p.linkEvidence.forkedNodes.isEmpty ? nil : p2p.linkEvidence.forkedNodes
+        chain.unreachedNode = p2p.linkEvidence.reachesNodeos ? nil : gate.node?.description
+        chain.expectsLinks = !gate.peers.isEmpty || !gate.listeners.isEmpty
+        // nodeos passes a vote on only over the links from which it did not come.
+        if probe?.hasOtherFinalizers == true, isAmongOthers, chain.linkedNodes.count > 1 {
+            chain.blocksWithoutVotes = readiness.progress.blocksWithoutVotes
+        }
+        return chain
+    }
+}
+
+/// The outcomes of all checks that a peer can make, as one gauge with a label for each.
+struct CheckGauges: MetricValue {
+    let facts: Facts
+
+    func samples(_ name: String, _ labels: String) -> String {
+        (facts.groupResults + facts.peerResults).filter { $0.check.alert != nil }.map { result in
+            let value = result.raisesAlert ? 1 : 0
+            return
+                "\(name){\(labels),check=\"\(result.check.name)\",level=\"\(result.check.severity.rawValue)\"} \(value)\n"
+        }.joined()
+    }
+}
+
+/// The alerts' remedies name the unit, which the peer's id does not show if the group has a name. It has a metric of its own, because
+/// a further label on a released one would break the queries that match it with others.
+struct UnitInfo: MetricValue {
+    let unit: String
+
+    func samples(_ name: String, _ labels: String) -> String { "\(name){\(labels),unit=\"\(unit)\"} 1\n" }
+}

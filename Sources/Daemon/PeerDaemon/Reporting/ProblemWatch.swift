@@ -1,0 +1,127 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Gate
+import Raft
+import ReplicatedState
+import Vocabulary
+
+/// Looks for the problems that belong to no other part of the peer.
+final class ProblemWatch {
+    private let group: any Group
+    private let attachment: NodeosAttachment?
+    /// As the configuration file had them when it was last read.
+    private(set) var membersInFile: GroupMembers
+    private var lastNodeosText = ""
+
+    init(_ group: any Group, attachment: NodeosAttachment?) {
+        self.group = group
+        self.attachment = attachment
+        membersInFile = group.replica.options.members
+    }
+
+    // MARK: - nodeos
+
+    func nodeosChanged(to status: NodeosStatus) {
+        // After each block, nodeos is behind for some milliseconds.
+        switch status.condition {
+        case .behind, .diverged: break
+        case .well where status.distance != 0 && group.replica.options.producers == .sole: break
+        case .well, .unreachable, .wrongChain, .unsupported: announceNodeos(status)
+        }
+    }
+
+    private func announceNodeos(_ status: NodeosStatus) {
+        guard status.logText != lastNodeosText else { return }
+        lastNodeosText = status.logText
+        group.announce(
+            .nodeos, "nodeos \(lastNodeosText)",
+            ["condition": .string(status.condition.name.rawValue), "production": .string(status.production.rawValue)])
+    }
+
+    func logHindrancesOfGuard(at now: Instant) {
+        guard let attachment else { return }
+        let producers = attachment.nodeosGuard.unexpectedProducersText(attachment.facts)
+        if case .holds = group.problems.update(.unexpectedProducers, holds: producers != nil, at: now), let producers {
+            group.announce(.nodeos, producers, level: .error)
+        }
+        if let hindrance = attachment.nodeosGuard.baseSearch.hindrance {
+            group.problems.log(.startHindered, at: now, hindrance.text)
+        }
+    }
+
+    func logUnhealthyNodeos() {
+        if let attachment, !attachment.isHealthy { announceNodeos(attachment.status) }
+    }
+
+    // MARK: - The file and the disk
+
+    func fileWasRead(members: GroupMembers) { membersInFile = members }
+
+    func logLastingProblems(at now: Instant) {
+        let difference = membersInFile.outdatedFile(beside: group.replica.state.members)
+        group.problems.log(
+            .outdatedFile, if: difference != nil, at: now,
+            """
+            the configuration file is older than the members of the group (\(difference ?? "")): peers that lose their data \
+            and start with such files can begin a second group; write the lines of prodha validate --live, and reload
+            """)
+        guard group.replica.raft.isBacklogged else { return }
+        group.problems.log(
+            .diskBacklog, at: now,
+            "the disk does not finish its writes, so this peer takes no part in the group; check the disk")
+    }
+
+    func logExpiry(of certificates: OwnCertificates, at now: Instant) {
+        for (use, warning) in certificates.warnings(atUnixSeconds: Clock.unixMilliseconds() / 1000) {
+            group.problems.log(.certificate(use), at: now, warning)
+        }
+    }
+
+    // MARK: - The group
+
+    /// The leader logs a standstill. Without a leader, every peer does.
+    func logStandstill(at now: Instant) {
+        let reason = group.visibleObstacle(with: attachment, at: now)
+        switch group.problems.update(.standstill, holds: reason.map { $0.outlook != .intended } ?? false, at: now) {
+        case .holds(let length):
+            guard let reason else { break }
+            if group.replica.raft.leader == nil, group.replica.state.groupID != nil { group.links?.askWhetherRemoved() }
+            let links = group.replica.raft.leader == nil || reason == .noQuorum ? linkProblems : []
+            group.logger.warning(
+                "nobody has been able to produce for \(length.components.seconds) s: \(([reason.message] + links).joined(separator: " "))",
+                metadata: ["reason": "\(reason.rawValue)"])
+        case .ended(let length):
+            group.logger.notice("the standstill is over", metadata: ["seconds": "\(length.components.seconds)"])
+        case nil: break
+        }
+    }
+
+    /// A sentence for each peer without a link.
+    private var linkProblems: [String] {
+        group.others.sorted().filter { !group.isLinked(to: $0) }.map { peer in
+            let link = group.links?.links[peer]
+            return "Peer \(peer) is not linked: \(link?.lastRefusal ?? link?.lastFailure ?? "it has not called yet")."
+        }
+    }
+
+    /// If the round trip to a quorum exceeds the shortest election timeout, candidates restart before their votes
+    /// arrive, and no leader lasts. Only longer timeouts help, so the warning suggests values.
+    func warnOfDistantPeers(at now: Instant) {
+        let shortest = group.settings.raft.electionTimeout.lowerBound
+        guard group.replica.raft.leader == nil,
+            let roundTrip = group.others.compactMap({ group.links?.links[$0]?.roundTrip }).reachingQuorum(
+                of: group.quorum),
+            roundTrip >= shortest
+        else { return }
+        let time = roundTrip.inMilliseconds
+        let advice = advisedTimings(roundTrip: time)
+        group.problems.log(
+            .distantPeers, at: now,
+            """
+            no peer leads, and a round trip to a quorum takes \(Int(time)) ms, longer than the shortest election timer of \
+            \(Int(shortest.inMilliseconds)) ms: write "election_timeout_lower_bound_ms": \(advice.election) and \
+            "leadership_expiry_ms": \(advice.lease), or more, into the file of every peer
+            """)
+    }
+}

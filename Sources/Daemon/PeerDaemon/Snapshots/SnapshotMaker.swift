@@ -1,0 +1,94 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import ChainFiles
+import Glibc
+import NIOCore
+import POSIX
+
+/// Has `prodha snapshot` make a snapshot for another machine. Callers poll for the result, because it takes longer than a
+/// call may. Runs on the node's loop.
+///
+/// The peer does not ask nodeos itself: under its unit it can neither see nodeos's disks nor delete nodeos's file. There
+/// it writes a request, for which `prodha-snapshot-request@.path` runs the command as root. Elsewhere the command is its child.
+final class SnapshotMaker {
+    /// What the store shows at one moment.
+    struct Reading: Sendable {
+        var isClaimed: Bool
+        var attempt: SnapshotAttempt?
+
+        /// The claim is released last, so if it is free, the record is complete.
+        init(of store: SnapshotStore) { (isClaimed, attempt) = (store.isClaimed, store.attempt) }
+    }
+
+    /// The unit names the file that its path unit watches.
+    private static let variable = "PRODHA_SNAPSHOT_REQUEST"
+    /// For the command to begin.
+    private static let patience = Duration.seconds(30)
+
+    private var creation: SnapshotsDocument.Creation?
+    /// The attempts up to this one had ended before the request.
+    private var earlier = 0
+    private var aliveAt = ContinuousClock.now
+    private let group: any Group
+    private let store: SnapshotStore
+
+    init(_ group: any Group, store: SnapshotStore) { (self.group, self.store) = (group, store) }
+
+    /// Does nothing while one is being made.
+    func begin(_ act: OperatorAct, file: String, _ reading: Reading) {
+        guard creation(after: reading)?.running != true else { return }
+        (creation, aliveAt) = (SnapshotsDocument.Creation(), .now)
+        earlier = reading.attempt.map { $0.number &- ($0.outcome == .running && reading.isClaimed ? 1 : 0) } ?? 0
+        group.announce(.nodeos, "nodeos makes a snapshot for \(act.who.isEmpty ? act.from : act.who)")
+        let watched = getenv(Self.variable).map { String(cString: $0) }
+        let request = watched ?? "\(group.settings.atStart.dataDirectory)/snapshot-request"
+        let command = ["prodha", "snapshot", "--config", file, "--self", "\(group.id.value)", "--requested", request]
+        Workers.snapshotLoop.submit { [folder = store.folder] in
+            try Self.write(folder, to: request)
+            guard watched == nil else { return }
+            let child = try spawn(
+                command, program: "/proc/self/exe", environment: [:], isolation: .session,
+                output: .descriptor(STDERR_FILENO))
+            try startThread { waitpid(child, nil, 0) }
+        }.hop(to: group.eventLoop).assumeIsolated().whenFailure { [self] in
+            end(problem: "cannot start prodha snapshot with \(request): \($0)")
+        }
+    }
+
+    /// Nil if none was asked for since the peer started.
+    func creation(after reading: Reading) -> SnapshotsDocument.Creation? {
+        guard creation?.running == true else { return creation }
+        let attempt = reading.attempt.flatMap { $0.number == earlier ? nil : $0 }
+        if reading.isClaimed {
+            aliveAt = .now
+        } else if let block = attempt?.blockID {
+            creation?.blockID = block
+            creation?.running = false
+        } else if let failure = attempt?.failure, attempt?.outcome == .failed || hasWaited {
+            end(problem: failure.problem)
+        } else if hasWaited {
+            end(
+                problem: "prodha snapshot has not begun. On that machine, see the log of the peer and of the unit "
+                    + "prodha-snapshot-request@, or run as root: prodha snapshot")
+        }
+        return creation
+    }
+
+    private var hasWaited: Bool { ContinuousClock.now > aliveAt + Self.patience }
+
+    private func end(problem: String) {
+        creation?.problem = printable(problem, limit: 1000)
+        creation?.running = false
+        group.logger.warning("no snapshot was kept: \(printable(problem, limit: 1000))")
+    }
+
+    private static func write(_ text: String, to path: String) throws(SystemError) {
+        let descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o640)
+        guard descriptor >= 0 else { throw SystemError(number: errno) }
+        defer { close(descriptor) }
+        guard Glibc.write(descriptor, text, text.utf8.count) == text.utf8.count else {
+            throw SystemError(number: errno)
+        }
+    }
+}

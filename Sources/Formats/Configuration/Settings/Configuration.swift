@@ -1,0 +1,319 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+
+/// The validated settings of a peer. The table `keys` describes each of them.
+public struct Configuration: FileObject, Hashable, Sendable {
+    /// The path of the file as it was given to the loader.
+    public var file = ""
+    /// Whether the file has none of prodha's own keys.
+    public var isTaurusFile = false
+
+    // MARK: Group
+
+    public var selfID = 0
+    public var peers: [Peer] = []
+    public var quorumSize = 0
+    /// The initial state of a new group. Afterwards the replicated state decides.
+    public var isActive = false
+    public var loggingLevel = LoggingLevel.warning
+    /// Nil if peers connect in plaintext.
+    public var tls: PeerTLS?
+    public var requireTLS = false
+    public var regionName = "default"
+    /// All regions, this one included. Empty when the file has none.
+    public var regions: [Region] = []
+
+    public var joins = false
+    public var preferredSite: String?
+    public var returnHomeAfter = Duration.seconds(60)
+
+    // MARK: Timing
+
+    public var heartbeat = Duration.milliseconds(50)
+    public var leadershipExpiry = Duration.milliseconds(750)
+    /// The lower bound of the adaptive lease. Nil if the file sets `leadership_expiry_ms`.
+    public var shortestLease: Duration?
+    public var electionLower = Duration.milliseconds(250)
+    public var electionUpper = Duration.milliseconds(500)
+    public var snapshotDistance = 7200
+    public var maxClockDrift = 0.01
+    public var returnGate = Duration.milliseconds(10_000)
+
+    // MARK: This machine
+
+    public var apiListen = HostPort.unknown
+    public var apiHostNames: [String] = []
+    public var apiUnixSocket: UnixSocket?
+    public var apiTLS: APITLS?
+    public var chainErrors = ChainErrorForm.prodha
+    public var tokenFile: String?
+    public var readTokenFile: String?
+    public var dataDirectory = ""
+    public var onChange: [String] = []
+    public var hasExternalControl = false
+    public var nodeos = NodeosSettings()
+    public var amqp: QueueSettings?
+
+    public var selfPeer: Peer? { peers.first { $0.id == selfID } }
+    /// The CA that tools trust for APIs. Nil selects the system's trust store.
+    public var apiAuthorityFile: String? { apiTLS?.caFile }
+
+    public var directory: PeerDirectory {
+        PeerDirectory(
+            file: file, regionName: regionName, quorumSize: quorumSize, peers: peers, regions: regions,
+            apiAuthorityFile: apiAuthorityFile, apiTokenFile: tokenFile)
+    }
+
+    /// The settings by key, with defaults filled in and secrets masked.
+    public var shown: [String: JSONValue] { shown(Self.keys) }
+
+    /// Strings that must be redacted from any text that leaves this machine.
+    public var secrets: [String] { Self.keys.flatMap { $0.secrets(self) } }
+
+    /// Returns a copy with the reloadable keys taken from `new`.
+    public func reloaded(from new: Configuration) -> Configuration {
+        var result = self
+        for key in Self.keys { key.reload(&result, new) }
+        return result
+    }
+
+    static let keys: [FileKey<Configuration>] = [
+        FileKey(
+            "is_active_raft_cluster", \.isActive, .flag, is: [.taurus, .reloaded],
+            "Whether the region of a new group starts active, so that it may produce, or standby."),
+        FileKey(
+            "leader_election_quorum_size", \.quorumSize, .integer, is: .taurus,
+            required: "write more than half of the number of peers",
+            "How many peers elect a leader and commit an entry: more than half of the peers, less than all."),
+        FileKey(
+            "self", \.selfID, .integer, is: .taurus, defaultText: "the value of --self",
+            "The id of this peer, one of those in `peers`."),
+        FileKey(
+            "logging_level", \.loggingLevel, .loggingLevel, is: .taurus,
+            "2 and less: errors; 3: warnings, and who leads; 4: info; 5: debug; 6 and more: all."),
+        FileKey(
+            "heart_beat_interval_ms", \.heartbeat, .milliseconds(1...largestNumber), is: .taurus,
+            "The time between two messages to an idle peer, less than `leadership_expiry_ms`."),
+        FileKey(
+            "leadership_expiry_ms", \.leadershipExpiry, .milliseconds(1...longestLease), is: .taurus,
+            defaultText: "750, or 3 heartbeats if that is more",
+            // A lease must outlive a lost heartbeat.
+            from: { min(.milliseconds(longestLease), max(.milliseconds(750), $0.heartbeat * 3)) },
+            "How long a lease lasts, up to 60000. If it is not given, leaders whose peers answer fast take a shorter one, of 300 or 6 "
+                + "heartbeats."),
+        FileKey(
+            "election_timeout_lower_bound_ms", \.electionLower, .milliseconds(1...largestNumber), is: .taurus,
+            defaultText: "250, or 5 heartbeats if that is more", from: \.defaultElectionLower,
+            "The shortest election timer."),
+        FileKey(
+            "election_timeout_upper_bound_ms", \.electionUpper, .milliseconds(1...largestNumber), is: .taurus,
+            defaultText: "twice the lower bound", from: { $0.electionLower * 2 }, "The longest election timer."),
+        FileKey(
+            "snapshot_distance", \.snapshotDistance, .integer(1...largestNumber, isLimitOfTaurus: true), is: .taurus,
+            "The number of committed entries between two snapshots, and of those kept behind a snapshot."),
+        FileKey("enable_ssl", \.usesTLS, .flag, is: .taurus, "Mutual TLS between peers."),
+        FileKey(
+            "server_cert_file", \.tls[\.certificateFile], .conditionalFile, is: [.taurus, .reloaded],
+            requiredWith: "enable_ssl",
+            "This peer's certificate in PEM, followed by any intermediate ones."),
+        FileKey(
+            "server_key_file", \.tls[\.keyFile], .conditionalFile, is: [.taurus, .reloaded],
+            requiredWith: "enable_ssl", "The private key of that certificate, in PEM."),
+        FileKey(
+            "root_cert_file", \.tls[\.rootFile], .conditionalFile, is: [.taurus, .reloaded],
+            requiredWith: "enable_ssl", "The authorities of the peers' certificates, in PEM."),
+        FileKey(
+            "allowed_ssl_subject_names", \.tls[\.allowedSubjectNames],
+            .list(of: .text(like: "/CN=bp01"), isShownEmpty: true), is: [.taurus, .reloaded],
+            "The peers that may connect, by the subjects of their certificates."),
+        FileKey("require_tls", \.requireTLS, .flag, "Refuse to run without `enable_ssl`."),
+        FileKey("region", \.regionName, .place("region"), "The region's name, the same on all its peers."),
+        FileKey(
+            "joins", \.joins, .flag,
+            "This peer joins an existing group (`prodha member add`) and never bootstraps one."),
+        FileKey(
+            "preferred_site", \.preferredSite, .place("site"),
+            "The site to which leadership returns automatically, at most once in ten times `return_home_after_ms`."),
+        FileKey(
+            "return_home_after_ms", \.returnHomeAfter, .milliseconds(1...largestNumber),
+            "How long a peer of the preferred site must have been able to lead before leadership returns to it."),
+        FileKey("api", \.self, .object(apiKeys), "The HTTP API of this peer."),
+        FileKey(
+            "peers", \.peers, .list(of: .object), is: .taurus,
+            required: "list 3 or more: \"peers\": [{\"id\": 1, \"address\": \"host:port\"}, ...]",
+            "The members of the group, 3 to 128."),
+        FileKey(
+            "regions", \.regions, .list(of: .object),
+            "All regions, so that peers and commands can find the peers of other regions."),
+        FileKey(
+            "data_dir", \.dataDirectory, .text("path", like: "/var/lib/prodha/east-1"),
+            defaultText: "$STATE_DIRECTORY/REGION-ID, or without that variable ./data/REGION-ID",
+            "The folder for durable data; --data-dir overrides it."),
+        FileKey(
+            "on_change", \.onChange, .program,
+            "A program, by its absolute path, and its arguments; it runs for each change of role, lease, region, "
+                + "maintenance and nodeos."),
+        FileKey(
+            "external_producer_control", \.hasExternalControl, .flag, is: .reloaded,
+            "Confirms that another program asks `/v1/prodha/can_produce` before each block, where no nodeos is attached."
+        ),
+        FileKey(
+            "max_clock_drift", \.maxClockDrift, .fraction,
+            "By how much the rates of two peers' clocks may differ; 0.01 is one percent."),
+        FileKey(
+            "return_gate_ms", \.returnGate, .milliseconds(0...largestNumber),
+            "An active region that has had no leader for longer than this asks the other regions before it "
+                + "produces; 0: never."),
+        FileKey("nodeos", \.nodeos, .object, "The nodeos beside this peer, and the gates around it."),
+        FileKey("amqp", \.amqp, .object, "The message queue that transactions come from."),
+    ]
+
+    private static let apiKeys: [FileKey<Configuration>] = [
+        FileKey(
+            "listen", \.apiListen, .address, defaultText: "127.0.0.1 and the port of this peer's API",
+            "Where this peer serves HTTP."),
+        FileKey(
+            "host_names", \.apiHostNames, .list(of: .hostName),
+            "Names that clients call this API by, besides addresses, `localhost` and the hosts of this peer's entry in `peers`."
+        ),
+        FileKey("unix_socket", \.apiUnixSocket, .unixSocket, "A unix socket on which the API is served, too."),
+        FileKey(
+            "unix_socket_mode", \.apiUnixSocket[\.mode], .socketMode, defaultText: "0600",
+            "The permissions of the socket, in octal."),
+        FileKey(
+            "token_file", \.tokenFile, .file(.required), is: .reloaded, "The bearer tokens of operators."),
+        FileKey(
+            "read_token_file", \.readTokenFile, .file(.required), is: .reloaded,
+            "Bearer tokens that only allow reading."),
+        FileKey(
+            "chain_errors", \.chainErrors, .choice,
+            "`nodeos` gives all errors below `/v1/chain/` the form that cleos reads; with `prodha`, `error.details` is an object."
+        ),
+        FileKey("tls", \.apiTLS, .object, "TLS of the API, 1.2 or 1.3."),
+    ]
+
+    /// A failover waits for the longest lease that was ever granted, so a typing error must not make it an hour.
+    private static let longestLease = 60_000
+
+    var defaultElectionLower: Duration { max(.milliseconds(250), heartbeat * 5) }
+
+    private var usesTLS: Bool {
+        get { tls != nil }
+        set { tls = newValue ? PeerTLS() : nil }
+    }
+}
+
+/// The log level, numbered as in Taurus.
+public enum LoggingLevel: Int, Hashable, Sendable {
+    case error = 2
+    case warning = 3
+    case info = 4
+    case debug = 5
+    case all = 6
+
+    public init(number: Int) { self = Self(rawValue: min(max(number, 2), 6)) ?? .all }
+}
+
+/// The form of prodha's own errors in the calls that it serves in place of nodeos.
+public enum ChainErrorForm: String, Hashable, Sendable, CaseIterable { case prodha, nodeos }
+
+/// Mutual TLS between peers. As in Taurus, paths are relative to the working directory.
+public struct PeerTLS: Hashable, Sendable {
+    public var certificateFile = ""
+    public var keyFile = ""
+    public var rootFile = ""
+    /// One-line subjects, common names or alternative names. If the list is empty, no peer may connect.
+    public var allowedSubjectNames: [String] = []
+}
+
+/// TLS of the HTTP API. Paths as in `PeerTLS`.
+public struct APITLS: FileObject, Hashable, Sendable {
+    public var certificateFile = ""
+    public var keyFile = ""
+    public var clientCAFile: String?
+    public var caFile: String?
+
+    static let keys: [FileKey<APITLS>] = [
+        FileKey(
+            "cert_file", \.certificateFile, .file(), is: .reloaded, required: "give cert_file and key_file",
+            "The certificate of the API, in PEM."),
+        FileKey(
+            "key_file", \.keyFile, .file(.advised), is: .reloaded, required: "give cert_file and key_file",
+            "The private key of that certificate, in PEM."),
+        FileKey(
+            "client_ca_file", \.clientCAFile, .file(), is: .reloaded,
+            "Clients with a certificate of this authority are operators."),
+        FileKey(
+            "ca_file", \.caFile, .file(), is: .reloaded, defaultText: "what the system trusts",
+            "The authority that commands and other regions' peers trust for the APIs of this file."),
+    ]
+}
+
+/// A unix socket on which the API is served, too. Whoever may write to its file is an operator.
+public struct UnixSocket: Hashable, Sendable {
+    /// In bytes; the system allows a few more.
+    public static let longestPath = 100
+
+    public static func isPath(_ text: String) -> Bool { text.hasPrefix("/") && text.utf8.count <= longestPath }
+
+    public var path = ""
+    /// The file's permissions.
+    public var mode: UInt32 = 0o600
+}
+
+// MARK: - Value kinds of individual keys
+
+extension Kind<UnixSocket> {
+    static let unixSocket = Kind.text("path", like: "/run/prodha/1.sock", show: \.path) { path throws(Malformed) in
+        if UnixSocket.isPath(path) { return UnixSocket(path: path) }
+        throw Malformed(
+            "\(path.quoted) is no absolute path of at most \(UnixSocket.longestPath) bytes",
+            "write it like \"/run/prodha/1.sock\"")
+    }
+}
+
+extension Kind<UInt32> {
+    /// The permissions of a socket, which its owner must be able to write to.
+    static let socketMode = Kind.text(
+        like: "0660", show: { "0" + String($0, radix: 8) },
+        parse: { text throws(Malformed) in
+            if let mode = UInt32(text, radix: 8), text.utf8.count <= 4, mode & ~0o777 == 0, mode & 0o200 != 0 {
+                return mode
+            }
+            throw Malformed(
+                "\(text.quoted) is not a valid socket mode",
+                "write the permissions in octal, like \"0660\"; the owner must be able to write")
+        })
+}
+
+extension Kind<[String]> {
+    /// `["/path/of/program", "argument"]`. Arguments may be secrets, such as the address of a web hook.
+    static var program: Kind {
+        var program = Kind.list(of: .text(like: "/usr/local/bin/notify"))
+        program.parse = { [list = program.parse] field, _ throws(Malformed) in
+            let command = try list(field, nil)
+            guard field.findings.isValid(field.path) else { return [] }
+            guard let path = command.first, path.hasPrefix("/") else {
+                throw Malformed(
+                    command.first.map { "\($0.quoted) is no absolute path" } ?? "it names no program",
+                    "write the program's absolute path first, then its arguments, each as a text of its own")
+            }
+            // This is only a warning: a broken notification hook must not stop a peer.
+            if field.findings.checksFiles, !FileAccess.isExecutable(path) {
+                field.warn(
+                    "\(path.quoted) cannot be run by this user, so no event will reach it",
+                    "check the path and its permissions")
+            }
+            return command
+        }
+        program.show = { command in
+            command.first.map { .array([.string($0)] + command.dropFirst().map { _ in .string(String.hidden) }) }
+        }
+        // Short lower-case arguments, such as `production`, are not treated as secrets.
+        program.secrets = { command in
+            command.dropFirst().filter { $0.utf8.count >= 16 || !$0.utf8.allSatisfy { (0x61...0x7A).contains($0) } }
+        }
+        return program
+    }
+}

@@ -1,0 +1,69 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Antelope
+import Configuration
+import Keys
+import NIOCore
+import Raft
+import Vocabulary
+
+/// What the gate tells its owner about itself. `P2PGateHandle` explains the members.
+struct P2PReport: Sendable {
+    var status = StatusDocument.P2P()
+    var turnedAway: UInt64 = 0
+    var nodeosClockOffset: Int64?
+    var localNode: String?
+    var outsideNodes: (all: [String], withBlocks: [String]) = ([], [])
+    var linkEvidence = P2PLinkEvidence()
+    var finalizers: [StatusDocument.Finalizer] = []
+    var ownFinalizerKeys: [FinalizerKey] = []
+    var announcedHead: AnnouncedHead?
+    var awaitsHandshake = false
+}
+
+/// What the checks need to know about the gate's links.
+public struct P2PLinkEvidence: Hashable, Sendable {
+    public var working: [StatusDocument.LinkedNode] = []
+    public var peersOfOtherChains: [String] = []
+    public var forkedNodes: [String] = []
+    /// When the links to an entry of `nodeos.p2p.peers` have ended with a fork.
+    public var forkPeriods: [String: ClosedRange<Instant>] = [:]
+    public var reachesNodeos = true
+}
+
+extension P2PGate {
+    var report: P2PReport {
+        var status = counters
+        status.links = links.map(\.status)
+        status.peers = peers.map(\.status)
+        let working = links.filter {
+            $0.isUp && $0.traffic.carries(.signedBlock) && $0.outside?.isUnresponsive == false
+        }
+        // nodeos finds a fork in the first handshakes.
+        let lasting = working.filter { $0.upSince.map { .now() - $0 > .seconds(3) } == true }
+        let heads = links.map(\.announcedHead) + [announced.value(at: now())]
+        return P2PReport(
+            status: status, turnedAway: turnedAway, nodeosClockOffset: nodeosClockOffset, localNode: localNodeID?.short,
+            outsideNodes: (links.compactMap(\.outsideNodeID?.short), working.compactMap(\.outsideNodeID?.short)),
+            linkEvidence: P2PLinkEvidence(
+                working: working.compactMap { link in
+                    link.outsideNodeID.map { .init(nodeID: $0.short, address: link.outsideAddress) }
+                },
+                peersOfOtherChains: peers.filter(\.isOfAnotherChain).map(\.address.description),
+                forkedNodes: forkedNodes.names(at: now(), besides: Set(lasting.map(\.nodeName))),
+                forkPeriods: forkedNodes.periods(at: now()), reachesNodeos: nodeos.isFirstWait || nodeos.wait.isPortOpen
+            ),
+            finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),
+            announcedHead: heads.compactMap(\.self).max(),
+            awaitsHandshake: settings.node != nil && peers.contains(where: \.awaitsHandshake))
+    }
+}
+
+extension P2PVotes.Own {
+    fileprivate func status(at now: Instant) -> StatusDocument.Finalizer {
+        .init(
+            publicKey: key.description, lastVoteBlockNum: block.blockNumber, lastVoteMS: Milliseconds(now - at),
+            shared: isShared(at: now))
+    }
+}

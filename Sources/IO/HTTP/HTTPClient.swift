@@ -1,0 +1,157 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import NIOCore
+import NIOPosix
+import Networking
+import Vocabulary
+
+/// TLS for `HTTPClient`. The caller supplies it, so that this module does not depend on a TLS library.
+public struct ClientSecurity: Sendable {
+    /// Adds TLS to a new connection, on the loop.
+    public var prepare: @Sendable (any Channel, ServiceURL) throws -> Void
+    /// Explains an error of the connection; nil if TLS did not cause it.
+    public var failure: @Sendable (any Error) -> Failure?
+
+    /// The texts are for operators. The server has done nothing in either case.
+    public enum Failure: Sendable {
+        /// The handshake failed.
+        case handshake(String)
+        /// The server rejects our certificate. With TLS 1.3, this may arrive after the request was sent.
+        case certificateRefused(String)
+    }
+
+    public init(
+        prepare: @escaping @Sendable (any Channel, ServiceURL) throws -> Void,
+        failure: @escaping @Sendable (any Error) -> Failure?
+    ) {
+        self.prepare = prepare
+        self.failure = failure
+    }
+}
+
+/// Makes short calls on one event loop. May be used from any thread.
+public final class HTTPClient: Sendable {
+    /// How long an unused connection stays open. Shorter than most servers' limit, so that this side closes it.
+    public static let idleTime = TimeAmount.seconds(20)
+
+    public let eventLoop: any EventLoop
+    private let security: ClientSecurity?
+    private let pool: NIOLoopBoundBox<ConnectionPool>
+
+    /// - Parameters:
+    ///   - maxIdleConnectionsPerHost: how many connections stay open for calls that may be repeated.
+    ///   - security: for https URLs, which are refused without it.
+    public init(eventLoop: any EventLoop, maxIdleConnectionsPerHost: Int = 2, security: ClientSecurity? = nil) {
+        self.eventLoop = eventLoop
+        self.security = security
+        pool = .makeBoxSendingValue(ConnectionPool(maxIdle: maxIdleConnectionsPerHost), eventLoop: eventLoop)
+    }
+
+    /// Completes on the client's loop before the deadline. Fails only with `HTTPClientError`.
+    public func send(_ call: HTTPCall) -> EventLoopFuture<HTTPAnswer> {
+        send(call, cancellation: nil)
+    }
+
+    /// Cancelling the task ends the call with `.cancelled`.
+    public func send(_ call: HTTPCall) async throws(HTTPClientError) -> HTTPAnswer {
+        let cancellation = eventLoop.makePromise(of: Void.self)
+        defer { cancellation.succeed(()) }
+        let answer = send(call, cancellation: cancellation.futureResult)
+        do {
+            return try await withTaskCancellationHandler {
+                try await answer.get()
+            } onCancel: {
+                cancellation.succeed(())
+            }
+        } catch {
+            throw error as? HTTPClientError ?? .cannotConnect(.init(call.url.place, "\(error)"))
+        }
+    }
+
+    public func close() -> EventLoopFuture<Void> {
+        eventLoop.submit { [pool] in pool.value.closeAll() }
+    }
+
+    private func send(_ call: HTTPCall, cancellation: EventLoopFuture<Void>?) -> EventLoopFuture<HTTPAnswer> {
+        guard eventLoop.inEventLoop else { return eventLoop.flatSubmit { self.send(call, cancellation: cancellation) } }
+        if call.url.scheme == .https, security == nil {
+            return eventLoop.makeFailedFuture(HTTPClientError.badURL("\(call.url): https is not available here"))
+        }
+        guard call.url.path.hasPrefix("/"), call.url.path.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
+            return eventLoop.makeFailedFuture(HTTPClientError.badURL("\(call.url): its target is not percent-encoded"))
+        }
+        // NIO sends no length with some methods, and the server would read the body as another request.
+        guard call.body.readableBytes == 0 || call.method == .POST || call.method == .GET else {
+            return eventLoop.makeFailedFuture(HTTPClientError.badURL("\(call.url): only POST and GET may have a body"))
+        }
+        let lateCalls = call.waitsForStalledServer ? pool.value.lateCalls : nil
+        let exchange = Exchange(call, lateCalls: lateCalls, eventLoop: eventLoop)
+        exchange.connectAgain = { self.connect(for: exchange) }
+        cancellation?.assumeIsolated().whenComplete { _ in exchange.fail(.cancelled) }
+        if let lateCalls { lateCalls.admit(exchange) { self.start(exchange) } } else { start(exchange) }
+        return exchange.promise.futureResult
+    }
+
+    private func start(_ exchange: Exchange) {
+        if exchange.call.repetition != .harmful, let connection = pool.value.take(exchange.call.url) {
+            connection.start(exchange, isReused: true)
+        } else {
+            connect(for: exchange)
+        }
+    }
+
+    private func connect(for exchange: Exchange) {
+        let url = exchange.call.url
+        let pool = pool.value
+        let security = url.scheme == .https ? security : nil
+        let connection = NIOLoopBound(
+            ClientConnection(url: url, pool: pool, security: security), eventLoop: eventLoop)
+        let limit = max(exchange.deadline - .now(), .milliseconds(1))
+        let bootstrap = ClientBootstrap(group: eventLoop)
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try security?.prepare(channel, url)
+                    try connection.value.addCodec(to: channel.pipeline.syncOperations)
+                }
+            }
+        let byTCP = bootstrap.channelOption(.tcpOption(.tcp_nodelay), value: 1)
+        let channel =
+            if let path = url.unixSocket {
+                bootstrap.connectTimeout(limit).connect(unixDomainSocketPath: path)
+            } else {
+                byTCP.connect(to: url.endpoint, within: limit, on: eventLoop)
+            }
+        channel.assumeIsolated().whenComplete { result in
+            switch result {
+            case .success: connection.value.start(exchange, isReused: false)
+            // The first attempt, on a connection that was already open, may have reached the server.
+            case .failure where exchange.isSent: exchange.fail(.closedEarly)
+            case .failure(let error): exchange.fail(.cannotConnect(.init(url.place, error: error)))
+            }
+        }
+    }
+}
+
+/// A client's connections that no caller waits on.
+final class ConnectionPool {
+    let lateCalls = LateCalls()
+    private let maxIdle: Int
+    private var idle: [ClientConnection] = []
+
+    init(maxIdle: Int) { self.maxIdle = maxIdle }
+
+    func take(_ url: ServiceURL) -> ClientConnection? { idle.lastIndex { $0.serves(url) }.map { idle.remove(at: $0) } }
+
+    /// Returns false if enough connections to its server are idle already.
+    func keep(_ connection: ClientConnection) -> Bool {
+        guard idle.count(where: { $0.serves(connection.url) }) < maxIdle else { return false }
+        idle.append(connection)
+        return true
+    }
+
+    func remove(_ connection: ClientConnection) { idle.removeAll { $0 === connection } }
+
+    func closeAll() {
+        lateCalls.closeAll()
+        while let connection = idle.popLast() { connection.close() }
+    }
+}

@@ -1,0 +1,108 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import NIOCore
+import NIOHTTP1
+import Networking
+import Vocabulary
+
+/// A request with its complete body.
+public struct Request: Sendable {
+    public var method: HTTPMethod
+    /// Percent-decoded, without the query; starts with a slash.
+    public var path: String
+    public var query: Query
+    public var headers: HTTPHeaders
+    public var body: ByteBuffer
+    /// Nil if the client had left before it could be read.
+    public var remoteAddress: SocketAddress?
+    public var origin: ClientOrigin
+    /// The subject of the client's verified certificate.
+    public var clientSubject: String?
+    /// The user id of the process at the other end of a unix socket; nil for TCP.
+    public var clientUser: UInt32?
+    /// The application's own proof of who the caller is, for a request that it created itself, such as a forwarded one.
+    public var voucher: (any Sendable)?
+    /// `HTTPServer.isTrusted` has accepted the request's head, so strangers cannot use up the room for it. This permits
+    /// nothing: the handler still checks the caller.
+    public var isTrusted = false
+    /// Numbers a server's connections from 1. 0 outside a server.
+    public var connection: UInt64
+    /// Completes when the client has left or has its response, so that a long wait can be given up. Nil outside a
+    /// server.
+    public var over: EventLoopFuture<Void>?
+
+    public init(
+        method: HTTPMethod, path: String, query: Query = Query(), headers: HTTPHeaders = [:],
+        body: ByteBuffer = ByteBuffer(), remoteAddress: SocketAddress? = nil, origin: ClientOrigin? = nil,
+        clientSubject: String? = nil, clientUser: UInt32? = nil, connection: UInt64 = 0,
+        over: EventLoopFuture<Void>? = nil
+    ) {
+        self.method = method
+        self.path = path
+        self.query = query
+        self.headers = headers
+        self.body = body
+        self.remoteAddress = remoteAddress
+        self.origin = origin ?? ClientOrigin(remoteAddress)
+        self.clientSubject = clientSubject
+        self.clientUser = clientUser
+        self.connection = connection
+        self.over = over
+    }
+}
+
+/// The query of a target, percent-decoded, in order, with repeated names.
+public struct Query: Hashable, Sendable {
+    public var items: [QueryItem]
+
+    public init(_ items: [QueryItem] = []) { self.items = items }
+
+    /// Reads `a=1&b=2`. A plus sign is a space, as in forms. Nil for a broken escape or text that is not UTF-8.
+    public init?(parsing text: some StringProtocol) {
+        items = []
+        for pair in text.utf8.split(separator: UInt8(ascii: "&")) {
+            let halves = pair.map { $0 == UInt8(ascii: "+") ? UInt8(ascii: " ") : $0 }
+                .split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
+            guard let name = percentDecoded(halves[0]), let value = halves.count == 2 ? percentDecoded(halves[1]) : ""
+            else { return nil }
+            items.append(QueryItem(name: name, value: value))
+        }
+    }
+
+    /// The first value of this name.
+    public subscript(_ name: String) -> String? { items.first { $0.name == name }?.value }
+
+    /// The query with its question mark, percent-encoded; empty if there are no items.
+    public var suffix: String {
+        func encoded(_ text: String) -> String {
+            text.utf8.map { byte in
+                let character = Character(Unicode.Scalar(byte))
+                let isUnreserved = character.isLetter || character.isNumber || "-._~".contains(character)
+                if character.isASCII, isUnreserved { return String(character) }
+                return "%" + padded(byte, 2, radix: 16).uppercased()
+            }.joined()
+        }
+        let pairs = items.map { "\(encoded($0.name))=\(encoded($0.value))" }
+        return pairs.isEmpty ? "" : "?" + pairs.joined(separator: "&")
+    }
+}
+
+/// The decoded path and query of a request line.
+struct RequestTarget {
+    var path: String
+    var query: Query
+
+    /// Accepts `/path?query` and, as RFC 9112, 3.2.2 demands, `http://host/path?query`.
+    init?(_ uri: String) {
+        var rest = uri[...]
+        for scheme in ["http://", "https://"] where rest.prefix(scheme.count).lowercased() == scheme {
+            let afterHost = rest.dropFirst(scheme.count).drop { $0 != "/" && $0 != "?" }
+            rest = afterHost.hasPrefix("/") ? afterHost : "/" + afterHost
+        }
+        if let fragment = rest.firstIndex(of: "#") { rest = rest[..<fragment] }
+        let mark = rest.firstIndex(of: "?")
+        guard rest.hasPrefix("/"), let path = percentDecoded(rest[..<(mark ?? rest.endIndex)].utf8) else { return nil }
+        guard let query = Query(parsing: mark.map { rest[rest.index(after: $0)...] } ?? "") else { return nil }
+        self.path = path
+        self.query = query
+    }
+}

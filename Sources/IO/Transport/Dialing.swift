@@ -1,0 +1,97 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import NIOCore
+import NIOPosix
+import Networking
+import POSIX
+import Vocabulary
+
+/// Opens outgoing connections, with name look-ups and a growing pause between failed attempts.
+extension PeerLinks {
+    /// Connects to a peer, or learns from where it will connect, so that its handshake need not wait among strangers'.
+    func begin(with remote: RemotePeer) {
+        guard !remote.isDialed else { return dial(remote) }
+        guard remote.isNamed else { return }
+        NameResolver.shared.addresses(of: remote.address, on: eventLoop).assumeIsolated().whenSuccess { addresses in
+            remote.expectedFrom = addresses.map { ClientOrigin($0) }
+            self.noteMembersAddresses()
+        }
+    }
+
+    func dial(_ remote: RemotePeer) {
+        guard isRunning, !remote.isBusy, remotes[remote.id] === remote else { return }
+        // Each attempt also looks the name up again, but uses a known address without waiting, in case the name service
+        // is down.
+        remote.attemptBegan = .now()
+        lookUp(remote)
+        guard let address = remote.next else { return }
+        remote.isBusy = true
+        let bound = NIOLoopBound(self, eventLoop: eventLoop)
+        let id = remote.id
+        let dial = ClientBootstrap(group: eventLoop)
+            .connectTimeout(TimeAmount(settings.limits.connectTimeout))
+            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture { try bound.value.prepare(channel, role: .dialed(id)) }
+            }
+            .connect(to: address)
+        remote.dial = dial.map { _ in }
+        dial.assumeIsolated().whenComplete { result in
+            remote.dial = nil
+            // A connection reports its own end.
+            if case .failure(let error) = result {
+                let text = (error as? IOError).map { errorText($0.errnoCode) }
+                self.dialFailed(remote, reason: text ?? "\(error)")
+            }
+        }
+    }
+
+    private func lookUp(_ remote: RemotePeer) {
+        guard remote.isNamed, !remote.isLookingUp else { return }
+        remote.isLookingUp = true
+        NameResolver.shared.addresses(of: remote.address, on: eventLoop).assumeIsolated().whenComplete { result in
+            remote.isLookingUp = false
+            guard self.isRunning else { return }
+            let isFirst = remote.next == nil
+            switch result {
+            case .success(let addresses):
+                remote.setAddresses(addresses)
+                if isFirst { self.dial(remote) }
+            case .failure(let error): if isFirst { self.dialFailed(remote, reason: "\(error)") }
+            }
+        }
+    }
+
+    private func dialFailed(_ remote: RemotePeer, reason: String) {
+        guard isRunning else { return }
+        let reason = printable(reason, limit: .max)
+        remote.status.lastFailure = reason
+        let since = remote.unreachedSince ?? .now()
+        remote.unreachedSince = since
+        let isPersistent = NIODeadline.now() - since >= TimeAmount(settings.limits.patience)
+        logThrottled(
+            isPersistent ? .warning : .info, kind: "\(remote.id) dial\(isPersistent ? "" : " \(reason)")",
+            "peer \(remote.id) at \(remote.address) is not reached: \(reason)")
+        remote.advanceAddress()
+        dialLater(remote)
+        reportFailedAttempt(remote)
+    }
+
+    func reportFailedAttempt(_ remote: RemotePeer) {
+        let began = remote.attemptBegan
+        // Deferred, because an attempt can fail within the owner's own call.
+        eventLoop.assumeIsolated().execute { self.owner?.failedToReach(remote.id, after: Duration(.now() - began)) }
+    }
+
+    func dialLater(_ remote: RemotePeer) {
+        remote.isBusy = false
+        guard isRunning, remote.isDialed, remote.redial == nil else { return }
+        let pauses = settings.limits.redialPause
+        let pause = remote.pause * Double.random(in: 0.5...1)
+        remote.pause = min(remote.pause * 2, pauses.upperBound)
+        remote.redial = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(pause)) {
+            remote.redial = nil
+            self.dial(remote)
+        }
+    }
+}

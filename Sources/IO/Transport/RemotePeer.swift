@@ -1,0 +1,69 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import NIOCore
+import Networking
+import Raft
+import Vocabulary
+
+/// The state that `PeerLinks` keeps for another peer: its addresses, the attempts to connect, and the link.
+final class RemotePeer {
+    /// A peer that runs repeats its attempt to link several times within this time.
+    static let otherGroupMemory = TimeAmount.seconds(3)
+
+    let id: PeerID
+    let address: HostPort
+    let isDialed: Bool
+    let isNamed: Bool
+    /// The configured address, or all addresses from the last look-up of the name.
+    private var addresses: [SocketAddress]
+    /// Selects the next address.
+    private var addressIndex = 0
+    /// When the first attempt failed since the last link.
+    var unreachedSince: NIODeadline?
+    var isLookingUp = false
+    /// There is a connection, or an attempt.
+    var isBusy = false
+    var attemptBegan = NIODeadline.now()
+    var dial: EventLoopFuture<Void>?
+    var redial: Scheduled<Void>?
+    var pause: Duration
+    /// The link: both sides have greeted.
+    var connection: Connection?
+    /// Where the peer last connected from.
+    var linkedFrom: ClientOrigin?
+    /// The addresses that its name had when it became known.
+    var expectedFrom: [ClientOrigin] = []
+    var status = LinkStatus()
+    var copyWatch = CopyWatch()
+    /// When one side last refused the other because their groups differ.
+    var metOtherGroupAt: NIODeadline?
+
+    init(id: PeerID, address: HostPort, isDialed: Bool, limits: LinkLimits) {
+        self.id = id
+        self.address = address
+        self.isDialed = isDialed
+        addresses = [address.numeric].compactMap(\.self)
+        isNamed = addresses.isEmpty
+        pause = limits.redialPause.lowerBound
+    }
+
+    /// Takes over the link and the status from the record for the peer's previous address.
+    func inherit(from known: RemotePeer) {
+        known.redial?.cancel()
+        (connection, status, isBusy) = (known.connection, known.status, isDialed && known.connection != nil)
+    }
+
+    var origins: [ClientOrigin] { addresses.map { ClientOrigin($0) } + expectedFrom + [linkedFrom].compactMap(\.self) }
+
+    /// nil before the name was looked up.
+    var next: SocketAddress? { addresses.isEmpty ? nil : addresses[addressIndex % addresses.count] }
+
+    /// Stores the result of a look-up. The next address stays the same if the name still has it.
+    func setAddresses(_ found: [SocketAddress]) {
+        addressIndex = next.flatMap(found.firstIndex) ?? 0
+        addresses = found
+    }
+
+    /// The next attempt uses another address.
+    func advanceAddress() { addressIndex += 1 }
+}

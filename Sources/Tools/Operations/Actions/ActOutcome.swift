@@ -1,0 +1,34 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+
+public struct ActOutcome: Hashable, Sendable {
+    public var kind: OutcomeKind
+    /// The error's name; nil when all is well.
+    public var reason: String?
+    /// One or two sentences.
+    public var message: String
+    public var operation: String
+    /// The region that was to be changed.
+    public var region: String?
+    /// The region that was active before the act, if one is known.
+    public var activeRegion: String?
+    /// Facts for scripts.
+    public var facts: Tree
+
+    public var document: Tree {
+        [
+            "schema_version": 1, "outcome": kind.rawValue, "reason": reason, "message": message, "operation": operation,
+            "region": region, "active_region": activeRegion, "exit_code": kind.exitCode, "facts": facts,
+        ]
+    }
+}
+
+extension OperatorAct {
+    /// "by alice@bp1 at 12:00:00Z: new disk".
+    public func attribution(isDated: Bool = true) -> String {
+        let name = who.isEmpty ? from : who
+        return "by \(printable(name.isEmpty ? "somebody" : name))" + (isDated ? " at \(at)" : "")
+            + (reason.isEmpty ? "" : " (\(printable(reason)))")
+    }
+}

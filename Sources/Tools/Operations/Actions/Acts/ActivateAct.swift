@@ -1,0 +1,87 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Checks
+
+/// `prodha activate`.
+public struct ActivateAct: Act {
+    /// How long the leader searches for the block at which the region starts.
+    private static let searchMS: Int64 = 8000
+
+    let takeOver: HostPort?
+
+    /// - Parameter takeOver: where the nodeos that produces now listens. The region becomes active when that one ends.
+    public init(takeOver: HostPort? = nil) { self.takeOver = takeOver }
+
+    public var name: String { "activate" }
+    public var endpoint: RegionEndpoint { Endpoints.activate }
+    /// Peers that have just started are well within seconds.
+    public var waitsOutFindings: Bool { true }
+    /// The request names the epoch from before the wait for the old producer, so epoch 0 would be refused afterwards.
+    public var needsBootstrap: Bool { true }
+    public var extraAnswerMS: Int64 { Self.searchMS }
+
+    public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? { run.settled(region, toBeActive: true) }
+
+    public func change(in region: RegionView) -> RegionRequest {
+        var change = RegionRequest(expects: region.epoch)
+        // It is sent only after `waitUntilDue`.
+        if takeOver != nil { change.producerEnded = true }
+        return change
+    }
+
+    public func findings(in region: RegionView, of view: ClusterView) -> [String] {
+        region.faultsBeforeActivation(takingOver: takeOver)
+    }
+
+    public func question(about region: String) -> ActQuestion {
+        guard let takeOver else {
+            return ActQuestion(text: "Activate \(region)? No nodeos outside the group may produce with its key.")
+        }
+        return ActQuestion(text: "Activate \(region) as soon as the nodeos at \(takeOver) ends?")
+    }
+
+    /// Returns nil once the former producer has ended.
+    public func waitUntilDue(_ run: inout ActRun, runner: ActRunner) -> ActOutcome? {
+        guard let old = takeOver, !run.hasProducerEnded else { return nil }
+        let watch = ListenerWatch(old, runner.inspector)
+        if Invocation.current.isStopped { return run.stopped() }
+        if let problem = watch.problem {
+            return run.outcome(
+                .refused, reason: "no_producer",
+                "nothing was done: \(old) \(problem). If that nodeos has ended already, leave out --take-over")
+        }
+        Invocation.current.sink.writeError(line: "Ready. Now restart the nodeos at \(old) with its new configuration.")
+        guard watch.waitUntilClosed() else { return run.stopped() }
+        run.hasProducerEnded = true
+        run.deadline = runner.clock.now + .milliseconds(runner.patienceMS)
+        return nil
+    }
+
+    /// The leader has answered `busy` only after its whole search.
+    public func finalFailure(_ error: ErrorDocument, after duration: Duration, _ run: ActRun) -> ActOutcome? {
+        guard duration >= .milliseconds(Self.searchMS), error.error.name == ErrorKind.busy.name else { return nil }
+        return run.outcome(
+            .refused, reason: "no_start_block",
+            """
+            nothing was done: the leader found no block to start at. Either another nodeos still makes blocks (stop it, or \
+            give --take-over), or the leader's nodeos lacks the latest block (prodha transfer to a peer that has it), or no \
+            quorum of the group's nodeos has it (see prodha status). If another region or any node has later blocks, the \
+            leader's log names them
+            """)
+    }
+
+    public func outcome(of document: RegionDocument, in region: RegionView, _ run: ActRun, runner: ActRunner)
+        -> ActOutcome
+    {
+        run.changedActivity(of: region, to: document)
+    }
+}
+
+extension RegionView {
+    /// - Parameter old: its machine joins the group later, so it may be missing.
+    func faultsBeforeActivation(takingOver old: HostPort?) -> [String] {
+        obstaclesToActivation(excusing: old == nil ? [] : [.spareQuorum, .p2pLinks])
+            .map { "\($0.sentence) (\($0.remedy))" }
+    }
+}

@@ -1,0 +1,55 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+
+// `prodha discard-loss`. It is no `Act`, because each peer has its own copy of a record.
+
+extension ActQuestion {
+    public static func discardingLoss(atEpoch epoch: Epoch, in region: String) -> ActQuestion {
+        ActQuestion(
+            text: "Delete the record of what \(printable(region, limit: 80)) lost at epoch \(epoch), with its "
+                + "transactions? This cannot be undone.")
+    }
+}
+
+extension ActRunner {
+    /// Deletes a record at each peer of the region that has it.
+    public func discardLoss(atEpoch epoch: Epoch, region name: String?, _ metadata: RequestMetadata) -> ActOutcome {
+        var run = OwnPeerRun(metadata: metadata)
+        do throws(CommandError) {
+            let region = try inspect(name, &run)
+            let answers = inspector.lossDocuments(of: region)
+            let keepers = answers.filter { $0.document.records?.contains { $0.superseded.epoch == epoch } == true }
+            let silent = region.peers.compactMap(\.id).filter { id in !answers.contains { $0.peer.id == id } }
+            var remaining = silent.isEmpty ? [] : ["\(peerNames(silent)) did not answer"]
+            guard !keepers.isEmpty else {
+                let epochs = Set(answers.flatMap { $0.document.records ?? [] }.map(\.superseded.epoch)).sorted()
+                let others = epochs.isEmpty ? [] : ["it has records of \(enumeration(epochs.map(\.description)))"]
+                let text = ["nothing was done: no record of a loss at epoch \(epoch) was found in \(region.label)"]
+                return run.outcome(
+                    silent.isEmpty ? .unchanged : .unreachable, silent.isEmpty ? nil : "unreachable",
+                    (text + others + remaining).joined(separator: "; "))
+            }
+            let question = ActQuestion.discardingLoss(atEpoch: epoch, in: region.label)
+            guard ask.map({ question.isConfirmed(by: $0(question.prompt)) }) ?? true else { throw .notConfirmed }
+            var done: [Int] = []
+            for (peer, _) in keepers {
+                do throws(CommandError) {
+                    try call(Endpoints.discardLoss, LossDiscardRequest(epoch: epoch), of: peer, metadata)
+                    done.append(peer.id ?? -1)
+                } catch {
+                    guard !done.isEmpty else { throw error }
+                    remaining.append("\(error)")
+                }
+            }
+            let text = "the record of the loss at epoch \(epoch) is deleted at \(peerNames(done)) of \(region.label)"
+            guard remaining.isEmpty else {
+                let rest = remaining.joined(separator: "; ")
+                return run.outcome(.halfway, "peers_remain", "\(text); \(rest); repeat the command later")
+            }
+            return run.outcome(.done, nil, text)
+        } catch {
+            return run.outcome(error)
+        }
+    }
+}

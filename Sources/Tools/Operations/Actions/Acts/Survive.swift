@@ -1,0 +1,93 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+
+// `prodha survive`. It is no `Act`, because the group has no leader to ask.
+
+extension ActQuestion {
+    public static func survival(of region: String) -> ActQuestion {
+        let region = printable(region, limit: 80)
+        return ActQuestion(
+            text: """
+                The peers that do not answer must be off, and not only cut off: if they still produce, the chain forks. Type \
+                the name of the region (\(region)) to continue without them:\u{20}
+                """, expected: region)
+    }
+}
+
+extension RegionView {
+    /// The peer with a nodeos and the longest log, or why none may go on alone.
+    func survivor(isForced: Bool) -> Result<PeerView, CommandError> {
+        func refuse(_ name: String, _ text: String) -> Result<PeerView, CommandError> {
+            .failure(CommandError("nothing was done: \(text)", name: name, exitCode: OutcomeKind.refused.exitCode))
+        }
+        if let leader, !obsoletePeers.contains(where: { $0.id == leader.id }) {
+            return refuse("has_quorum", "\(label) has a quorum, and peer \(leader.id) leads")
+        }
+        if !obsoletePeers.isEmpty, !isForced {
+            return refuse(
+                CanProduceReason.groupSuperseded.rawValue,
+                "another peer has continued alone already: run prodha rejoin. Only if that one is lost, too, give --force"
+            )
+        }
+        if !peersOfOtherGroups.isEmpty, !isForced {
+            return refuse(
+                "two_groups",
+                "a second group runs on the machines of \(peerNames(peersOfOtherGroups)), and may produce: stop its peers first"
+            )
+        }
+        func length(_ peer: PeerView) -> (UInt64, UInt64) {
+            (peer.status?.raft.commitIndex ?? 0, peer.status?.raft.lastIndex ?? 0)
+        }
+        guard
+            let best = respondents.filter({ $0.isWitness != true && !$0.isJoining }).max(by: { length($0) < length($1) }
+            )
+        else {
+            return refuse("witness", "only witnesses and peers that are still joining answer")
+        }
+        return .success(best)
+    }
+}
+
+extension ActRunner {
+    /// Lets the best of the peers that answer continue as the group, and activates the region if it was active.
+    /// - Parameter confirmation: the region's name, in place of the question.
+    public func survive(region name: String?, _ metadata: RequestMetadata, confirmation: String?) -> ActOutcome {
+        var run = OwnPeerRun(metadata: metadata)
+        do throws(CommandError) {
+            var region = try inspect(name, &run)
+            _ = try region.survivor(isForced: skipsChecks).get()
+            let question = ActQuestion.survival(of: region.label)
+            if confirmation != nil || ask != nil {
+                let answer = confirmation ?? ask?([region.synopsis].printedLines + question.prompt)
+                guard question.isConfirmed(by: answer) else { throw .wrongName(answer, of: region.label) }
+                region = try inspect(name, &run)
+            }
+            let survivor = try region.survivor(isForced: skipsChecks).get()
+            try call(Endpoints.survive, of: survivor, metadata)
+            let leads = waitUntil(name) {
+                $0.leaderStatus?.peer.id == survivor.id && $0.leaderStatus?.raft.lease.held == true
+            }
+            guard leads else {
+                return run.outcome(.unknown, "outcome_unknown", "\(survivor.name) does not lead yet; see prodha status")
+            }
+            let done =
+                "\(survivor.name) continues \(region.label) alone. On each machine that returns, run prodha rejoin"
+            guard survivor.status?.production.regionActive == true else {
+                return run.outcome(.done, nil, "\(done). The region is standby, as before")
+            }
+            // The checks would find the missing peers.
+            var outcome = ActRunner(inspector, progress: progress, skipsChecks: true)
+                .carryOut(ActivateAct(), region: name, metadata.with(suffix: "activate"))
+            let isActive = outcome.kind.exitCode == 0
+            if !isActive { outcome.kind = .halfway }
+            outcome.message =
+                isActive
+                ? "\(done). \(outcome.message)"
+                : "\(done). It is standby until prodha activate --force, or failover --force if another region is lost, too: \(outcome.message)"
+            return outcome
+        } catch {
+            return run.outcome(error)
+        }
+    }
+}

@@ -1,0 +1,111 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import HTTP
+
+// What `survive`, `rejoin` and `discard-loss` have in common. They concern single peers, and need no leader.
+
+extension RegionView {
+    var obsoletePeers: [PeerView] { respondents.filter { $0.status?.production.reason == .groupSuperseded } }
+
+    /// The peers that seem to be down, but run with the data of another group.
+    var peersOfOtherGroups: [Int] { Set(answers.flatMap { $0.status.evidence?.peersOfOtherGroups ?? [] }).sorted() }
+
+}
+
+extension ActRunner {
+
+    func inspect(_ name: String?, _ run: inout OwnPeerRun, peer: PeerName? = nil) throws(CommandError) -> RegionView {
+        let view = inspector.clusterView()
+        if view.isDenied {
+            throw CommandError(
+                "nothing was done: \(view.synopsis); \(CredentialChoice.hint)", name: "unauthorized", exitCode: 77)
+        }
+        let name = try view.regionName(of: peer, given: name)
+        guard let region = view.region(named: name) else { throw view.unknown(name ?? "") }
+        run.region = region.name
+        guard region.up > 0 else {
+            throw CommandError("nothing was done: \(region.synopsis)", name: "unreachable", exitCode: 69)
+        }
+        return region
+    }
+
+    func call(
+        _ endpoint: OperatorEndpoint<OwnPeerRequest, MembersDocument>, of peer: PeerView, _ metadata: RequestMetadata
+    ) throws(CommandError) {
+        try call(endpoint, OwnPeerRequest(id: peer.id ?? -1), of: peer, metadata)
+    }
+
+    /// Repeats the request while the peer is busy.
+    func call<Change, Answer>(
+        _ endpoint: OperatorEndpoint<Change, Answer>, _ change: Change, of peer: PeerView, _ metadata: RequestMetadata
+    ) throws(CommandError) {
+        let body = metadata.body(requesting: change)
+        let deadline = clock.now + .milliseconds(patienceMS)
+        while true {
+            let request = inspector.send(endpoint, to: peer.report.target, body: body)
+            let answer: HTTPAnswer
+            do { answer = try inspector.wait(for: request) } catch {
+                throw CommandError(
+                    "whether it was done is unknown, see prodha status: \(peer.name): \(error)",
+                    name: "outcome_unknown", exitCode: 5)
+            }
+            guard answer.status != .ok else { return }
+            let error = try? ErrorDocument(json: answer.body.readableBytesView)
+            guard error?.error.name == ErrorKind.busy.name, clock.now < deadline, !Invocation.current.isStopped else {
+                let isDenied = [401, 403].contains(answer.status.code)
+                throw CommandError(
+                    "\(peer.name): \(printable(error?.message ?? "HTTP \(answer.status.code)", limit: 400))",
+                    name: error?.error.name ?? "http_error", exitCode: isDenied ? 77 : 3)
+            }
+            Pause.until(clock.now + .milliseconds(Self.pauseMS))
+        }
+    }
+
+    func waitUntil(_ name: String?, atMost limit: Int64? = nil, _ isDone: (RegionView) -> Bool) -> Bool {
+        let deadline = clock.now + .milliseconds(limit ?? patienceMS)
+        while clock.now < deadline, !Invocation.current.isStopped {
+            if let region = inspector.clusterView().region(named: name) {
+                if isDone(region) { return true }
+                progress("waiting: \(region.synopsis)")
+            }
+            Pause.until(clock.now + .milliseconds(Self.pauseMS))
+        }
+        return false
+    }
+}
+
+struct OwnPeerRun {
+    let metadata: RequestMetadata
+    var region: String?
+
+    func outcome(_ kind: OutcomeKind, _ reason: String?, _ message: String) -> ActOutcome {
+        ActOutcome(
+            kind: kind, reason: reason, message: message, operation: metadata.operation ?? "", region: region,
+            facts: [:])
+    }
+
+    func outcome(_ error: CommandError) -> ActOutcome { outcome(OutcomeKind(error), error.name, "\(error)") }
+}
+
+extension OutcomeKind {
+    init(_ error: CommandError) {
+        let kinds: [OutcomeKind] = [.unknown, .usage, .unreachable, .denied]
+        self = kinds.first { $0.exitCode == error.exitCode } ?? .refused
+    }
+}
+
+extension CommandError {
+    static var notConfirmed: Self {
+        Self("nothing was done: it was not confirmed", name: "not_confirmed", exitCode: OutcomeKind.refused.exitCode)
+    }
+
+    /// The operator was to confirm with the region's name.
+    static func wrongName(_ answer: String?, of region: String) -> Self {
+        guard let answer = answer?.filter({ !$0.isNewline }), !answer.isEmpty else { return notConfirmed }
+        return Self(
+            "nothing was done: the confirmation must be the region's name, \(printable(region, limit: 80)), and not "
+                + "\(printable(answer, limit: 80)); --region chooses another region",
+            name: notConfirmed.name, exitCode: notConfirmed.exitCode)
+    }
+}

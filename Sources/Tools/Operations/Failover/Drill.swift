@@ -1,0 +1,128 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+
+// The second half of a drill: the new region makes blocks, and production returns.
+
+extension FailoverRunner {
+    /// How long a drill waits for the old region to become ready for the switch back.
+    static let readyMS: Int64 = 60_000
+    /// How long it also waits for the nodeos of that region's leader. That one can miss the block that arrives while it
+    /// pauses, and fetches it only when another one follows.
+    static let followMS: Int64 = 10_000
+    /// How long after the beginning of its turn the new region must have made a block: the turn, and a margin.
+    static let turnMS: Int64 = 8_000
+
+    func switchBack(_ there: FailoverOutcome, isNow: Bool) -> FailoverOutcome {
+        guard let old = there.plan?.from, let new = there.region else { return there }
+        let turn = there.isWitnessed ? .made : isNow ? .notSeen : firstTurn(of: new)
+        let hasFailed = turn == .missed
+        var there = there
+        there.isWitnessed = turn == .made
+        there.message =
+            there.proof?.text
+            ?? (turn == .made ? "\(new) made blocks" : "\(new) was active, and no block of it was seen")
+        let (deadline, followDeadline) = (timing.now() + Self.readyMS, timing.now() + Self.followMS)
+        progress("the way back: waiting until \(old) is ready")
+        while true {
+            let view = inspector.clusterView()
+            if interruptions() > 0 {
+                return incompleteDrill(there, to: old, view, "not_back", "interrupted before the way back began")
+            }
+            // The region has just produced with whatever faults it has.
+            let preflight = Preflight(view.regions, to: old, kind: hasFailed ? .planned : .drill, acceptsFaults: true)
+            let height = view.region(named: old)?.leaderStatus?.nodeos?.head?.blockNum ?? .max
+            let follows = height >= there.proof?.first.blockNum ?? 0 || timing.now() >= followDeadline
+            if preflight.passes, follows {
+                let back = carryOut(
+                    SwitchJob(record: preflight.record(id: newID()), regions: view.regions, isNow: isNow))
+                var result = drillOutcome(there, back, to: old)
+                guard hasFailed, result.kind == .done else { return result }
+                (result.kind, result.reason) = (.failed, "no_block")
+                result.message =
+                    "\(new) made no block when one was due: see "
+                    + shell("prodha history --region \(new)") + " and prodha doctor. Back: \(back.message)"
+                return result
+            }
+            guard timing.now() < deadline else {
+                let why =
+                    "\(old) was not ready within \(span(Double(Self.readyMS))): "
+                    + preflight.refusals.map(\.text).joined(separator: "; ")
+                return incompleteDrill(there, to: old, view, "not_ready", why)
+            }
+            timing.pause(500)
+        }
+    }
+
+    private enum FirstTurn {
+        case made, missed
+        /// None is due, or the operator does not wait.
+        case notSeen
+    }
+
+    /// Waits for the region's first block, since a drill without one would prove little. Among other producers that can take
+    /// a whole round.
+    private func firstTurn(of name: String) -> FirstTurn {
+        guard let region = inspector.clusterView().region(named: name), region.hasNodeos,
+            region.leaderStatus?.nodeos?.scheduled != false,
+            let leader = group(region).look().leader?.target,
+            let base = try? inspector.document(Endpoints.region, of: leader).base
+        else { return .notSeen }
+        let wait = region.nextTurnIn?.value ?? 0
+        progress("waiting \(span(wait)) for the first turn of \(name) (--now does not wait)")
+        let (group, deadline) = (group(region), timing.now() + Int64(wait) + Self.turnMS)
+        while interruptions() == 0 {
+            if group.look().statuses.contains(where: { $0.production.head?.blockNum ?? 0 > base.blockNum }) {
+                progress("\(name) makes blocks")
+                return .made
+            }
+            guard timing.now() < deadline else { return .missed }
+            timing.pause(500)
+        }
+        return .notSeen
+    }
+
+    /// Combines both outcomes. A refused switch back must not read as "nothing was done", since the first switch was.
+    private func drillOutcome(_ there: FailoverOutcome, _ back: FailoverOutcome, to old: String) -> FailoverOutcome {
+        var result = there
+        result.steps += back.steps
+        result.proofOfReturn = back.proof
+        result.id = back.id
+        switch back.kind {
+        case .refused, .denied, .rolledBack:
+            return incompleteDrill(result, to: old, inspector.clusterView(), "not_back", back.message)
+        default:
+            result.kind = back.kind
+            result.reason = back.reason
+            result.message = "there: \(there.message). Back: \(back.message)"
+            return result
+        }
+    }
+
+    private func incompleteDrill(
+        _ there: FailoverOutcome, to old: String, _ view: ClusterView, _ reason: String, _ why: String
+    ) -> FailoverOutcome {
+        var result = there
+        let active = view.regions.filter { $0.isActive == true }.map(\.label)
+        let now =
+            active.isEmpty
+            ? "no region says that it is active: see prodha status" : "active now: \(enumeration(active))"
+        result.kind = .failed
+        result.reason = reason
+        result.message =
+            "there: \(there.message). Not back: \(clause(why)). \(now); "
+            + shell("prodha failover --region \(old)") + " brings it back"
+        return result
+    }
+}
+
+extension FailoverOutcome {
+    /// The verdict comes first, unless the drill was not tried. Only a block of the new region lets it pass.
+    var withVerdictOfDrill: FailoverOutcome {
+        guard plan != nil else { return self }
+        var outcome = self
+        let verdict = kind != .done ? "failed" : isWitnessed ? "passed" : "inconclusive"
+        outcome.message = "drill \(verdict); \(message)"
+        return outcome
+    }
+}

@@ -1,0 +1,237 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import APITypes
+import Checks
+import SwitchEngine
+
+/// Runs `prodha failover`: checks the regions, shows the plan, asks for confirmation, and starts a `SwitchRun`. It
+/// blocks the calling thread.
+public final class FailoverRunner {
+    let inspector: Inspector
+    let who: String
+    let reason: String?
+    /// Shows every step instead of the stages.
+    let isVerbose: Bool
+    let interruptions: () -> Int
+    let progress: (String) -> Void
+    private let ask: ((String) -> String?)?
+    let willBegin: (_ switchID: String?) -> Void
+    /// Tests replace these two.
+    var timing = Timing.real
+    var limits: RegionGroup.Limits
+
+    /// - Parameter interruptions: how often the operator has pressed ^C since `willBegin` was called.
+    /// - Parameter progress: receives the plan and the progress, line by line, not folded.
+    /// - Parameter ask: asks the operator a question. Nil without a terminal.
+    /// - Parameter willBegin: is called before the first request, with the id of the switch whose result is the command's.
+    public init(
+        _ inspector: Inspector, who: String, reason: String?, isVerbose: Bool = false,
+        interruptions: @escaping () -> Int,
+        progress: @escaping (String) -> Void, ask: ((String) -> String?)?,
+        willBegin: @escaping (_ switchID: String?) -> Void = { _ in }
+    ) {
+        self.inspector = inspector
+        self.who = who
+        self.reason = reason
+        self.isVerbose = isVerbose
+        self.interruptions = interruptions
+        self.progress = progress
+        self.ask = ask
+        self.willBegin = willBegin
+        limits = RegionGroup.Limits(timeoutMS: inspector.timeoutMS)
+    }
+
+    func newID() -> String { "failover-\(String(UInt64.random(in: .min ... .max), radix: 36))" }
+    func metadata(_ operation: String) -> RequestMetadata { .init(operation: operation, who: who, reason: reason) }
+    func group(_ region: RegionView) -> RegionGroup { RegionGroup(region, inspector, limits) }
+
+    // MARK: - Starting a switch
+
+    public func run(_ request: FailoverRequest) -> FailoverOutcome {
+        if let mistake = request.mistake { return FailoverOutcome(.usage, reason: "usage", mistake) }
+        let view = viewOfDisaster(for: request) ?? inspector.clusterView()
+        if view.isDenied {
+            return FailoverOutcome(
+                .denied, reason: "unauthorized",
+                "nothing was done: \(view.synopsis); \(CredentialChoice.hint)")
+        }
+        if view.verdict == .unreachable {
+            return FailoverOutcome(
+                .unreachable, reason: "unreachable", "nothing was done: \(view.synopsis)")
+        }
+        var request = request
+        if let name = request.region, let (group, site) = view.group(withSite: name) {
+            request.confirmation = request.confirmation.map { group.site(named: $0)?.name ?? $0 }
+            return handOver(to: site, of: group, request)
+        }
+        func fullName(_ region: String) -> String { view.region(named: region)?.name ?? region }
+        request.region = request.region.map(fullName)
+        request.confirmation = request.confirmation.map(fullName)
+        switch request.purpose {
+        case .drill where !request.isDryRun: return begin(request, view).withVerdictOfDrill
+        case .planned, .forced, .drill: return begin(request, view)
+        case .resume: return resume(request, view, .forward)
+        case .rollBack: return resume(request, view, .back)
+        }
+    }
+
+    private func begin(_ request: FailoverRequest, _ view: ClusterView) -> FailoverOutcome {
+        let region = request.region ?? ""
+        var (request, view) = (request, view)
+        var preflight = Preflight(view.regions, for: request)
+        let start = timing.now()
+        while timing.now() - start < preflight.patienceMS {
+            timing.pause(500)
+            let next = viewOfDisaster(for: request) ?? inspector.clusterView()
+            if Invocation.current.isStopped { break }
+            (view, preflight) = (next, Preflight(next.regions, for: request))
+        }
+        let checkedAt = timing.now()
+        askChain(&preflight, checkedAt: checkedAt)
+        if request.purpose != .drill { request.purpose = preflight.kind == .forced ? .forced : .planned }
+        guard let to = preflight.to else {
+            return FailoverOutcome(
+                .usage, reason: "unknown_region", preflight.refusals.map(\.text).joined())
+        }
+        if preflight.isActiveAlready {
+            var rest = to.openSwitch.map { "; \($0.text) has not ended: prodha failover --resume ends it" } ?? ""
+            if request.purpose == .forced, view.regions.contains(where: { $0.isActive == nil }) {
+                rest += ". To take back a switch that was forced to a silent region: \(Check.ownBranch(of: region))"
+            }
+            return FailoverOutcome(
+                .unchanged,
+                "\(region) is active already (epoch \(to.epoch ?? .unset)); nothing was done\(rest)",
+                region: region)
+        }
+        var outcome = FailoverOutcome(
+            .wouldBegin, "Dry run: all checks passed. Nothing was changed.", region: region)
+        outcome.findings = preflight.findings
+        outcome.plan = FailoverPlan(preflight, view.regions)
+        guard preflight.passes else { return outcome.refused(by: preflight) }
+        var job = SwitchJob(
+            record: preflight.record(id: newID()), regions: view.regions, isNow: request.isNow,
+            givenUp: preflight.givenUp)
+        if request.isDryRun {
+            guard request.purpose != .forced, let objection = SwitchRun(job, by: self).objection() else {
+                return outcome
+            }
+            (outcome.kind, outcome.reason, outcome.message) = (objection.kind, objection.reason, objection.message)
+            return outcome
+        }
+        for line in outcome.preview(isVerbose: isVerbose) { progress(line) }
+        if let objection = confirm(request, region) { return objection }
+        // The operator may have waited at the question until the chain could tell.
+        if request.confirmation == nil { askChain(&preflight, checkedAt: checkedAt) }
+        guard preflight.passes else { return outcome.refused(by: preflight) }
+        willBegin(request.purpose == .drill ? nil : job.record.id)
+        // A region records a drill when a switch of that kind is done, so only the way back has it.
+        if request.purpose == .drill { job.record.kind = .planned }
+        var ended = request.purpose == .forced ? force(job, to: to, after: preflight) : carryOut(job)
+        ended.findings = outcome.findings
+        if request.purpose != .forced { ended.plan = outcome.plan }
+        return request.purpose == .drill && ended.kind == .done ? switchBack(ended, isNow: request.isNow) : ended
+    }
+
+    /// Returns nil if the operator confirms, and otherwise the outcome to report.
+    func confirm(_ request: FailoverRequest, _ region: String) -> FailoverOutcome? {
+        if request.confirmation == region { return nil }
+        guard let ask else {
+            let loss = request.purpose == .forced ? " --accept-loss" : ""
+            return FailoverOutcome(
+                .usage, reason: "not_confirmed",
+                "nothing was done: there is nobody to ask here; confirm with " + shell("--confirm \(region)") + loss,
+                region: region
+            )
+        }
+        guard request.prompts(to: region).allSatisfy({ $0.isConfirmed(by: ask($0.prompt)) }) else {
+            return FailoverOutcome(
+                .refused, reason: "not_confirmed", "nothing was done: it was not confirmed", region: region)
+        }
+        return nil
+    }
+
+    // MARK: - Resuming or rolling back
+
+    private func resume(_ request: FailoverRequest, _ view: ClusterView, _ goal: Goal)
+        -> FailoverOutcome
+    {
+        let open = view.regions.compactMap(\.openSwitch).filter {
+            request.region == nil || $0.to == request.region
+        }
+        guard let document = open.first else { return nothingOpen(request, view, goal) }
+        let record = document.record
+        guard SwitchKind.known.contains(record.kind) else {
+            return FailoverOutcome(
+                .failed, reason: "later_version",
+                "\(document.text) was begun by a later version; use a tool of that one")
+        }
+        if let unknown = [record.from, record.to].first(where: { name in
+            !name.isEmpty && !view.regions.contains { $0.name == name }
+        }) {
+            return FailoverOutcome(
+                .usage, reason: "unknown_region",
+                "\(document.text) concerns \(printable(unknown)), which is not known here; give --config with a file "
+                    + "that lists it")
+        }
+        var job = SwitchJob(
+            record: record, regions: view.regions, goal: goal, isSeen: true, begunAt: document.act.at.unixMilliseconds,
+            isNow: request.isNow)
+        if let epoch = view.region(named: record.to)?.activatedEpoch, record.wasForcedOn(to: epoch) {
+            job.fromIsLost = view.region(named: record.from)?.hasLiveLeader != true
+        }
+        if let why = job.objectionToResuming {
+            return FailoverOutcome(
+                .refused, reason: "refused",
+                "nothing was done: \(why); close the open switch with " + shell("prodha failover --rollback"),
+                region: record.to)
+        }
+        willBegin(goal == .forward ? record.id : nil)
+        progress("\(document.text): \(goal == .forward ? "continuing with it" : "undoing it")")
+        return carryOut(job)
+    }
+
+    private func nothingOpen(_ request: FailoverRequest, _ view: ClusterView, _ goal: Goal)
+        -> FailoverOutcome
+    {
+        let states = view.regions.map { region in
+            guard region.isActive != nil else { return "how \(region.label) stands is not known" }
+            return "\(region.label) is \(region.standingText)"
+                + (region.epoch.map { " (epoch \($0))" } ?? "")
+        }
+        let silent = view.regions.filter { $0.leaderStatus == nil }.map(\.label)
+        let text = "no switch is open; \(states.joined(separator: ", "))"
+        if !silent.isEmpty {
+            return FailoverOutcome(
+                .unknown, reason: "outcome_unknown",
+                "no switch is open in the logs that can be read, and the leader of \(enumeration(silent)) does not answer; "
+                    + states.joined(separator: ", "), region: request.region)
+        }
+        let isActive = request.region.map { name in
+            view.regions.first { $0.name == name }?.isActive == true
+        }
+        let isAsWanted = isActive.map { $0 == (goal == .forward) } ?? true
+        return isAsWanted
+            ? FailoverOutcome(.unchanged, "\(text); nothing was done", region: request.region)
+            : FailoverOutcome(
+                .refused, reason: "no_such_switch", "nothing was done: \(text)", region: request.region)
+    }
+
+    func carryOut(_ job: SwitchJob) -> FailoverOutcome { SwitchRun(job, by: self).run() }
+}
+
+extension FailoverOutcome {
+    fileprivate func refused(by preflight: Preflight) -> FailoverOutcome {
+        var outcome = self
+        let refusals = preflight.refusals
+        outcome.findings = preflight.findings
+        outcome.kind = refusals.contains { $0.check == .denied } ? .denied : .refused
+        outcome.reason = refusals.first?.check.name
+        outcome.message =
+            "refused, nothing was done: "
+            + refusals.map { "\($0.text) (to make it pass: \($0.remedy))" }.joined(separator: "; ")
+        if preflight.needsConsent { outcome.message += ". To switch all the same, give --accept-faults" }
+        if preflight.mayHaveStoppedSince, refusals.contains(where: { $0.check == .blocksArrive }) {
+            outcome.message += ". Only if you have seen that region stop since its last turn, give --old-region-stopped"
+        }
+        return outcome
+    }
+}

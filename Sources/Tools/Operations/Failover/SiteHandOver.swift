@@ -1,0 +1,75 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import APITypes
+
+// `prodha failover --region` with the name of a site. This is a leadership transfer within one group, which loses
+// nothing.
+
+extension ClusterView {
+    /// Finds the group that has this site. A region with the same name takes precedence.
+    func group(withSite name: String) -> (RegionView, SiteView)? {
+        guard region(named: name) == nil else { return nil }
+        return regions.lazy.compactMap { region in region.site(named: name).map { (region, $0) } }.first
+    }
+}
+
+extension RegionView {
+    /// Why the peer could not lead now, according to its status. The leader checks again before a transfer.
+    func obstacleToLeading(_ peer: PeerView) -> String? {
+        if peer.isWitness == true { return "it is a witness" }
+        guard let status = peer.status else { return "it gives no status" }
+        if maintenance.contains(where: { $0.peer == peer.id }) { return "it is in maintenance" }
+        if let lag = peer.lag, lag > ClusterView.maxLag { return "it is \(lag) entries behind" }
+        if let nodeos = status.nodeos, nodeos.condition != .well {
+            return "its nodeos is \(printable(nodeos.condition.rawValue))"
+        }
+        return nil
+    }
+}
+
+extension FailoverRunner {
+    /// Waits until the region's producer has finished its turn, or until ^C.
+    private func waitForTurn(of region: String?) {
+        for _ in 0..<TurnWait.maxWaits {
+            let view = inspector.clusterView()
+            guard interruptions() == 0, let region = view.region(named: region), let wait = TurnWait(region) else {
+                return
+            }
+            progress(wait.text)
+            let end = timing.now() + wait.milliseconds
+            while timing.now() < end, interruptions() == 0 { timing.pause(min(50, end - timing.now())) }
+        }
+    }
+
+    func handOver(to site: SiteView, of group: RegionView, _ request: FailoverRequest) -> FailoverOutcome {
+        func ended(_ kind: OutcomeKind, reason: String? = nil, _ message: String) -> FailoverOutcome {
+            FailoverOutcome(kind, reason: reason, message, region: site.name)
+        }
+        let name = printable(site.name, limit: 64)
+        guard request.purpose == .planned else {
+            return ended(
+                .usage, reason: "is_site",
+                "\(name) is a site of \(group.label), whose peers take over by themselves when another site is lost; only "
+                    + shell("prodha failover --region \(name)") + " goes with it")
+        }
+        if let leader = group.leader, site.peers.contains(leader.id) {
+            return ended(.unchanged, "peer \(leader.id) in \(name) leads already; nothing was done")
+        }
+        let peers = group.peers.filter { $0.site == site.name }
+        let obstacles = peers.compactMap { peer in group.obstacleToLeading(peer).map { "\(peer.name): \($0)" } }
+        guard obstacles.count < peers.count else {
+            return ended(
+                .refused, reason: "transfer_refused",
+                "refused, nothing was done: no peer in \(name) could take over: \(obstacles.joined(separator: "; "))")
+        }
+        let plan = "Leadership of \(group.label) goes to \(name), without a loss and without a gap."
+        if request.isDryRun { return ended(.wouldBegin, "\(plan) Dry run: all checks passed. Nothing was changed.") }
+        progress(plan)
+        if let objection = confirm(request, site.name) { return objection }
+        willBegin(nil)
+        let metadata = metadata(newID())
+        if !request.isNow { waitForTurn(of: group.name) }
+        let outcome = ActRunner(inspector).carryOut(
+            TransferAct(site: site.name), region: group.name, metadata, isNow: true)
+        return ended(outcome.kind == .interrupted ? .refused : outcome.kind, reason: outcome.reason, outcome.message)
+    }
+}

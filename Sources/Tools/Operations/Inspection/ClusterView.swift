@@ -1,0 +1,190 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import APITypes
+import Checks
+
+/// The state of all regions, derived from one round of status requests. Every output format and the exit code come from
+/// this one value, so they cannot contradict each other.
+public struct ClusterView: Hashable, Sendable {
+    public static let maxLag = Margin.entries
+    /// A region counts as producing if it committed a block within this time.
+    public static let recentHead = Milliseconds(10_000)
+    /// A peer counts as running if another peer heard it within this time, even if its API does not answer.
+    public static let recentContact = Milliseconds(2_000)
+
+    /// The maximum number of peers or regions that are taken from another peer's status.
+    public static let maxReported = 64
+
+    public enum Verdict: String, Hashable, Sendable {
+        /// Every peer answered, and none has a problem.
+        case well
+        case degraded
+        /// No peer returned a status.
+        case unreachable
+    }
+
+    public var regions: [RegionView]
+
+    public init(_ inspection: Inspection) {
+        let names = inspection.reports.map(\.target.region).uniqued()
+        regions = names.map { name in
+            RegionView(
+                name: name, reports: inspection.reports.filter { $0.target.region == name },
+                quorumInFile: name.flatMap { inspection.quorumInFile[$0] }, hasOtherRegions: names.count > 1,
+                localPeer: name == inspection.localPeer?.region ? inspection.localPeer : nil)
+        }
+        findSilentProducer()
+        let silent = silentRegions
+        let statuses = regions.map { $0.respondents.compactMap(\.status) }
+        for index in regions.indices where regions[index].up > 0 && regions.count > 1 {
+            regions[index].silentRegions = silent
+            regions[index].otherRegions = statuses.indices.filter { $0 != index }.map { statuses[$0] }
+            regions[index].assess()
+        }
+        // Whether a region is ready follows from its findings, and is one of them.
+        for index in regions.indices where regions.count > 1 {
+            regions[index].readiness = SwitchReadiness(of: regions[index], among: regions)
+            if regions[index].readiness?.refusals.isEmpty == false { regions[index].assess() }
+        }
+    }
+
+    /// A region whose state is uncertain may be the active one, so nobody is told to force a switch.
+    private var isNoneActive: Bool { regions.allSatisfy { $0.up == 0 || $0.isActive == false } }
+
+    /// Of several silent regions, the blocks are taken for those of the one that was activated last.
+    private mutating func findSilentProducer() {
+        let silent = regions.indices.filter { regions[$0].isSilent }
+        for witness in regions where witness.up > 0 && isNoneActive {
+            guard
+                let index = silent.max(by: { regions[$0].lastActivated(witness) < regions[$1].lastActivated(witness) })
+            else { return }
+            let arrival = regions[index].blockArrival(at: witness)
+            if case .continues = arrival { regions[index].arrivingBlocks = arrival }
+        }
+    }
+
+    private var silentRegions: [SilentRegion] {
+        let isNoneActive = isNoneActive && regions.allSatisfy { $0.arrivingBlocks == nil }
+        return regions.filter { $0.up == 0 && $0.name != nil }.map { region in
+            let kind: SilentRegion.Kind =
+                if region.isDenied {
+                    .unasked(remedy: CredentialChoice.remedy)
+                } else if let arrival = region.arrivingBlocks {
+                    .producing(arrival)
+                } else if regions.contains(where: region.isHeard(by:)) {
+                    .unasked(
+                        remedy:
+                            "other regions heard it within seconds, so look again; if it stays, check this machine's way to it"
+                    )
+                } else if !region.isSilent {
+                    .unasked(remedy: "something answers at its addresses; its rows in prodha status say what")
+                } else {
+                    isNoneActive ? .perhapsActive : .spare
+                }
+            return SilentRegion(region.label, kind, hosts: region.peers.compactMap { $0.api?.host.lowercased() })
+        }
+    }
+
+    /// Safety violations across regions.
+    public var alarms: [String] {
+        var alarms: [String] = []
+        let producing = regions.filter { !$0.producers.isEmpty }
+        if producing.count > 1 {
+            let who = producing.flatMap { region in region.producers.map { "peer \($0) of \(region.label)" } }
+            alarms.append("peers of \(producing.count) regions say that they may produce: \(enumeration(who))")
+        }
+        let active = regions.filter { $0.isActive == true }
+        if active.count > 1 {
+            let which = active.map { region in
+                let epoch =
+                    region.activatedEpoch.map { "activated at epoch \($0)" } ?? region.epoch.map { "epoch \($0)" }
+                return region.label + (epoch.map { " (\($0))" } ?? "")
+            }
+            alarms.append("\(active.count) regions are active: \(enumeration(which))\(Self.resolution(active))")
+        }
+        return alarms
+    }
+
+    var isAllStandby: Bool { regions.count > 1 && regions.allSatisfy { $0.isActive == false } }
+
+    /// How to start a region while all are standby. Nil if a finding says it, because they have different branches.
+    var wayToStart: String? {
+        guard !regions.contains(where: { $0.facts?.hasOrphanedBranch == true }) else { return nil }
+        // The region that was active last has all blocks.
+        let names = regions.sorted { $0.activatedEpoch ?? .unset > $1.activatedEpoch ?? .unset }.map(\.label)
+        guard let region = names.first(where: { Preflight(regions, to: $0, kind: .forced).passes }) ?? names.first
+        else { return nil }
+        return Self.firstActivation(of: regions[0].label, among: regions)
+            ?? shell("prodha failover --region \(region) --accept-loss")
+    }
+
+    /// How to activate that region while none is. Nil unless all regions say that they have never been active.
+    static func firstActivation(of region: String, among regions: [RegionView]) -> String? {
+        guard regions.allSatisfy({ $0.isActive == false && $0.activatedEpoch == .unset }) else { return nil }
+        return Check.firstActivation(shell("prodha activate --region \(region)"))
+    }
+
+    /// Problems across regions.
+    public var concerns: [String] {
+        regions.compactMap(\.openSwitch?.unended).uniqued()
+            + (isAllStandby ? ["no region is active, so nothing produces"] : [])
+    }
+
+    /// Says which of several active regions wins: the one that was activated at the highest epoch.
+    private static func resolution(_ active: [RegionView]) -> String {
+        let epochs = active.compactMap(\.activatedEpoch)
+        guard epochs.count == active.count, let highest = epochs.max() else { return "" }
+        let right = active.filter { $0.activatedEpoch == highest }.map(\.label)
+        let others = active.filter { $0.activatedEpoch != highest }.map(\.label)
+        if right.count == 1 {
+            let isHarmless = active.allSatisfy { $0.activatedEpoch == highest || $0.isCertain && $0.producers.isEmpty }
+            return "; \(right[0]) is right, \(enumeration(others)) "
+                + (isHarmless ? "makes no blocks, and becomes standby" : "must stop and does so") + " on hearing of it"
+        }
+        return "; none of \(enumeration(right)) is newer, so they stop: prodha failover --region NAME --accept-loss "
+            + "says which one continues"
+    }
+
+    public var verdict: Verdict {
+        if regions.allSatisfy({ $0.verdict == .unreachable }) { return .unreachable }
+        return alarms.isEmpty && concerns.isEmpty && regions.allSatisfy { $0.verdict == .well } ? .well : .degraded
+    }
+
+    /// No peer returned a status, and at least one rejected the token.
+    public var isDenied: Bool { verdict == .unreachable && regions.contains(where: \.isDenied) }
+
+    /// 0 well, 2 degraded, 69 nothing reachable, 77 the token is refused.
+    public var exitCode: Int32 {
+        switch verdict {
+        case .well: 0
+        case .degraded: 2
+        case .unreachable: isDenied ? 77 : 69
+        }
+    }
+
+    /// Finds a region, ignoring case. Nil selects the region of the configuration file or of the given peer.
+    public func region(named name: String?) -> RegionView? {
+        guard let name else { return regions.first }
+        return regions.first { $0.name == name } ?? regions.first { $0.name?.lowercased() == name.lowercased() }
+    }
+
+    /// The named region, or all regions for nil.
+    public func regions(named name: String?) throws(CommandError) -> [RegionView] {
+        guard let name else { return regions }
+        guard let region = region(named: name) else { throw unknown(name) }
+        return [region]
+    }
+
+    /// The error for a region that is not among `regions`.
+    func unknown(_ name: String) -> CommandError {
+        let known = regions.compactMap(\.name)
+        if isDenied, known.isEmpty { return .denied("\(synopsis); \(CredentialChoice.hint)") }
+        guard !known.isEmpty else { return .unreachable(regions.isEmpty ? "stopped waiting" : synopsis) }
+        guard regions.contains(where: { ($0.heard ?? []).contains { $0.name.lowercased() == name.lowercased() } })
+        else {
+            return .unknownRegion(name, known: known)
+        }
+        return .denied(
+            "the peers know of region \(printable(name)), but it gives no status through them: \(CredentialChoice.remedy); "
+                + "or give --config with a file that lists it")
+    }
+}

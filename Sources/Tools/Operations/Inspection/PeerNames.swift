@@ -1,0 +1,137 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+
+// The one way in which all commands and the console find the peer that an operator names.
+
+/// A peer as the operator names it: `2`, `west/2`, `west-2`, its API, the address of its peer port, or their host.
+public typealias PeerName = String
+
+extension PeerTarget {
+    /// `east/2`, or the API while region and id are not known.
+    public var label: String {
+        guard let region, let id else { return api?.place ?? "?" }
+        return "\(region)/\(id)"
+    }
+
+    /// Whether this is `REGION/ID`, or `REGION-ID` as setup calls its archives. The region's case is ignored.
+    fileprivate func hasLabel(_ name: PeerName) -> Bool {
+        guard let region, let id else { return false }
+        return ["/", "-"].contains { "\(region)\($0)\(id)".lowercased() == name.lowercased() }
+    }
+}
+
+extension ServiceURL {
+    func isCalled(_ name: PeerName) -> Bool { [description, place, host].contains { $0.isSameHost(as: name) } }
+}
+
+extension StringProtocol {
+    /// As in the DNS, case and the final dot of a host name do not count.
+    func isSameHost(as name: PeerName) -> Bool {
+        let forms = [lowercased(), name.lowercased()].map { $0.hasSuffix(".") ? $0.dropLast() : $0[...] }
+        return forms[0] == forms[1]
+    }
+}
+
+extension RegionView {
+    /// An id or a label takes precedence over a host of the same name, and a whole host name over its first part.
+    fileprivate func peers(named name: PeerName) -> [PeerView] {
+        let labelled = peers.filter { $0.id.map(String.init) == name || $0.report.target.hasLabel(name) }
+        guard labelled.isEmpty else { return labelled }
+        let placed = peers.filter { $0.id != nil && $0.isAt(name) }
+        // A number is an id, and never the first part of an IP address.
+        guard placed.isEmpty, Int(name) == nil else { return placed }
+        return peers.filter { $0.id != nil && $0.host?.prefix { $0 != "." }.isSameHost(as: name) == true }
+    }
+
+    /// Returns nil unless exactly one peer has this name.
+    public func peer(named name: PeerName) -> Int? {
+        let matches = peers(named: name)
+        return matches.count == 1 ? matches[0].id : nil
+    }
+
+    func id(ofPeer name: PeerName) throws(CommandError) -> Int {
+        if let id = peer(named: name) { return id }
+        let (shown, matches) = (printable(name, limit: 80), peers(named: name).compactMap(\.id))
+        // Only a peer can tell who the members are.
+        guard up > 0 else { throw .unreachable("whether there is a peer \(shown) is unknown: \(synopsis)") }
+        let ids = enumeration(
+            peers.compactMap { peer in
+                peer.id.map { "\($0)" + (peer.host.map { " (\(printable($0, limit: 80)))" } ?? "") }
+            })
+        throw CommandError(
+            matches.isEmpty
+                ? "there is no peer \(shown) in \(label); there is \(ids)"
+                : "\(shown) can be \(peerNames(matches)) of \(label); give the id", name: "unknown_peer", exitCode: 64)
+    }
+}
+
+extension ClusterView {
+    /// The region on which a command acts that names this peer.
+    ///
+    /// A bare id never leads to another region. Otherwise a repeated `member remove 4` would remove peer 4 of the west
+    /// once the east has none.
+    /// - Parameter given: the value of `--region`.
+    /// - Returns: `given` if the name does not tell.
+    public func regionName(of name: PeerName?, given: String?) throws(CommandError) -> String? {
+        guard let name, Int(name) == nil, region(named: given)?.peers(named: name).isEmpty != false else {
+            return given
+        }
+        let names = regions.compactMap(\.name) + regions.flatMap { $0.heard ?? [] }.map(\.name)
+        let prefix = name.lastIndex { "/-".contains($0) }.flatMap { mark in
+            Int(name[mark...].dropFirst()) == nil ? nil : name[..<mark].lowercased()
+        }
+        let found =
+            regions.first { !$0.peers(named: name).isEmpty }?.name ?? names.first { $0.lowercased() == prefix }
+        guard let found else { return given }
+        if let given, given.lowercased() != found.lowercased() {
+            throw .usage(
+                "\(printable(name, limit: 80)) is in \(printable(found)), and --region is \(printable(given)); leave one out"
+            )
+        }
+        return found
+    }
+
+    /// The peer to connect to. A region's name stands for its leader, or else for another peer that answers.
+    public func peer(toAsk name: PeerName) throws(CommandError) -> PeerView {
+        do { return try peer(named: name) } catch {
+            let region = regions.first { $0.name?.lowercased() == name.lowercased() }
+            guard let peer = region?.respondents.first ?? region?.peers.first else { throw error }
+            return peer
+        }
+    }
+
+    /// Finds a peer, whether it answers or not.
+    /// - Parameter given: the value of `--region`.
+    public func peer(named name: PeerName, in given: String? = nil) throws(CommandError) -> PeerView {
+        let wanted = try regionName(of: name, given: given)
+        guard let region = region(named: wanted) else { throw unknown(wanted ?? "") }
+        let id = try region.id(ofPeer: name)
+        guard let peer = region.peers.first(where: { $0.id == id }) else { throw unknown(wanted ?? "") }
+        return peer
+    }
+}
+
+extension Inspector {
+    /// Finds a peer, and asks the others only if their list lacks the name.
+    /// - Returns: also all peers, with its region as the default one.
+    public func locate(_ name: PeerName) throws(CommandError) -> (peer: PeerTarget, source: PeerSource) {
+        var targets = source.targets
+        let home = targets.first?.region
+        let listed = targets.first { target in
+            guard let id = target.id else { return false }
+            return target.hasLabel(name) || target.region == home && String(id) == name || target.api?.place == name
+        }
+        let peer: PeerTarget
+        if let listed {
+            peer = listed
+        } else {
+            let view = survey()
+            peer = try view.peer(toAsk: name).report.target
+            targets = view.regions.flatMap(\.peers).map(\.report.target)
+        }
+        return (
+            peer, source.with(targets.filter { $0.region == peer.region } + targets.filter { $0.region != peer.region })
+        )
+    }
+}

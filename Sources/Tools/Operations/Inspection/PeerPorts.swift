@@ -1,0 +1,207 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Configuration
+import Glibc
+import NIOCore
+import NIOPosix
+import Networking
+import Transport
+
+/// What a configuration file says about the peers' own ports. A command uses them when no API answers.
+struct PeerPorts: Hashable, Sendable {
+    /// The peer of the machine that the command runs on.
+    struct LocalPeer: Hashable, Sendable {
+        var region: String
+        var id: Int
+        /// Its systemd unit.
+        var service: String
+    }
+
+    private let configuration: Configuration
+    private let isSelfGiven: Bool
+
+    /// - Parameter configuration: nil if the file does not say which peer it is for.
+    init?(_ directory: PeerDirectory, _ configuration: Configuration?, environment: [String: String]) {
+        isSelfGiven = configuration != nil
+        let overrides = ConfigurationLoader.Overrides(selfID: directory.peers.first?.id)
+        guard
+            let configuration = configuration
+                ?? ConfigurationLoader.load(
+                    file: directory.file, overrides: overrides, environment: environment, purpose: .tool
+                ).configuration
+        else { return nil }
+        self.configuration = configuration
+    }
+
+    var region: String { configuration.regionName }
+
+    private var candidates: [Peer] { configuration.peers.filter { !isSelfGiven || $0.id == configuration.selfID } }
+
+    /// The address of each peer that may be this machine's; nil if its name does not resolve in time.
+    func candidateAddresses(timeoutMS: Int64, on eventLoop: any EventLoop) -> EventLoopFuture<[SocketAddress?]> {
+        let addresses = candidates.map {
+            NameResolver.shared.addresses(
+                of: HostPort(host: $0.address.host, port: 0), within: .milliseconds(timeoutMS), on: eventLoop)
+        }
+        return EventLoopFuture.whenAllComplete(addresses, on: eventLoop).map { $0.map { try? $0.get().preferred } }
+    }
+
+    /// Nil on an operator's own machine.
+    func localPeer(candidateAddresses: [SocketAddress?]) -> LocalPeer? {
+        let local = zip(candidates, candidateAddresses).filter { $1.map(Self.isOfThisMachine) == true }.map(\.0)
+        // Behind NAT a peer's address is not the machine's, but the unit's own file is there.
+        let peer =
+            local.count == 1
+            ? local.first : isSelfGiven && UsualFile.isUsual(configuration.file) ? candidates.first : nil
+        return peer.map {
+            LocalPeer(region: region, id: $0.id, service: UsualFile.service(of: configuration.file, peer: $0.id))
+        }
+    }
+
+    fileprivate static func isOfThisMachine(_ address: SocketAddress) -> Bool {
+        let descriptor = socket(address.protocol.rawValue, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        return address.withSockAddr { bind(descriptor, $0, socklen_t($1)) } == 0
+    }
+
+    private func hasHiddenAPI(_ peer: Peer) -> Bool {
+        configuration.apiListen.isLoopback && !peer.api.endpoint.isLoopback
+    }
+
+    /// The peer, if its API has refused the connection only because it listens on the loopback of another machine.
+    private func hiddenPeer(of report: StatusReply, local: LocalPeer?) -> Peer? {
+        guard report.target.region == region, report.failure == .refused else { return nil }
+        return configuration.peers.first {
+            $0.id == report.target.id && $0.id != local?.id && hasHiddenAPI($0)
+        }
+    }
+
+    /// Replaces the refusals of such APIs by what the peers' ports show. A status from there is not used: its peer has no
+    /// link to those that answered, and may belong to another group by now. The exception is a peer that has seen a copy,
+    /// because this machine may be that copy, and has no other way to find out.
+    private func examineRefusals(
+        _ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop
+    )
+        -> EventLoopFuture<[StatusReply]>
+    {
+        guard reports.contains(where: { hiddenPeer(of: $0, local: local) != nil }) else {
+            return eventLoop.makeSucceededFuture(reports)
+        }
+        let identity = configuration.tls.flatMap { try? TLSIdentity($0) }
+        let answers: [EventLoopFuture<StatusReply>] = reports.map { report in
+            guard let peer = hiddenPeer(of: report, local: local) else { return eventLoop.makeSucceededFuture(report) }
+            return status(of: peer, as: identity, timeoutMS: timeoutMS, on: eventLoop).map { answer in
+                guard let answer, answer.status.evidence?.links?.contains(where: { !$0.copies.isEmpty }) == true else {
+                    return StatusReply(target: report.target, outcome: .failure(.unlinked))
+                }
+                return StatusReply(target: report.target, outcome: .success(answer))
+            }.recover { StatusReply(target: report.target, outcome: .failure(Self.failure($0, timeoutMS: timeoutMS))) }
+        }
+        return EventLoopFuture.whenAllSucceed(answers, on: eventLoop)
+    }
+
+    /// Nil if something else than this peer answers.
+    private func status(of peer: Peer, as identity: TLSIdentity?, timeoutMS: Int64, on eventLoop: any EventLoop)
+        -> EventLoopFuture<PeerAnswer?>
+    {
+        let start = NIODeadline.now()
+        return StatusInquiry.ask(peer.address, as: identity, timeout: .milliseconds(timeoutMS), on: eventLoop).map {
+            json in
+            guard let status = try? StatusDocument(json: json), status.peer.id == peer.id, status.peer.region == region
+            else { return nil }
+            return PeerAnswer(
+                status: status, at: .now, roundTrip: Milliseconds(nanoseconds: (NIODeadline.now() - start).nanoseconds))
+        }
+    }
+
+    private static func failure(_ error: any Error, timeoutMS: Int64) -> PeerFailure {
+        switch error as? StatusInquiry.Failure {
+        case .refused: .refused
+        case .declined: .unlinked
+        case .cannotConnect(let reason): .portUnreachable(reason)
+        case .noAnswer, nil: .portUnreachable("no answer within \(timeoutMS) ms")
+        }
+    }
+
+    /// Asks the peers of the file's region whose APIs refused the connection, or were silent.
+    private func askAll(_ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
+        -> EventLoopFuture<[StatusReply]>
+    {
+        let identity = Result { try configuration.tls.map { try TLSIdentity($0) } }
+        let answers: [EventLoopFuture<StatusReply>] = reports.map { report in
+            guard report.target.region == region,
+                let peer = configuration.peers.first(where: { $0.id == report.target.id })
+            else { return eventLoop.makeSucceededFuture(report) }
+            /// Only an API on the loopback of another machine refuses although its peer may run.
+            @Sendable func unasked(_ why: String) -> StatusReply {
+                local != nil && peer.id != local?.id && hasHiddenAPI(peer) ? Self.uncallable(report, why) : report
+            }
+            guard case .success(let identity) = identity else {
+                return eventLoop.makeSucceededFuture(unasked("this user cannot read the peers' certificate"))
+            }
+            return status(of: peer, as: identity, timeoutMS: timeoutMS, on: eventLoop).map { answer in
+                answer.map { StatusReply(target: report.target, outcome: .success($0)) } ?? report
+            }.recover { error in
+                guard case StatusInquiry.Failure.declined(let why) = error else {
+                    guard hiddenPeer(of: report, local: local) != nil else { return report }
+                    return StatusReply(
+                        target: report.target, outcome: .failure(Self.failure(error, timeoutMS: timeoutMS)))
+                }
+                return unasked("its peer port gives no status (\(why))")
+            }
+        }
+        return EventLoopFuture.whenAllSucceed(answers, on: eventLoop)
+    }
+}
+
+extension PeerPorts {
+    /// Adds what the ports show about the peers whose APIs gave no status, and whether this machine's peer is among them.
+    func complete(_ round: EventLoopFuture<Inspection>, for purpose: Inspector.Purpose, timeoutMS: Int64)
+        -> EventLoopFuture<Inspection>
+    {
+        guard purpose == .looking || configuration.peers.contains(where: hasHiddenAPI) else { return round }
+        let eventLoop = round.eventLoop
+        // Beside the round, so that a name that does not resolve adds no second timeout.
+        let addresses = candidateAddresses(timeoutMS: timeoutMS, on: eventLoop)
+        return round.flatMap { inspection in
+            let own = inspection.reports.filter { $0.target.region == region }
+            guard own.contains(where: { $0.failure == .refused }) else { return round }
+            let isAllSilent = own.allSatisfy { $0.failure?.isSilence == true }
+            return addresses.map(localPeer).flatMap { local in
+                let ask = isAllSilent ? askAll : examineRefusals
+                return ask(inspection.reports, local, timeoutMS, eventLoop).map { reports in
+                    var result = inspection
+                    result.reports =
+                        purpose == .looking
+                        ? reports
+                        : zip(inspection.reports, reports).map { ofAPI, ofPort in
+                            guard hiddenPeer(of: ofAPI, local: local) != nil else { return ofAPI }
+                            return ofPort.answer == nil
+                                ? ofPort : Self.uncallable(ofAPI, "no peer here passes requests on")
+                        }
+                    result.localPeer = local
+                    return result
+                }
+            }
+        }
+    }
+
+    private static func uncallable(_ report: StatusReply, _ why: String) -> StatusReply {
+        let text = "its API listens on loopback only, and \(why); run this on another machine of the group"
+        return StatusReply(target: report.target, outcome: .failure(.cannotBeCalled(text)))
+    }
+}
+
+extension Configuration {
+    /// The peers whose addresses this machine has. It blocks while their names are looked up.
+    package var peersOfThisMachine: [Peer] {
+        let eventLoop = MultiThreadedEventLoopGroup.singleton.next()
+        let lookUps = peers.map {
+            NameResolver.shared.addresses(
+                of: HostPort(host: $0.address.host, port: 0), within: .seconds(2), on: eventLoop)
+        }
+        return zip(peers, lookUps).filter { (try? $1.wait().preferred).map(PeerPorts.isOfThisMachine) == true }.map(\.0)
+    }
+}

@@ -1,0 +1,131 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import APITypes
+import Configuration
+
+/// A peer to send requests to.
+public struct PeerTarget: Hashable, Sendable {
+    public enum Origin: Hashable, Sendable {
+        /// The configuration file lists the peer.
+        case file
+        /// The operator gave its API address.
+        case given
+        /// Another peer reported it.
+        case derived
+    }
+
+    /// If only an API address was given, `region` and `id` are nil until the peer has answered.
+    public var region: String?
+    public var id: Int?
+    /// Nil if another peer reported this one without an API address.
+    public var api: ServiceURL?
+    public var origin: Origin
+
+    public init(region: String?, id: Int?, api: ServiceURL?, origin: Origin) {
+        self.region = region
+        self.id = id
+        self.api = api
+        self.origin = origin
+    }
+
+    /// "peer 2", or the API address while the id is unknown.
+    public var name: String { id.map { "peer \($0)" } ?? api?.place ?? "a peer" }
+    /// The operator named this API, in a file or an option. Only such APIs receive the token.
+    var isNamed: Bool { origin == .file || origin == .given }
+
+    func isSamePeer(as other: PeerTarget) -> Bool { region == other.region && id == other.id }
+}
+
+/// The peers that a command starts with, and the settings for calling them.
+public struct PeerSource: Hashable, Sendable {
+    /// The peers of the default region come first.
+    public var targets: [PeerTarget]
+    /// The targets are API addresses, and all other peers are discovered from their answers.
+    public var isSeed = false
+    /// The configuration file that `targets` was read from.
+    public var file: String?
+    /// The configuration file's quorum size, by region.
+    var quorum: [String: Int] = [:]
+    /// The CA of the APIs' certificates.
+    var authorityFile: String?
+    package var tokenFile: String?
+    var ports: PeerPorts?
+
+    /// All peers of all regions in a configuration file.
+    public static func directory(_ directory: PeerDirectory) -> PeerSource {
+        // Whoever can read the tokens of this machine's peer may operate it. Other files describe other machines.
+        PeerSource(
+            targets: directory.targets, file: directory.file, quorum: [directory.regionName: directory.quorumSize],
+            authorityFile: directory.apiAuthorityFile,
+            tokenFile: UsualFile.isUsual(directory.file) ? directory.apiTokenFile : nil)
+    }
+
+    /// The same, with the peers' own ports as a second way to a status.
+    /// - Parameter configuration: nil if the file does not say which peer it is for.
+    public static func directory(
+        _ directory: PeerDirectory, _ configuration: Configuration?, environment: [String: String]
+    ) -> PeerSource {
+        var source = Self.directory(directory)
+        source.ports = PeerPorts(directory, configuration, environment: environment)
+        return source
+    }
+
+    public static func api(_ url: ServiceURL) -> PeerSource { apis([url]) }
+
+    static func apis(_ urls: [ServiceURL]) -> PeerSource {
+        PeerSource(targets: urls.map { PeerTarget(region: nil, id: nil, api: $0, origin: .given) }, isSeed: true)
+    }
+
+    /// The same settings for a fixed list of peers.
+    public func with(_ targets: [PeerTarget]) -> PeerSource {
+        PeerSource(
+            targets: targets, file: file, quorum: quorum, authorityFile: authorityFile, tokenFile: tokenFile,
+            ports: ports)
+    }
+}
+
+extension PeerDirectory {
+    /// All peers, those of the file's own region first.
+    public var targets: [PeerTarget] {
+        let own = peers.map { PeerTarget(region: regionName, id: $0.id, api: $0.api, origin: .file) }
+        let others = regions.filter { $0.name != regionName }.flatMap { region in
+            region.peers.map { PeerTarget(region: region.name, id: $0.id, api: $0.api, origin: .file) }
+        }
+        return own + others
+    }
+}
+
+extension StatusDocument {
+    /// The other members of this peer's group.
+    public var neighbours: [PeerTarget] {
+        peers.prefix(ClusterView.maxReported).map { other in
+            let api = other.api.flatMap { try? ServiceURL(parsing: $0) }
+            return PeerTarget(region: peer.region, id: other.id, api: api, origin: .derived)
+        }
+    }
+
+    /// A status has no APIs of other regions, so these peers are reached through a relay.
+    var peersOfOtherRegions: [PeerTarget] {
+        (regions ?? []).flatMap { region in
+            (region.peers ?? []).map { PeerTarget(region: region.name, id: $0.id, api: nil, origin: .derived) }
+        }.prefix(ClusterView.maxReported).map { $0 }
+    }
+
+    /// Whether this peer shares a group with one of the others, or its region and theirs list each other. Names alone do not
+    /// tell, because the groups of two chains may both be called east.
+    public func belongs(with others: [StatusDocument]) -> Bool {
+        func addresses(_ status: StatusDocument) -> Set<String> {
+            Set([status.peer.address] + status.peers.map(\.address))
+        }
+        func lists(_ status: StatusDocument, _ other: StatusDocument) -> Bool {
+            (status.regions ?? []).contains { $0.name == other.peer.region }
+        }
+        let sameRegion = others.filter { $0.peer.region == peer.region }
+        guard sameRegion.isEmpty else {
+            return sameRegion.contains { !addresses($0).isDisjoint(with: addresses(self)) }
+        }
+        return others.contains { other in
+            let chains = Set([nodeos?.chainID, other.nodeos?.chainID].compactMap(\.self))
+            return lists(self, other) && lists(other, self) && chains.count <= 1
+        }
+    }
+}

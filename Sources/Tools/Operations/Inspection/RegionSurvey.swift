@@ -1,0 +1,167 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Checks
+
+/// The facts of the checks that show only when the peers' answers are put side by side.
+extension RegionView {
+    var survey: Facts.Survey {
+        var survey = Facts.Survey()
+        survey.alarms = contradictions.map { Symptom($0) }
+        survey.production = [standstill].compactMap(\.self)
+        survey.localPeer = [stoppedLocalPeer?.symptom].compactMap(\.self)
+        if !hasQuorum, let quorum {
+            survey.quorum = [Symptom("fewer than the quorum of \(quorum) answer", involving: ids)]
+        }
+        if lacksVotes {
+            survey.quorum = [
+                Symptom(
+                    "too few peers have kept their data and their vote",
+                    remedy:
+                        "start the peers that have their data; if it is lost for good, on a machine that has kept it: prodha survive{region}"
+                )
+            ]
+        }
+        survey.silentPeers = peers.compactMap(\.silence)
+        survey.agreement = disagreements.map { Symptom($0.sentence, involving: $0.isAboutFiles ? [] : ids) } + strays
+        survey.timings = [slowRoundTrip].compactMap(\.self)
+        survey.abandonedBlock = [stopOnAbandonedBlock].compactMap(\.self)
+        survey.regions = [switchSymptom].compactMap(\.self)
+        survey.silentRegions = silentRegions
+        survey.otherRegions = otherRegions.compactMap { statuses in
+            statuses.first.map { Facts($0, others: Array(statuses.dropFirst()), now: answers.first?.at ?? .now) }
+        }
+        survey.hasOtherRegions = hasOtherRegions
+        return survey
+    }
+
+    private var ids: [Int] { peers.compactMap(\.id) }
+
+    var stoppedLocalPeer: PeerPorts.LocalPeer? {
+        peers.contains { $0.id == localPeer?.id && $0.isDown } ? localPeer : nil
+    }
+
+    private var standstill: Symptom? {
+        let isAsIntended = producers.count == 1 || state == .standby
+        // A survivor is a quorum by itself, however many members are silent.
+        if isAsIntended, isCertain || hasQuorum, leader?.isSelfDeclared == true { return nil }
+        switch state {
+        case .paused:
+            return Symptom(clause.text, remedy: "when the reason is gone: prodha resume{region}", relation: .unrelated)
+        case .stopped(.regionUnconfirmed), .waiting(.regionUnconfirmed, _):
+            return Symptom(clause.text, remedy: remedyOfMissingConfirmation, involving: ids, relation: .unrelated)
+        case .stopped(.regionsInConflict):
+            let choice = shell("prodha failover --region \(label) --accept-loss")
+            return Symptom(
+                clause.text, remedy: "if this lasts, choose the region with the right chain; for \(label): \(choice)",
+                involving: ids, relation: .unrelated)
+        case .stopped(let reason), .waiting(let reason, _):
+            return Symptom(
+                clause.text, remedy: (reason.isOfNodeos ? "on {host}: " : "") + reason.message,
+                involving: reason.isOfNodeos ? [] : ids)
+        case .standby, .producing:
+            return Symptom(
+                .sentence, "no leader of \(label) is confirmed by a quorum here", label: "leader unconfirmed",
+                involving: ids)
+        case .unknown: return Symptom(.sentence, clause.text, label: "production unknown", involving: ids)
+        case .severalMayProduce, .unreachable: return Symptom(clause.text, involving: ids)
+        }
+    }
+
+    private var remedyOfMissingConfirmation: String {
+        let others = heard ?? []
+        let silent = others.filter { !$0.isRecent }
+        let names = (silent.isEmpty ? others : silent).map { printable($0.name, limit: 64) }
+        let other = names.isEmpty ? "the other region" : enumeration(names)
+        let reason = "\(other) has not taken over"
+        return "\(label) was absent, and \(other) may have taken over: "
+            + (silent.isEmpty ? "" : "start or reach it, and production resumes by itself. ")
+            + "If you are sure that it has made no block since, and will make none: "
+            + shell("prodha confirm --region \(label) --reason \(reason)")
+    }
+
+    private var switchSymptom: Symptom? {
+        if let openSwitch { return Symptom("\(openSwitch.text) has not ended") }
+        guard let readiness, !readiness.refusals.isEmpty else { return nil }
+        // A silent region that produces is a finding of its own.
+        if !silentRegions.isEmpty, readiness.refusals.allSatisfy({ $0.check == .blocksArrive }) { return nil }
+        let isOwnFault = readiness.refusals.allSatisfy { $0.region == name }
+        return Symptom(
+            readiness.text, remedy: readiness.refusals.map(\.remedy).uniqued().joined(separator: "; "),
+            involving: isOwnFault ? ids : [])
+    }
+
+    /// Peers that should not run, or that are ahead of the leader.
+    var strays: [Symptom] {
+        answers.compactMap { answer in
+            if wasRemoved(answer.id) {
+                let service = answer.status.evidence?.service ?? "prodha@\(answer.id)"
+                return Symptom(
+                    "peer \(answer.id) was removed from the group and still runs",
+                    remedy: "on its machine: " + shell("systemctl disable --now \(service)"))
+            }
+            let committed = answer.status.raft.commitIndex
+            guard let best = bestCommitIndex, committed > best else { return nil }
+            return Symptom("peer \(answer.id), of another term, has committed \(committed - best) entries more")
+        }
+    }
+
+    private var slowRoundTrip: Symptom? {
+        guard [.noLeader, .noQuorum].contains(state.reason), let quorum else { return nil }
+        for answer in answers {
+            guard let time = answer.status.peers.compactMap(\.rttMS).reachingQuorum(of: quorum),
+                time.value * 2 > answer.status.raft.lease.expiryMS.value
+            else { continue }
+            return Symptom(
+                "a round trip from peer \(answer.id) to a quorum takes \(span(time.value)), too long for these timings")
+        }
+        return nil
+    }
+}
+
+extension PeerPorts.LocalPeer {
+    var symptom: Symptom { Symptom(.it, "does not run on this machine").about(id) }
+}
+
+extension PeerFailure {
+    /// What it shows of a peer that no other peer hears.
+    fileprivate var silence: SilentPeer.Kind {
+        switch self {
+        case .refused: .stopped
+        case .portUnreachable: .portSilent
+        case .unlinked: .unlinked
+        default: .absent
+        }
+    }
+}
+
+extension PeerView {
+    /// Nil if the peer gave a status.
+    fileprivate var silence: SilentPeer? {
+        guard let id, let failure = report.failure else { return nil }
+        let ofAPI = "API: \(failure.message)"
+        func unasked(_ remedy: String, seen: String) -> SilentPeer {
+            SilentPeer(id, .unasked(remedy: remedy), seen: seen)
+        }
+        let elsewhere = "on {host}: prodha status; if it gives none there either: systemctl restart {service}"
+        switch failure {
+        case _ where failure.isDenial: return unasked(CredentialChoice.remedy, seen: ofAPI)
+        case .httpError(_, name: .some, _): return unasked(elsewhere, seen: ofAPI)
+        case .cannotBeCalled: return unasked(elsewhere, seen: failure.message)
+        case .notListed where isRunning:
+            return unasked("write the lines of prodha validate --live into this machine's file", seen: failure.message)
+        case .unlinked, .portUnreachable, .notListed:
+            return isRunning
+                ? unasked(elsewhere, seen: failure.message)
+                : SilentPeer(id, failure.silence, seen: failure.message)
+        case _ where !failure.isSilence:
+            return unasked(
+                "correct its api address, \(apiText), in this machine's file, or use a prodha of its version",
+                seen: ofAPI)
+        default:
+            return isRunning
+                ? unasked(elsewhere, seen: "\(ofAPI), though other peers hear it")
+                : SilentPeer(id, failure.silence, seen: ofAPI)
+        }
+    }
+}

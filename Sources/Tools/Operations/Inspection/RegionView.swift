@@ -1,0 +1,268 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import APITypes
+import Checks
+
+/// The state of one region, derived from its peers' answers. `RegionChecks.swift` finds the problems in it.
+public struct RegionView: Hashable, Sendable {
+    public struct Leader: Hashable, Sendable {
+        public var id: Int
+        public var term: UInt64
+        /// False if only other peers name it as the leader.
+        public var isSelfDeclared: Bool
+    }
+
+    /// Whether the region produces.
+    public enum State: Hashable, Sendable {
+        /// Exactly one peer reports that it may produce.
+        case producing(Int)
+        case severalMayProduce([Int])
+        case standby
+        case paused
+        /// The region cannot produce yet, for a transient reason.
+        case waiting(CanProduceReason, remaining: Milliseconds?)
+        case stopped(CanProduceReason)
+        /// The followers name a leader, but it did not answer.
+        case unknown
+        /// No peer answered.
+        case unreachable
+
+        public var name: String {
+            switch self {
+            case .producing: "producing"
+            case .severalMayProduce: "several_may_produce"
+            case .standby: "standby"
+            case .paused: "paused"
+            case .waiting: "waiting"
+            case .stopped: "stopped"
+            case .unknown: "unknown"
+            case .unreachable: "unreachable"
+            }
+        }
+
+        public var reason: CanProduceReason? {
+            switch self {
+            case .waiting(let reason, _), .stopped(let reason): reason
+            case .standby: .regionStandby
+            case .paused: .regionPaused
+            case .producing, .severalMayProduce, .unknown, .unreachable: nil
+            }
+        }
+    }
+
+    /// Nil if no peer has reported the name yet.
+    public let name: String?
+    public private(set) var peers: [PeerView] = []
+    public let leader: Leader?
+    /// Whether the region could take over now. Nil unless it is standby, answers, and other regions were asked too.
+    public var readiness: SwitchReadiness?
+    let hasOtherRegions: Bool
+    /// Nil unless no peer answers, and the region's blocks still reach another one. `ClusterView` sets it.
+    var arrivingBlocks: BlockArrival?
+    /// The other regions that give no status. `ClusterView` sets it.
+    var silentRegions: [SilentRegion] = []
+    /// The statuses of each other region that gives any, its leader's first. `ClusterView` sets it.
+    var otherRegions: [[StatusDocument]] = []
+    let localPeer: PeerPorts.LocalPeer?
+    /// The results of all checks; nil if no peer answered. `assess` sets it and `findings`.
+    public internal(set) var assessment: Assessment?
+    /// Everything that `prodha doctor` finds, notes too: the root causes, then their consequences.
+    public internal(set) var findings: [Finding] = []
+    let answers: [PeerAnswer]
+    let quorumInFile: Int?
+    /// Nil while the members are those of the configuration files.
+    let changedMembers: MembersDocument?
+
+    init(
+        name: String?, reports: [StatusReply], quorumInFile: Int?, hasOtherRegions: Bool = false,
+        localPeer: PeerPorts.LocalPeer? = nil
+    ) {
+        self.hasOtherRegions = hasOtherRegions
+        self.localPeer = localPeer
+        self.name = name
+        self.quorumInFile = quorumInFile
+        answers = reports.compactMap(\.answer)
+        changedMembers = reports.changedMembers
+        leader = Self.leader(answers)
+        // Every member is listed, even if it was not asked.
+        let members = changedMembers?.members.map(\.id) ?? answers.flatMap(\.members)
+        let unlisted = Set(members).subtracting(reports.compactMap(\.target.id)).sorted()
+        let unasked = unlisted.prefix(ClusterView.maxReported).map { id in
+            let target = PeerTarget(region: name, id: id, api: nil, origin: .derived)
+            return StatusReply(target: target, outcome: .failure(.notListed))
+        }
+        peers = (reports + unasked).map { PeerView($0, in: self) }
+        assess()
+    }
+
+    // MARK: - Group
+
+    public var label: String { name ?? "the group" }
+    public var up: Int { answers.count }
+    public var total: Int { peers.count }
+    public var quorum: Int? { answers.map(\.status.raft.quorumSize).mostFrequent ?? quorumInFile }
+    /// No peer returned a status, and at least one rejected the token.
+    var isDenied: Bool { up == 0 && peers.contains { $0.report.failure?.isDenial == true } }
+    var hasUnaskedPeer: Bool {
+        peers.contains { if case .cannotBeCalled = $0.report.failure { true } else { false } }
+    }
+    /// "2 of 3 up". Nil if a peer could not be asked, or if the fault may be this machine's, because the others may well
+    /// be up.
+    var upText: String? { hasUnaskedPeer || up == 0 && stoppedLocalPeer != nil ? nil : "\(up) of \(total) up" }
+    /// Enough peers answer, but too many of them came without data to elect a leader.
+    var lacksVotes: Bool {
+        let voters = answers.filter { $0.status.evidence?.voter ?? true }
+        let hasData = voters.contains { $0.status.production.epoch.isSet }
+        return leader == nil && hasQuorum && hasData && voters.count < quorum ?? 0
+    }
+    var hasQuorum: Bool { quorum.map { up >= $0 } ?? false }
+    public var leaseHolders: [Int] { answers.filter(\.status.raft.lease.held).map(\.id) }
+    /// The peers that report that they may produce.
+    public var producers: [Int] { answers.filter(\.status.production.canProduce).map(\.id) }
+
+    /// The claim with the highest term wins. Within a term, a peer's own claim takes precedence over what others
+    /// report. A claim is ignored if the named peer denies it in that term or a later one.
+    private static func leader(_ answers: [PeerAnswer]) -> Leader? {
+        func denies(_ answer: PeerAnswer, term: UInt64) -> Bool {
+            answer.term >= term && !(answer.status.raft.role == .leader && answer.term == term)
+        }
+        var claims: [Leader] = []
+        for answer in answers {
+            guard let id = answer.leaderID else { continue }
+            if let named = answers.first(where: { $0.id == id }), denies(named, term: answer.term) { continue }
+            claims.append(.init(id: id, term: answer.term, isSelfDeclared: id == answer.id))
+        }
+        let term = claims.map(\.term).max()
+        let latest = claims.filter { $0.term == term }
+        if let declared = latest.first(where: \.isSelfDeclared) { return declared }
+        return latest.map(\.id).mostFrequent.flatMap { id in latest.first { $0.id == id } }
+    }
+
+    /// The leader's own status, if it confirms that it leads.
+    var leaderStatus: StatusDocument? {
+        guard let leader, leader.isSelfDeclared else { return nil }
+        return answers.first { $0.id == leader.id }?.status
+    }
+
+    /// The answers that count if the leader does not answer: those of its followers, or all if there is no leader.
+    private var followers: [PeerAnswer] {
+        guard let leader else { return answers }
+        return answers.filter { $0.leaderID == leader.id && $0.term == leader.term }
+    }
+
+    /// The commit index that lag is measured against. Answers from the leader's term are preferred, because a deposed
+    /// leader may have answered at another moment than the others.
+    public var bestCommitIndex: UInt64? {
+        let current = answers.filter { $0.term == leader?.term }
+        return (current.isEmpty ? answers : current).map(\.status.raft.commitIndex).max()
+    }
+
+    /// False if the peers that did not answer could form a quorum of their own, which would make `state` wrong.
+    public var isCertain: Bool {
+        guard let quorum, up > 0 else { return false }
+        return peers.count { $0.status == nil && !$0.isDown } < quorum
+    }
+
+    /// The peers that answered: the leader first, then by descending commit index.
+    var respondents: [PeerView] {
+        func rank(_ peer: PeerView) -> (Int, UInt64) { (peer.isLeader ? 1 : 0, peer.status?.raft.commitIndex ?? 0) }
+        return peers.filter { $0.status != nil }.sorted { rank($0) > rank($1) }
+    }
+
+    func target(of id: Int) -> PeerTarget? { peers.first { $0.id == id }?.report.target }
+
+    // MARK: - Replicated state
+
+    /// The status of the leader, or else of the peer that has applied the most entries.
+    private var latest: StatusDocument? {
+        leaderStatus ?? answers.map(\.status).max { $0.raft.appliedIndex < $1.raft.appliedIndex }
+    }
+
+    public var epoch: Epoch? { leaderStatus?.production.epoch ?? answers.map(\.status.production.epoch).max() }
+    public var activatedEpoch: Epoch? { latest?.production.activatedEpoch }
+    public var openSwitch: OpenSwitch? { latest?.production.switch }
+    public var superseded: LossDocument.Superseded? { latest?.production.superseded }
+    public var lastDrill: Drill? { latest?.production.lastDrill }
+    public var pause: OperatorAct? { latest?.production.pause }
+    public var maintenance: [StatusDocument.Maintenance] { latest?.maintenance ?? [] }
+
+    /// Nil if the answers do not decide it.
+    public var isActive: Bool? {
+        if !producers.isEmpty { return true }
+        if let leaderStatus { return leaderStatus.production.regionActive }
+        guard isCertain || leader != nil else { return nil }
+        return followers.contains(where: \.status.production.regionActive)
+    }
+
+    /// Nil if the answers do not decide it.
+    public var standing: RegionActivity? {
+        guard isActive != nil, let production = latest?.production else { return nil }
+        return production.state ?? (production.regionActive ? .active : .standby)
+    }
+
+    /// The most recent report about each other region. Nil if no peer's status has such reports.
+    public var heard: [HeardRegion]? {
+        guard answers.contains(where: { $0.status.regions != nil }) else { return nil }
+        return heardEverywhere.grouped(by: \.name).compactMap { _, reports in
+            reports.min { $0.age?.value ?? .infinity < $1.age?.value ?? .infinity }
+        }
+    }
+
+    // MARK: - Production
+
+    public var state: State {
+        if answers.isEmpty { return .unreachable }
+        if producers.count > 1 { return .severalMayProduce(producers) }
+        if let producer = producers.first { return .producing(producer) }
+        if let leaderStatus { return Self.state(of: leaderStatus) }
+        let states = followers.map(\.status.production)
+        if leader != nil || isCertain || hasQuorum, !states.isEmpty {
+            if states.allSatisfy({ !$0.regionActive && $0.epoch.isSet }) { return .standby }
+            if leader != nil, states.allSatisfy(\.paused) { return .paused }
+        }
+        if leader != nil { return .unknown }
+        return .stopped(hasQuorum ? .noLeader : .noQuorum)
+    }
+
+    private static func state(of status: StatusDocument) -> State {
+        let reason = status.production.reason ?? ""
+        switch reason {
+        case .regionStandby: return .standby
+        case .regionPaused: return .paused
+        case .leaseWait:
+            let rest = status.raft.lease.held ? nil : status.raft.lease.remainingMS
+            return .waiting(reason, remaining: rest.flatMap { $0 > 0 ? $0 : nil })
+        default: return reason.outlook == .passing ? .waiting(reason, remaining: nil) : .stopped(reason)
+        }
+    }
+
+    /// The time since the last committed block, or the producer's uptime if there is none. Nil without a producer.
+    var quiet: Milliseconds? {
+        guard let producer = answers.first(where: { $0.status.production.canProduce }) else { return nil }
+        let ages = answers.compactMap { answer in
+            answer.status.production.head?.committedAt.map {
+                Milliseconds(Double(max(0, answer.at.unixMilliseconds - $0.unixMilliseconds)))
+            }
+        }
+        return ages.min() ?? producer.status.peer.uptimeMS
+    }
+
+    /// One peer may produce, and it has just committed a block.
+    var isSeenProducing: Bool {
+        guard case .producing = state, let quiet, quiet <= ClusterView.recentHead else { return false }
+        return answers.contains { $0.status.production.head?.committedAt != nil }
+    }
+}
+
+/// What one peer last heard from another region.
+public struct HeardRegion: Hashable, Sendable {
+    let region: StatusDocument.OtherRegion
+    /// The id of the peer that reports this.
+    let by: Int
+
+    var name: String { region.name }
+    var age: Milliseconds? { region.ageMS }
+    var isRecent: Bool { region.isRecent }
+    var report: RegionReportDocument? { region.report }
+    var held: BlockReference? { region.held }
+    var contacts: [StatusDocument.OtherRegion.Contact]? { region.peers }
+}

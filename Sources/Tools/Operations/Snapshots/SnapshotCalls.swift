@@ -1,0 +1,51 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Antelope
+import HTTP
+import NIOCore
+
+/// The calls with which `prodha reinit` and `prodha snapshot` reach the peers. They block like `wait(for:)`.
+extension Inspector {
+    /// A peer has to ask its nodeos, which may be busy.
+    private static let questionTimeoutMS: Int64 = 10_000
+
+    package func snapshots(of peer: PeerTarget) throws(CommandError) -> SnapshotsDocument {
+        try answer(of: peer, send(Endpoints.snapshots, to: peer, timeoutMS: Self.questionTimeoutMS))
+    }
+
+    /// Asks the peers side by side, and returns the answers in their order.
+    package func ask<Answer: Document>(_ endpoint: ReadEndpoint<Answer>, query: String? = nil, of peers: [PeerTarget])
+        -> [Result<Answer, CommandError>]
+    {
+        let calls = peers.map { send(endpoint, query: query, to: $0, timeoutMS: Self.questionTimeoutMS) }
+        return zip(peers, calls).map { peer, call in
+            Result { () throws(CommandError) -> Answer in try answer(of: peer, call) }
+        }
+    }
+
+    package func call<Change, Result: Document>(
+        _ endpoint: OperatorEndpoint<Change, Result>, _ change: Change, at peer: PeerTarget, who: String
+    ) throws(CommandError) -> Result {
+        let body = RequestMetadata(who: who).body(requesting: change)
+        return try answer(of: peer, send(endpoint, to: peer, body: body, timeoutMS: Self.questionTimeoutMS))
+    }
+
+    private func answer<Result: Document>(of peer: PeerTarget, _ call: EventLoopFuture<HTTPAnswer>)
+        throws(CommandError) -> Result
+    {
+        let json = try success(of: peer, call).body.readableBytesView
+        do { return try Result(json: json) } catch { throw .unreachable("\(peer.name) gives a bad answer: \(error)") }
+    }
+
+    func success(of peer: PeerTarget, _ call: EventLoopFuture<HTTPAnswer>) throws(CommandError) -> HTTPAnswer {
+        let answer: HTTPAnswer
+        do { answer = try wait(for: call) } catch { throw .unreachable("\(peer.name) does not answer: \(error)") }
+        if answer.status == .ok { return answer }
+        let message = (try? ErrorDocument(json: answer.body.readableBytesView))?.message ?? answer.status.reasonPhrase
+        let text = "\(peer.name): \(printable(message, limit: 1000))"
+        if [.unauthorized, .forbidden].contains(answer.status) { throw .denied("\(text); \(CredentialChoice.remedy)") }
+        guard answer.status.code < 500 else { throw .unreachable(text) }
+        throw CommandError(text, name: OutcomeKind.refused.rawValue, exitCode: OutcomeKind.refused.exitCode)
+    }
+}

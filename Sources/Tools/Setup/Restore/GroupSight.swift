@@ -1,0 +1,200 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Antelope
+import Checks
+import Configuration
+import Operations
+import Vocabulary
+
+/// All regions at one moment, as `prodha reinit` and `prodha snapshot` see them from this machine.
+struct GroupSight {
+    /// A nodeos with an older head is behind, or its chain has stopped. Its snapshot would not become irreversible.
+    static let liveHead = Milliseconds(30_000)
+    /// A busy nodeos falls behind for a moment, which is no reason to restore it, nor to do without it.
+    static let settleTime = Duration.seconds(10)
+    private static let interval = Duration.milliseconds(250)
+
+    struct Member {
+        var peer: RestoreFacts.Peer
+        var id: Int
+        var status: StatusDocument
+        var region: RegionView
+        /// No blocks are made until an operator resumes the sole producer.
+        var isChainPaused: Bool
+
+        /// Why it could not take over, apart from what only its operator or its turn can change.
+        var faults: [Finding] {
+            region.findings.filter {
+                $0.peer == id && $0.severity >= .fault && ![Check.maintenance, .productionTest].contains($0.check)
+            }
+        }
+
+        /// Nil if its nodeos is at the head of the chain.
+        var nodeosFault: String? {
+            if let finding = faults.first(where: { $0.check.inSwitch == .nodeosNotReady }) {
+                return finding.sentence
+            }
+            return status.nodeos?.condition == .well ? nil : "nodeos is not at the head of the chain"
+        }
+
+        var otherFault: String? { faults.first { $0.check.inSwitch != .nodeosNotReady }?.sentence }
+
+        var isOffTheChain: Bool { [.diverged, .wrongChain].contains(status.nodeos?.condition) }
+        var isLive: Bool { status.liveChain?.headAgeMS.map { $0 < GroupSight.liveHead } ?? false }
+        var head: UInt32? { status.nodeos?.reachable == true ? status.nodeos?.head?.blockNum : nil }
+
+        /// Why its nodeos could not make a snapshot of the chain. nodeos finishes one when its block is irreversible.
+        var obstacleToSnapshot: String? {
+            if let nodeosFault { return nodeosFault }
+            if isChainPaused {
+                return "production is paused, so a snapshot would not become irreversible before prodha resume"
+            }
+            return isLive ? nil : "the chain has stopped, so a snapshot would not become irreversible"
+        }
+
+        var maker: RestoreFacts.Maker? {
+            guard obstacleToSnapshot == nil else { return nil }
+            return .init(
+                peer: peer, isProducer: status.raft.role == .leader && status.production.regionActive,
+                risk: region.risk(ofRestartingNodeosOf: id))
+        }
+    }
+
+    let view: ClusterView
+    /// Those that answer.
+    let members: [Member]
+    let own: Member
+    /// The region that has continued the chain, among those that answer.
+    private let authority: String?
+
+    init(_ inspector: Inspector, _ configuration: Configuration) throws(CommandError) {
+        let (view, id) = (inspector.clusterView(), configuration.selfID)
+        let statuses = view.regions.flatMap(\.peers).compactMap(\.status)
+        let isPaused =
+            statuses.contains { $0.production.regionActive && $0.production.paused }
+            && !statuses.contains { $0.evidence?.chain?.amongOthers == true }
+        self.view = view
+        members = view.regions.flatMap { region in
+            region.peers.compactMap { peer in
+                guard let status = peer.status else { return nil }
+                let distance = status.peer.region != configuration.regionName ? 2 : status.peer.id != id ? 1 : 0
+                let name = view.regions.count > 1 ? "\(peer.name) of \(region.label)" : peer.name
+                return Member(
+                    peer: .init(target: peer.report.target, name: name, distance: distance), id: status.peer.id,
+                    status: status, region: region, isChainPaused: isPaused)
+            }
+        }
+        guard let own = members.first(where: { $0.peer.distance == 0 }) else {
+            if view.isDenied { throw .denied("the peers refuse the token; run this as root, or set PRODHA_TOKEN") }
+            throw .unreachable("peer \(id) does not answer; start it, and see prodha status")
+        }
+        self.own = own
+        authority =
+            view.regions.filter { $0.up > 0 && $0.superseded == nil }.max {
+                ($0.activatedEpoch ?? .unset, $0.isActive == true ? 1 : 0) < (
+                    $1.activatedEpoch ?? .unset, $1.isActive == true ? 1 : 0
+                )
+            }?.name
+    }
+
+    /// Looks until `fault` is nil, or has lasted for `settleTime`.
+    static func settled(
+        _ inspector: Inspector, _ configuration: Configuration, _ waiting: Waiting, fault: (Self) -> String?
+    )
+        throws(CommandError) -> Self
+    {
+        let deadline = ContinuousClock.now + settleTime
+        while true {
+            let sight = try Self(inspector, configuration)
+            guard let fault = fault(sight), ContinuousClock.now < deadline else { return sight }
+            waiting.show("watching whether this lasts: \(fault)")
+            Pause.until(.now + interval)
+        }
+    }
+
+    /// Why no other nodeos than the leader's could make a snapshot, although one answers.
+    var faultOfSpares: String? {
+        let spares = members.filter { $0.peer.distance > 0 && $0.head != nil && $0.maker?.isProducer != true }
+        guard spares.allSatisfy({ $0.maker == nil }) else { return nil }
+        return spares.lazy.compactMap { spare in spare.nodeosFault.map { "\(spare.peer.name): \($0)" } }.first
+    }
+
+    /// A peer of this region whose nodeos is writing a snapshot. This machine's claim does not count.
+    func snapshotWriter(_ inspector: Inspector) -> Member? {
+        let near = members.filter { $0.peer.distance == 1 && $0.status.nodeos != nil }
+        return zip(near, inspector.ask(Endpoints.snapshots, of: near.map(\.peer.target))).first { _, answer in
+            let list = try? answer.get()
+            return list?.creation?.running == true || list?.claimed == true
+        }?.0
+    }
+
+    /// The heights at which a forced switch may have orphaned blocks of each member's region, by that member's records.
+    func lostHeights(of asked: [Member], _ inspector: Inspector) -> [RestoreFacts.Peer: LostHeights] {
+        let suspects = asked.filter { $0.region.superseded != nil || $0.status.production.keptLosses != nil }
+        let answers = inspector.ask(Endpoints.loss, of: suspects.map(\.peer.target))
+        return Dictionary(zip(suspects, answers).map { ($0.peer, LostHeights(try? $1.get().records)) }) { $1 }
+    }
+
+    /// Whether the schedule has other producers. Nil if no nodeos can tell.
+    var hasOtherProducers: Bool? {
+        if members.contains(where: { $0.status.evidence?.chain?.amongOthers == true }) { return true }
+        return members.contains { $0.nodeosFault == nil && $0.isLive } ? false : nil
+    }
+
+    /// The active region answers, so its log says where a sole producer's chain ends.
+    var hasActiveRegion: Bool { view.regions.contains { $0.isActive == true } }
+
+    /// Nil unless another region is active, and names its chain.
+    var otherActiveRegion: (name: String, chainID: String)? {
+        let asked = members.filter { $0.peer.distance == 2 && $0.status.production.regionActive && isAuthority($0) }
+            .compactMap { member in member.status.chainOfGroup.map { (member.region.label, $0) } }
+        return asked.first ?? Facts(own.status, others: [], now: .now).activeRegion
+    }
+
+    /// The highest block for which another nodeos of the continued chain vouches.
+    var irreversibleHeight: UInt32 {
+        members.filter { isAuthority($0) && $0.peer.distance > 0 && $0.nodeosFault == nil }
+            .compactMap(\.status.nodeos?.lastIrreversibleBlockNum).max() ?? 0
+    }
+
+    func isAuthority(_ member: Member) -> Bool { member.region.name == authority }
+
+    /// The highest block of the continued chain that a peer or another nodeos has.
+    var chainHeight: UInt32 {
+        members.filter(isAuthority).flatMap { member in
+            let isWitness = member.peer.distance > 0 && member.nodeosFault == nil
+            return [member.status.production.head?.blockNum, isWitness ? member.head : nil].compactMap(\.self)
+        }.max() ?? 0
+    }
+
+    var hasLastBlocks: Bool {
+        guard let head = own.head, !own.status.production.regionActive, own.region.superseded == nil,
+            own.status.nodeos?.condition == .well, view.regions.allSatisfy(\.producers.isEmpty)
+        else { return false }
+        return head > chainHeight && members.allSatisfy { $0.peer.distance == 0 || $0.head ?? 0 < head }
+    }
+
+    /// Finds a peer by its id, `REGION/ID`, address or host. This machine's region comes first.
+    func member(named name: String) -> Member? {
+        members.first { $0.region.peer(named: name) == $0.id }
+    }
+
+    /// - Parameter outside: a nodeos that the operator trusts.
+    func testimonies(at number: UInt32, _ inspector: Inspector, outside: ServiceURL?) -> [RestoreFacts.Testimony] {
+        let answers = inspector.ask(Endpoints.blockID, query: "num=\(number)", of: members.map(\.peer.target))
+        let ofPeers = zip(members, answers).flatMap { member, answer -> [RestoreFacts.Testimony] in
+            guard let ids = try? answer.get() else { return [] }
+            // The log of a superseded region has orphaned blocks.
+            let inLog = isAuthority(member) ? ids.inLog : nil
+            return [(inLog, false), (member.peer.distance > 0 ? ids.inNodeos : nil, true)].compactMap {
+                text, isFromNodeos in
+                text.flatMap { BlockID(hex: $0) }.map {
+                    .init(id: $0, isFromNodeos: isFromNodeos, isAuthority: isAuthority(member))
+                }
+            }
+        }
+        let ofOutside = outside.flatMap { RunningNodeos.irreversibleBlock(number, at: $0) }
+        return ofPeers + (ofOutside.map { [.init(id: $0, isFromNodeos: true)] } ?? [])
+    }
+}

@@ -1,0 +1,351 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Antelope
+import ChainFiles
+import Checks
+import Configuration
+import NodeosAPI
+import Operations
+import POSIX
+import Vocabulary
+
+/// `prodha reinit`: restores this machine's nodeos from a snapshot.
+///
+/// nodeos is stopped only when it has accepted the loader's options, and a verified snapshot lies on its disk. Each run
+/// plans from the files as they are, and continues a copy, a load or a start. So a run that was killed needs only to be
+/// repeated. This file plans and fetches; ReinitSteps.swift changes nodeos.
+public struct Reinit {
+    public struct Options: Sendable {
+        public var selfID: Int?
+        public var from: String?
+        public var nodeosConfig: String?
+        public var nodeosCommand: String?
+        public var nodeosURL: String?
+        /// Shell commands, in place of the recorded or usual ones.
+        public var stop: String?
+        public var restart: String?
+        /// The operator's limit for nodeos to answer, and for its next block while it catches up.
+        public var wait: Duration?
+        public var isForced = false
+        public var allowsLeader = false
+        public var replacesBlockLog = false
+
+        public init() {}
+    }
+
+    /// This machine's nodeos: how it is run, and its files.
+    struct Site {
+        let launch: NodeosLaunch
+        let data: NodeosData
+        let loader: SnapshotLoader
+        let version: NodeosVersion?
+
+        var folder: RestoreFolder { loader.folder }
+        var state: StateDatabase { data.state(for: version) }
+        var versionText: String? { version.map { "\($0.family) \($0.major)" } }
+        var optionsDigest: String {
+            Checksum256.sha256(
+                Array(
+                    (SnapshotLoader.configuration(loader.options, data: "", socket: "") + "\(versionText ?? "")").utf8)
+            ).description
+        }
+
+        init(_ reinit: Reinit) throws(CommandError) {
+            launch = try NodeosLaunch.find(
+                reinit.files, command: reinit.options.nodeosCommand, earlier: reinit.pending?.launch)
+            let options = EffectiveOptions(file: reinit.files.nodeos.text, commandLine: launch.options)
+            data = NodeosData(layout: options.layout(data: launch.dataFolder))
+            loader = SnapshotLoader(
+                launch: launch, options: options, folder: RestoreFolder(data.layout, account: launch.account))
+            version = try loader.version()
+        }
+    }
+
+    /// The value of `--from` for standard input.
+    public static let standardInput = "-"
+    /// Leap 4 and 5 read no later format.
+    private static let newestFormatOfLeap: UInt32 = 6
+    /// How many sources are tried.
+    private static let attempts = 3
+
+    let files: PeerFiles
+    let inspector: Inspector
+    let who: String
+    let options: Options
+    let waiting = Waiting()
+    private let outside: ServiceURL?
+
+    public init(file: String, options: Options, inspector: Inspector, who: String) throws(CommandError) {
+        files = try PeerFiles(group: file, selfID: options.selfID, nodeos: options.nodeosConfig)
+        do { outside = try options.nodeosURL.map(ServiceURL.init(parsing:)) } catch {
+            throw .usage("--nodeos-url: \(error)")
+        }
+        (self.options, self.inspector, self.who) = (options, inspector, who)
+    }
+
+    var pending: PendingRestore? { PendingRestore.read(in: files.folder) }
+    private var supply: SnapshotSupply { SnapshotSupply(inspector: inspector, who: who, progress: waiting.show) }
+    private var consent: RestorePlan.Consent {
+        .init(
+            isForced: options.isForced, allowsLeader: options.allowsLeader, replacesBlockLog: options.replacesBlockLog)
+    }
+
+    var processes: [NodeosProcess] { (try? NodeosProcess.all(reading: files.nodeos.name)) ?? [] }
+    var answers: Bool { files.configuration.nodeos.http.flatMap { try? RunningNodeos.info(at: $0) } != nil }
+    var isAmongOthers: Bool { files.configuration.nodeos.producers != .all }
+    func sight() throws(CommandError) -> GroupSight { try GroupSight(inspector, files.configuration) }
+
+    /// - Parameter confirm: gets the lines of the plan, and throws unless it may be carried out. Nil for a dry run.
+    public func run(confirm: (([String]) throws(CommandError) -> Void)?) throws(CommandError) -> ReinitReport {
+        let lock = try PeerFiles.lock(files.folder)
+        defer {
+            close(lock)
+            waiting.end()
+        }
+        let site = try Site(self)
+        guard let start = options.restart.map({ [ShellCommand(stringLiteral: $0)] }) ?? files.service?.laterRestart
+        else {
+            throw .usage("give --restart the command that starts the nodeos of \(files.nodeos.name)")
+        }
+        let stop = options.stop.map { [ShellCommand(stringLiteral: $0)] } ?? files.service?.halt ?? []
+        let heading = "This is the nodeos of \(files.configuration.machineText)."
+        if let rest = try unfinishedSteps(site) {
+            guard let confirm else { return ReinitReport(outcome: .wouldBegin, lines: [heading, rest]) }
+            try confirm([heading, rest])
+            return try finish(site, start: start, ReinitReport(outcome: .done, lines: []))
+        }
+        // A snapshot that was read from a pipe is the only thing that a dry run has written.
+        let hadCopy = site.folder.offer() != nil
+        defer { if confirm == nil, !hadCopy, site.folder.offer() != nil { site.folder.remove() } }
+        var (failed, failure) = (Set<RestorePlan.Source>(), CommandError?.none)
+        for attempt in 0..<Self.attempts {
+            let sight = try GroupSight.settled(inspector, files.configuration, waiting) {
+                (answers ? $0.own.nodeosFault : nil) ?? (namedFile == nil ? $0.faultOfSpares : nil)
+            }
+            waiting.end()
+            guard try RestorePlan.isNeeded(facts(sight, site), consent) else {
+                if confirm != nil {
+                    PendingRestore.remove(in: files.folder)
+                    site.folder.remove()
+                }
+                let line = "nodeos is healthy, so nothing was changed; --force restores it all the same"
+                return ReinitReport(outcome: .unchanged, lines: [heading, line], isReady: sight.own.faults.isEmpty)
+            }
+            if attempt == 0 { try requireLoadable(site) }
+            var stock = try supply.stock(sight, from: namedFile == nil ? options.from : nil, outside: outside)
+            if let file = namedFile {
+                if let failure { throw failure }
+                stock = .init(chain: stock.chain, offers: [try offer(in: file, of: stock.chain, site)], makers: [])
+            }
+            // Unpacking may have taken an hour.
+            var facts = facts(namedFile == nil ? sight : try self.sight(), site)
+            facts.offers = offers(in: stock, site).filter { !failed.contains(.existing($0.withoutCopy)) }
+            facts.makers = stock.makers.filter { !failed.contains(.new($0)) }
+            (facts.obstacles, facts.isSourceNamed) = (stock.obstacles, options.from != nil)
+            let plan: RestorePlan
+            do { plan = try decide(facts, sight, site) } catch {
+                failure?.description +=
+                    "; without that source, \(error.description.trimmingPrefix(CommandError.unchanged))"
+                throw failure ?? error
+            }
+            var lines = plan.lines(facts, dataFolder: site.launch.dataFolder, stop: stop, start: start)
+            if isLeftByFailedLoad(site) { lines[0] = "An earlier run has not loaded its snapshot." }
+            guard let confirm else { return ReinitReport(outcome: .wouldBegin, plan: plan, lines: [heading] + lines) }
+            try confirm([heading] + lines)
+            if options.restart == nil { try MachineShell.run(files.service?.precondition ?? []) }
+            let fetched: (offer: RestoreFacts.Offer, note: String?)
+            do throws(CommandError) {
+                defer { waiting.end() }
+                fetched = try fetch(plan.source, of: stock.chain, site)
+            } catch {
+                // What has arrived from a peer that no longer answers is kept for the next run.
+                if error.exitCode != OutcomeKind.unreachable.exitCode { site.folder.remove() }
+                Invocation.current.sink.writeError(line: "this source has failed: \(error)")
+                if case .existing(let offer) = plan.source {
+                    failed.insert(.existing(offer.withoutCopy))
+                } else {
+                    failed.insert(plan.source)
+                }
+                failure = error
+                continue
+            }
+            let done = try replace(with: fetched.offer, of: stock.chain, site, stop: stop, confirmed: plan)
+            let summary =
+                ["Restored nodeos with \(fetched.offer.text)."] + done.fateLines + [fetched.note].compactMap(\.self)
+            return try finish(site, start: start, ReinitReport(outcome: .done, plan: done, lines: summary))
+        }
+        throw failure ?? .refused("no source has delivered a snapshot")
+    }
+
+    // MARK: - Planning
+
+    /// Proves what can be proved without a snapshot.
+    private func requireLoadable(_ site: Site) throws(CommandError) {
+        let user = site.launch.account.name
+        if let obstacle = try site.launch.account.perform({ site.data.obstacle(for: user) }) {
+            throw .refused(obstacle)
+        }
+        for folder in site.data.layout.watched {
+            do { _ = try DiskRoom(of: folder) } catch { throw .refused("\(error); is its volume mounted?") }
+        }
+        // A nodeos that cannot start has nothing to lose, so the trial must not be able to close the last way.
+        guard !options.isForced || !processes.isEmpty || answers || site.state == .clean else { return }
+        try site.loader.requireAcceptedOptions()
+    }
+
+    /// A nodeos that fails to load a snapshot leaves a database that is marked as clean.
+    private func isLeftByFailedLoad(_ site: Site) -> Bool {
+        pending?.refusal != nil && site.data.state == .clean && site.data.stateBlock.map { $0.blockNumber <= 1 } ?? true
+    }
+
+    /// Without offers and makers.
+    func facts(_ sight: GroupSight, _ site: Site) -> RestoreFacts {
+        let (own, status, data) = (sight.own, sight.own.status, site.data)
+        let isResumed = status.raft.role == .leader && status.nodeos?.production == "resumed"
+        let hasEnded = processes.isEmpty && !answers
+        let nodeos: RestoreFacts.Nodeos =
+            if hasEnded {
+                .ended(site.state)
+            } else if status.production.canProduce || isResumed && own.nodeosFault == nil {
+                .producing
+            } else if status.evidence?.snapshots?.writingSince != nil {
+                .writingSnapshot
+            } else {
+                own.nodeosFault.map { .faulty($0) } ?? .healthy
+            }
+        let lostHeights = sight.lostHeights(of: [own], inspector)[own.peer] ?? LostHeights()
+        let outsideHeight = outside.flatMap { try? RunningNodeos.info(at: $0) }?.irreversible.blockNumber
+        var known: [UInt32: [RestoreFacts.Testimony]] = [:]
+        return RestoreFacts(
+            nodeos: nodeos, risk: own.region.risk(ofRestartingNodeosOf: own.id),
+            hasLastBlocks: !isAmongOthers && sight.hasLastBlocks && !hasEnded, isAmongOthers: isAmongOthers,
+            hasOtherProducers: sight.hasOtherProducers,
+            isAlone: !sight.hasActiveRegion && sight.irreversibleHeight == 0 && outside == nil,
+            isSuspect: own.isOffTheChain || own.region.superseded != nil && !lostHeights.ranges.isEmpty,
+            isBranchUndecided: own.region.superseded != nil && !sight.hasActiveRegion, lostHeights: lostHeights,
+            chainHeight: sight.chainHeight,
+            irreversibleHeight: max(sight.irreversibleHeight, outsideHeight ?? 0),
+            newestFormat: site.version?.family == .leap ? Self.newestFormatOfLeap : nil, blockLog: data.blockLog,
+            history: data.history, hasTraces: !data.traceFiles.isEmpty, now: .now
+        ) { number in
+            let found = known[number] ?? sight.testimonies(at: number, inspector, outside: outside)
+            known[number] = found
+            return found
+        }
+    }
+
+    /// Those of the stock, and the copy of an earlier run.
+    private func offers(in stock: SnapshotSupply.Stock, _ site: Site) -> [RestoreFacts.Offer] {
+        let copy = options.from == nil ? site.folder.offer() : nil
+        let isOffered = stock.offers.contains { $0.sha256 != nil && $0.sha256 == copy?.sha256 }
+        return (stock.offers + [isOffered ? nil : copy].compactMap(\.self)).map { offer in
+            var offer = offer
+            offer.copiedBytes = site.folder.copiedBytes(of: offer)
+            offer.wasRefused = pending?.refusal == .init(snapshot: offer.block.hex, options: site.optionsDigest)
+            return offer
+        }
+    }
+
+    /// The plan, with what the disks demand.
+    func decide(_ facts: RestoreFacts, _ sight: GroupSight, _ site: Site) throws(CommandError) -> RestorePlan {
+        guard var plan = try RestorePlan.decide(facts, consent) else {
+            throw .refused("nodeos has become healthy meanwhile")
+        }
+        let layout = site.data.layout
+        let old = layout.measuredStateFile?.bytes ?? 0
+        let used = sight.members.filter { $0.nodeosFault == nil }.compactMap(
+            \.status.liveChain?.stateDatabase?.usedBytes)
+        let state = used.max() ?? old
+        // One that is yet to be made is measured again when it exists.
+        let snapshot = if case .existing(let offer) = plan.source { offer.bytes } else { state / 4 }
+        let room: RestoreRoom
+        do {
+            room = RestoreRoom(
+                work: (site.folder.parent, try DiskRoom(of: site.folder.path)),
+                state: (layout.state, try DiskRoom(of: layout.state)),
+                limit: layout.limit ?? .full, snapshotBytes: snapshot - min(snapshot, site.folder.snapshotBytes),
+                newStateBytes: max(state, snapshot), oldStateBytes: old,
+                isOldStateWorthless: facts.nodeos == .ended(.dirty) || isLeftByFailedLoad(site))
+        } catch {
+            throw .cannotWrite("\(error)")
+        }
+        plan.state = try room.decide()
+        return plan
+    }
+
+    // MARK: - Getting the snapshot
+
+    /// `--from`, unless that names a peer. It may be a pipe.
+    private var namedFile: String? {
+        var status = stat()
+        return options.from.flatMap {
+            $0 == Self.standardInput || stat($0, &status) == 0 && status.st_mode & S_IFMT != S_IFDIR ? $0 : nil
+        }
+    }
+
+    /// A packed file or a pipe shows its block only when it is unpacked, so that is done before the plan.
+    private func offer(in name: String, of chain: Checksum256, _ site: Site) throws(CommandError) -> RestoreFacts.Offer
+    {
+        if let copy = site.folder.offer(from: name) { return copy }
+        if name != Self.standardInput, let file = try? OpenFile(reading: name), !PackedSnapshot.isPacked(file) {
+            return try SnapshotSupply.offer(of: file, chain: chain)
+        }
+        let descriptor = name == Self.standardInput ? dup(STDIN_FILENO) : open(name, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw .usage("cannot read \(name): \(errorText())") }
+        defer {
+            close(descriptor)
+            waiting.end()
+        }
+        let origin = name == Self.standardInput ? "standard input" : name
+        var writer = SnapshotWriter(to: try site.folder.open(for: nil))
+        do {
+            let limit = try DiskRoom(of: site.folder.path).usableBytes(below: site.data.layout.limit ?? .full)
+            try PackedSnapshot.unpack(from: descriptor, named: origin, into: &writer, limit: limit) {
+                waiting.show("unpacking to \(site.folder.path): \(sizeText($0))")
+            }
+            let checksum = try writer.finish()
+            var offer = try SnapshotSupply.offer(of: OpenFile(reading: site.folder.snapshotFile), chain: chain)
+            (offer.sha256, offer.origin) = (checksum, origin)
+            try site.folder.noteVerified(offer, from: name)
+            return offer
+        } catch {
+            site.folder.remove()
+            let text = "\(error)".trimmingPrefix(CommandError.unchanged).replacing(
+                site.folder.snapshotFile, with: origin)
+            throw .refused(String(text))
+        }
+    }
+
+    private func fetch(_ source: RestorePlan.Source, of chain: Checksum256, _ site: Site) throws(CommandError)
+        -> (offer: RestoreFacts.Offer, note: String?)
+    {
+        var fetched: (offer: RestoreFacts.Offer, note: String?)
+        switch source {
+        case .existing(let offer): fetched = (offer, nil)
+        case .new(let maker):
+            fetched = try supply.order(from: maker)
+            waiting.end()
+            let sight = try sight()
+            var facts = facts(sight, site)
+            facts.offers = [fetched.offer]
+            _ = try decide(facts, sight, site)
+        }
+        // Without a checksum there is nothing by which to verify the copy again.
+        if !fetched.offer.isCopied || fetched.offer.sha256 != nil {
+            try supply.copy(fetched.offer, of: chain, to: try site.folder.open(for: fetched.offer))
+            try site.folder.noteVerified(fetched.offer, from: namedFile)
+        }
+        fetched.offer.copiedBytes = fetched.offer.bytes
+        return fetched
+    }
+}
+
+extension RestoreFacts.Offer {
+    /// The same in each attempt of a run.
+    fileprivate var withoutCopy: Self {
+        var offer = self
+        offer.copiedBytes = 0
+        return offer
+    }
+}

@@ -1,0 +1,181 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Antelope
+import ChainFiles
+import Operations
+import POSIX
+import Vocabulary
+
+// The steps of `prodha reinit` that change nodeos. `PendingRestore` records each before it begins.
+
+extension Reinit {
+    private static let interval = Duration.milliseconds(250)
+    /// For how long a nodeos that answers may stay where it is, unless the operator says otherwise.
+    private static let usualPatience = Duration.seconds(300)
+
+    /// The plan for the rest of an interrupted restore. Nil if there is none, or if it has to be planned anew.
+    func unfinishedSteps(_ site: Site) throws(CommandError) -> String? {
+        guard let pending else { return nil }
+        if pending.load != nil, site.loader.process != nil {
+            return
+                "The nodeos of an earlier run is still loading the snapshot. Plan: wait for it, start nodeos, and wait until it has caught up."
+        }
+        if pending.hasStalled == true, options.isForced { return nil }
+        guard pending.isLoaded, pending.load.map({ $0.version == site.versionText }) ?? true else { return nil }
+        if answers {
+            // The restore has ended by itself, so this run is about something else.
+            let own = try sight().own
+            guard !own.isOffTheChain, !options.isForced || own.nodeosFault != nil || !own.isLive else { return nil }
+        } else if processes.isEmpty {
+            let loaded = pending.load.flatMap { BlockID(hex: $0.head) }?.blockNumber ?? .max
+            guard site.state == .clean, site.data.stateBlock?.blockNumber ?? 0 <= loaded else { return nil }
+            return "An earlier run has loaded the snapshot. Plan: start nodeos, and wait until it has caught up."
+        }
+        return "An earlier run has loaded the snapshot, and started nodeos. Plan: wait until it has caught up."
+    }
+
+    /// Stops nodeos, and begins to load the snapshot. Returns what has become of its files.
+    func replace(
+        with offer: RestoreFacts.Offer, of chain: Checksum256, _ site: Site, stop: [ShellCommand],
+        confirmed: RestorePlan
+    ) throws(CommandError) -> RestorePlan {
+        func decide() throws(CommandError) -> RestorePlan {
+            let sight = try sight()
+            var facts = facts(sight, site)
+            facts.offers = [offer]
+            let plan = try self.decide(facts, sight, site)
+            let fates = zip(
+                [plan.blockLog, plan.history, plan.traces], [confirmed.blockLog, confirmed.history, confirmed.traces])
+            guard fates.allSatisfy({ $0 == .kept || $1 != .kept }),
+                plan.state != .deleted || confirmed.state == .deleted
+            else {
+                throw .refused("nodeos's files have changed since the plan was made, so repeat this command")
+            }
+            return plan
+        }
+        // The copy has taken minutes, in which this peer may have become the leader.
+        _ = try decide()
+        // An earlier restore that was loaded has ended, and its folders are not this one's.
+        var record = pending.flatMap { $0.isLoaded ? nil : $0 } ?? PendingRestore(launch: site.launch)
+        (record.launch, record.load) = (site.launch, nil)
+        try record.write(in: files.folder)
+        do throws(CommandError) {
+            try MachineShell.run(stop)
+            for process in processes + [site.loader.process].compactMap(\.self) { try process.stop() }
+            guard site.data.state != .inUse, !answers else {
+                throw .halfway("a nodeos still runs with \(site.data.stateFile); give --stop the command that stops it")
+            }
+            // A running nodeos has added blocks to its log.
+            let (plan, name) = (try decide(), NodeosData.asideName(at: .now))
+            record.aside = (record.aside ?? []) + [.init(name: name, retainsLog: plan.retainsLog)]
+            try record.write(in: files.folder)
+            let bytes = site.data.layout.measuredStateFile?.bytes ?? 0
+            try site.launch.account.perform {
+                try site.data.prepare(for: plan, aside: name, scratch: site.folder.scratchFile) {
+                    waiting.show("moving the old state \(progressBar($0, of: bytes))")
+                }
+            }
+            waiting.end()
+            let load = PendingRestore.Load(
+                place: SnapshotLoader.newPlace(), snapshot: offer.block.hex, chain: chain.description,
+                head: (site.data.blockLog.blocks?.last ?? offer.block).hex, version: site.versionText)
+            (record.load, record.refusal) = (load, nil)
+            try record.write(in: files.folder)
+            try completeLoad(by: try site.loader.begin(place: load.place), site)
+            return plan
+        } catch {
+            throw Self.unfinished(error)
+        }
+    }
+
+    /// Waits until that nodeos has the state, and has written it.
+    private func completeLoad(by process: NodeosProcess, _ site: Site) throws(CommandError) {
+        guard var record = pending, let load = record.load else { return }
+        defer { site.loader.remove(place: load.place) }
+        if !record.isLoaded {
+            let info = site.loader.awaitLoad(by: process, place: load.place)
+            guard let info, info.chainID.description == load.chain, info.head.hex == load.head else {
+                try process.stop()
+                // One that was killed leaves a dirty state, and has said nothing about the snapshot.
+                if site.data.state != .dirty {
+                    record.refusal = .init(snapshot: load.snapshot, options: site.optionsDigest)
+                }
+                try record.write(in: files.folder)
+                let log = site.folder.logFile
+                throw .halfway(
+                    info.map { "nodeos has loaded block \($0.head.hex) instead of \(load.head)" }
+                        ?? "nodeos could not load the snapshot: \(SnapshotLoader.complaint(in: log)) (see \(log))")
+            }
+            record.isLoaded = true
+            try record.write(in: files.folder)
+        }
+        try process.stop()
+        guard site.data.state == .clean else {
+            throw .halfway("nodeos has not written the state that it has loaded (see \(site.folder.logFile))")
+        }
+    }
+
+    /// Starts nodeos unless it runs, and waits until it has caught up.
+    func finish(_ site: Site, start: [ShellCommand], _ begun: ReinitReport) throws(CommandError) -> ReinitReport {
+        var report = begun
+        let restart = NodeosRestart(
+            configFile: files.nodeos.name, settings: files.configuration.nodeos, isGuarded: true, wait: options.wait)
+        do throws(CommandError) {
+            if let process = site.loader.process { try completeLoad(by: process, site) }
+            site.folder.remove()
+            if processes.isEmpty, !answers { try restart.run(start) } else { try restart.resume() }
+        } catch {
+            throw Self.unfinished(error)
+        }
+        for aside in pending?.aside ?? [] {
+            let folders = site.data.asideFolders(named: aside.name)
+            report.movedAside += folders.map(\.path)
+            report.retained += folders.filter { aside.retainsLog && $0.hasBlockLog }.map(\.path)
+        }
+        do {
+            let (line, isReady) = try catchUp()
+            report.lines.append(line)
+            report.isReady = isReady
+        } catch {
+            var record = pending
+            record?.hasStalled = true
+            try record?.write(in: files.folder)
+            throw .halfway("\(Self.unfinished(error)). With --force it begins anew")
+        }
+        PendingRestore.remove(in: files.folder)
+        return report
+    }
+
+    private func catchUp() throws(CommandError) -> (line: String, isReady: Bool) {
+        defer { waiting.end() }
+        let (first, begun, isVisible) = (try sight(), ContinuousClock.now, !processes.isEmpty)
+        var catchUp = CatchUp(
+            target: first.chainHeight, isTargetHead: !isAmongOthers && first.hasActiveRegion,
+            patience: options.wait ?? Self.usualPatience)
+        while true {
+            let own = try? sight().own
+            var sighting = CatchUp.Sighting(
+                head: own?.head, headAge: own?.status.liveChain?.headAgeMS,
+                nodeosFault: own.map(\.nodeosFault) ?? "the peer does not answer",
+                otherFault: own?.otherFault)
+            if isVisible, processes.isEmpty {
+                sighting.process = .ended
+            } else if isVisible, own?.head == nil, options.wait == nil, !answers {
+                sighting.process = .silent
+            }
+            switch catchUp.verdict(on: sighting, at: .now - begun) {
+            case .waiting(let text): waiting.show(text)
+            case .ended(let line, let isReady): return (line, isReady)
+            case .failed(let text): throw .halfway(text)
+            }
+            Pause.until(.now + Self.interval)
+        }
+    }
+
+    private static func unfinished(_ error: CommandError) -> CommandError {
+        .halfway(
+            "\(error.description.trimmingPrefix(CommandError.unchanged)). When that is corrected, repeat this command; it continues where it has stopped"
+        )
+    }
+}

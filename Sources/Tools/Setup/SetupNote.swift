@@ -1,0 +1,61 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Configuration
+
+/// Something that `prodha setup` does only if the operator agrees. The raw value is that of `--accept`.
+public enum SetupConsent: String, Hashable, Sendable, CaseIterable {
+    /// nodeos's HTTP server moves to loopback, so its clients on other machines lose it.
+    case closedHTTP = "closed-http"
+    /// nodeos's producer API is served on the network, or at an address that a proxy may publish.
+    case openAPI = "open-api"
+    /// `/v1/chain/get_info` is served on the network, where it was not before.
+    case publicInfo = "public-info"
+    /// A finalizer key goes to a machine that the file does not show to be its own.
+    case finalizerHost = "finalizer-host"
+    /// The file's keosd is taken for a real one, although the file looks like one behind prodha's gates.
+    case realKeosd = "real-keosd"
+    /// nodeos runs in a container that is taken to share the machine's network, although the script does not show that.
+    case hostNetwork = "host-network"
+    /// Every machine gets the signing keys and producers of all files, because it is not known which ones it needs.
+    case allKeys = "all-keys"
+    /// The files are written although nodeos may not start with them.
+    case nodeosErrors = "nodeos-errors"
+    /// Signing keys leave the archives although the chain was not asked whether it still needs them.
+    case uncheckedKeys = "unchecked-keys"
+}
+
+/// A line of one of the operator's files.
+struct SourcePlace: Hashable, Sendable, CustomStringConvertible {
+    var file: String
+    /// Nil for the file as a whole.
+    var line: Int?
+
+    var description: String { line.map { "\(file):\($0)" } ?? file }
+}
+
+/// Explains in one sentence what becomes of a part of nodeos's old configuration, or why it cannot be used.
+public struct SetupNote: Error, Hashable, Sendable, CustomStringConvertible {
+    enum Severity: String { case note, warning, error }
+
+    var severity: Severity
+    var place: SourcePlace
+    var text: String
+    /// Nil if it needs none.
+    public var consent: SetupConsent?
+
+    init(_ severity: Severity, at place: SourcePlace, _ text: String, consent: SetupConsent? = nil) {
+        (self.severity, self.place, self.consent) = (severity, place, consent)
+        self.text = printable(text, limit: .max)
+    }
+
+    public var description: String { "\(place): \(severity.rawValue): \(text)" }
+
+    /// A warning or an error in the form that `CommandError` carries.
+    public var finding: Diagnostic? {
+        guard severity != .note else { return nil }
+        var finding = Diagnostic(file: place.file, error: text, suggestion: consent.map { "--accept \($0.rawValue)" })
+        (finding.line, finding.severity) = (place.line ?? 1, severity == .error ? .error : .warning)
+        return finding
+    }
+}

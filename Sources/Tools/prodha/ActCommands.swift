@@ -1,0 +1,293 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import ArgumentParser
+import Console
+import Glibc
+import Operations
+
+/// A subcommand that changes something in one region.
+protocol ActCommand: ClientCommand, SessionCommand {
+    var act: any Act { get throws }
+    var options: ActOptions { get }
+    /// `--now`
+    var now: Bool { get }
+}
+
+extension ActCommand {
+    var target: TargetOptions { options.target }
+    var now: Bool { false }
+
+    func confirmation(region: String) -> Confirmation? {
+        // An act that cannot be built also makes `execute` fail.
+        try? .question(act.question(region: region))
+    }
+
+    var namedPeer: PeerName? { (try? act)?.namedPeer }
+
+    func execute() throws { try options.carryOut(act, isNow: now) }
+}
+
+/// The options of every command that changes something.
+struct ActOptions: ParsableArguments {
+    static let exitCodes = """
+        Exit codes: 0 done, or nothing to do; 1 failed, nothing changed; 3 refused, nothing was done; 5 unknown, \
+        `prodha history` shows whether it was done; 64 usage; 69 no peer could be asked, nothing was done; 77 the \
+        peers refuse the token; 78 the configuration file cannot be used; 130 after ^C, if nothing was done.
+        """
+
+    @OptionGroup var target: TargetOptions
+
+    @Option(
+        help: ArgumentHelp("The region. Default: that of the configuration file or the peer.", valueName: "region"),
+        completion: .regions)
+    var region: String?
+
+    @Option(help: ArgumentHelp("The reason, recorded in the history, up to 512 bytes.", valueName: "text"))
+    var reason: String?
+
+    @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
+    var yes = false
+
+    func validate() throws { try Self.check(reason: reason) }
+
+    /// Everybody who may read the status can read the history, and nobody can delete an entry.
+    static func check(reason: String?) throws {
+        guard let reason, Scrubber.withoutKeys(reason) != reason else { return }
+        throw ValidationError("--reason contains a private key or a password, which the history would keep")
+    }
+
+    /// A command typed at a terminal asks for confirmation; one in a shell script does not. Only an interactive shell
+    /// makes the command the leader of its process group.
+    private var ask: (@Sendable (String) -> String?)? { yes || getpgrp() != getpid() ? nil : Invocation.current.ask }
+
+    /// Whether the command can neither ask for confirmation nor has `--yes`.
+    var isUnconfirmed: Bool { !yes && ask == nil && Invocation.current.ownsProcess }
+
+    /// Performs the action, prints the outcome, and throws the exit code.
+    func carryOut(_ act: any Act, isNow: Bool, skipsChecks: Bool = false) throws {
+        try conclude(act.name, skipsChecks: skipsChecks) { runner, metadata, _ in
+            runner.carryOut(act, region: region, metadata, isNow: isNow)
+        }
+    }
+
+    /// - Parameters:
+    ///   - name: the prefix of the operation id.
+    ///   - body: does the work. It can print intermediate text through the closure that it receives.
+    func conclude(
+        _ name: String, skipsChecks: Bool = false,
+        _ body: (ActRunner, RequestMetadata, _ show: (String) -> Void) throws -> ActOutcome
+    ) throws {
+        let progress = ProgressLine()
+        let invocation = Invocation.current
+        var question: (@Sendable (String) -> String?)?
+        if let ask {
+            question = { text in
+                progress.clear()
+                let answer = ask(text)
+                // At the prompt ^C kills the process. From here on, the command must first determine the outcome.
+                invocation.stopsOnInterrupt()
+                return answer
+            }
+        }
+        let runner = ActRunner(try target.inspector(), progress: progress.show, ask: question, skipsChecks: skipsChecks)
+        let metadata = RequestMetadata(
+            operation: "\(name)-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: Self.whoami(), reason: reason
+        )
+        if question == nil { invocation.stopsOnInterrupt() }
+        let isPlain = target.output == .table || target.output == .tsv
+        let outcome = try body(runner, metadata) { text in
+            progress.clear()
+            // A result in JSON or YAML is one document.
+            if isPlain { try? invocation.sink.write(text) } else { target.note(text) }
+        }
+        progress.clear()
+        let isError = invocation.isStopped || isPlain && outcome.kind.exitCode != 0
+        let line = (isError ? "prodha: " : "") + outcome.message
+        let text = target.output.text(
+            table: folded(line, width: (isError ? invocation.errorTerminal : invocation.terminal).width),
+            document: outcome.document, tsv: [line].printedLines)
+        if isError { invocation.sink.conclude(text) } else { try target.print(text) }
+        throw ExitCode(outcome.kind.exitCode)
+    }
+
+    static func whoami() -> String {
+        let environment = Invocation.current.environment
+        let user = ["SUDO_USER", "LOGNAME", "USER"].lazy.compactMap { environment[$0] }.first { !$0.isEmpty }
+        let account = getpwuid(getuid()).map { String(cString: $0.pointee.pw_name) }
+        return "\(user ?? account ?? "uid \(getuid())")@\(Invocation.hostName)"
+    }
+}
+
+struct PauseCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "pause",
+        abstract: "Stop a region's production, until it is resumed.",
+        discussion: """
+            Signed blocks are committed first. The pause is in the replicated log: it outlives restarts and changes of \
+            the leader, until `prodha resume`.
+
+            Example:
+              prodha pause --reason "chain upgrade"
+
+            \(ActOptions.exitCodes)
+            """)
+
+    @OptionGroup var options: ActOptions
+
+    var act: any Act { PauseAct(isPaused: true) }
+}
+
+struct ResumeCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "resume", abstract: "Let a paused region produce again.",
+        discussion: """
+            The resumption is in the replicated log, as the pause is.
+
+            Example:
+              prodha resume
+
+            \(ActOptions.exitCodes)
+            """)
+
+    @OptionGroup var options: ActOptions
+
+    var act: any Act { PauseAct(isPaused: false) }
+}
+
+struct ConfirmCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "confirm",
+        abstract: "Confirm that no other region is producing.",
+        discussion: """
+            After a time without a leader, an active region asks the others before it produces, and waits while one of them does \
+            not answer (region_unconfirmed). This command replaces that answer. Use it with care: two regions that \
+            produce fork the chain. Refused while another region says that it is active.
+
+            Example:
+              prodha confirm --region east --reason "west has no power"
+
+            \(ActOptions.exitCodes)
+            """)
+
+    @OptionGroup var options: ActOptions
+
+    var act: any Act { ConfirmAct() }
+}
+
+struct TransferCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "transfer",
+        abstract: "Move leadership to another peer of the region.",
+        discussion: """
+            Finds the leader, which commits what it has signed and hands over; waits until the other peer leads and \
+            reports how many slots were missed. A lagging or unhealthy peer is refused. On a chain with several \
+            producers it first waits until this producer's turn is over, and shows how long that takes.
+
+            Example:
+              prodha transfer 2 --reason "new kernel on bp1"
+              prodha transfer --site west
+
+            \(ActOptions.exitCodes)
+            """)
+
+    @Argument(
+        help: ArgumentHelp(
+            "The new leader: 2, west/2, west-2 or an address. Default: the healthy peer with the least lag.",
+            valueName: "peer"),
+        completion: .peers)
+    var peer: String?
+
+    @Option(help: ArgumentHelp("Another way to name the new leader.", valueName: "peer"), completion: .peers)
+    var to: String?
+
+    @Option(help: ArgumentHelp("Choose the best peer of this site.", valueName: "site"), completion: .sites)
+    var site: String?
+
+    @Flag(help: "Do not wait for the end of the producer's turn.")
+    var now = false
+
+    @OptionGroup var options: ActOptions
+
+    func validate() throws {
+        if peer != nil, to != nil { throw ValidationError("name the new leader once, with or without --to") }
+        if to != nil, site != nil { throw ValidationError("--to and --site exclude each other") }
+        if peer != nil, site != nil { throw ValidationError("a peer and --site exclude each other") }
+    }
+
+    var act: any Act { TransferAct(to: peer ?? to, site: site) }
+}
+
+struct MaintenanceCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "maintenance",
+        abstract: "Keep a peer from leading, or let it lead again.",
+        discussion: """
+            A peer in maintenance keeps its vote and its log. It does not lead while another peer can; if it leads it \
+            hands over first, after its producer's turn as with `transfer`. `maintenance on` is refused when no other \
+            peer could lead.
+
+            Examples:
+              prodha maintenance on 1 --reason "new kernel"
+              prodha maintenance off 1
+
+            \(ActOptions.exitCodes)
+            """)
+
+    enum Switch: String, ExpressibleByArgument, CaseIterable { case on, off }
+
+    @Argument(help: "Turn maintenance on or off.")
+    var state: Switch
+
+    @Argument(help: ArgumentHelp("The peer: 2, west/2, west-2 or an address.", valueName: "peer"), completion: .peers)
+    var peer: String
+
+    @Flag(help: "Do not wait for the end of the producer's turn.")
+    var now = false
+
+    @OptionGroup var options: ActOptions
+
+    var act: any Act { MaintenanceAct(peer, isOn: state == .on) }
+}
+
+struct HistoryCommand: ClientCommand, SessionCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "history",
+        abstract: "Show who changed what and who led, from the replicated log.",
+        discussion: """
+            Shows the latest hundred actions and the latest hundred leaders of each region. Times are those of the \
+            peers that wrote them. With --loss, after a forced switch: the blocks that only the old region has, and \
+            what has become of their transactions. JSON and YAML also have the packed transactions. The region keeps \
+            this record until `prodha discard-loss`.
+
+            Examples:
+              prodha history
+              prodha history --loss
+
+            Exit codes: 0 shown; 1 the result could not be written; 64 usage; 69 no peer of a region returned its \
+            history; 77 the peers refuse the token; 78 the configuration file cannot be used.
+            """)
+
+    @OptionGroup var target: TargetOptions
+
+    @Option(help: ArgumentHelp("Show only this region.", valueName: "region"), completion: .regions)
+    var region: String?
+
+    @Flag(help: "Show the blocks that only the old region has after a forced switch.")
+    var loss = false
+
+    func execute() throws {
+        let inspector = try target.inspector()
+        if loss {
+            let losses = try inspector.losses(region: region, isPacked: [.json, .yaml].contains(target.output))
+            try target.print(target.report(of: RegionLoss.self).text(losses))
+            if losses.contains(where: \.isDenied) { throw ExitCode.denied }
+            if losses.contains(where: { !$0.isComplete }) { throw ExitCode.unreachable }
+            return
+        }
+        let histories = try inspector.histories(region: region)
+        try target.print(target.report(of: RegionHistory.self).text(histories))
+        if histories.contains(where: \.isDenied) { throw ExitCode.denied }
+        if histories.contains(where: { $0.peerID == nil }) { throw ExitCode.unreachable }
+    }
+}

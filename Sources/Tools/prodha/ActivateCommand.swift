@@ -1,0 +1,150 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import ArgumentParser
+import Console
+import Operations
+import Setup
+
+struct ActivateCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "activate",
+        abstract: "Let a standby region produce.",
+        discussion: """
+            Run it once, on any machine. It first makes the checks of `prodha doctor`, and is refused while another \
+            region is active or silent. The region starts at the chain's head. The state is in the replicated log, so \
+            no file needs an edit.
+
+            Examples:
+              prodha activate
+              prodha activate --take-over 10.0.0.1:9876
+
+            \(ActOptions.exitCodes)
+            """)
+
+    @Option(
+        help: ArgumentHelp(
+            "Wait until the nodeos that listens there, and produces now, has ended. Then activate at once.",
+            valueName: "host:port"))
+    var takeOver: String?
+
+    @Flag(help: "Activate even if the checks find faults.")
+    var force = false
+
+    @OptionGroup var options: ActOptions
+
+    func validate() throws { _ = try act }
+
+    var act: any Act {
+        get throws {
+            guard let takeOver else { return ActivateAct() }
+            do throws(CommandError) {
+                return ActivateAct(takeOver: try GroupPlan.address(takeOver, usualPort: 9876))
+            } catch {
+                throw ValidationError("--take-over: \(error)")
+            }
+        }
+    }
+
+    func execute() throws { try options.carryOut(act, isNow: false, skipsChecks: force) }
+}
+
+struct DeactivateCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "deactivate",
+        abstract: "Make the active region standby.",
+        discussion: """
+            Signed blocks are committed first. Afterwards the region's nodeos follow whoever else produces, which they \
+            do not during a pause.
+
+            Example:
+              prodha deactivate --reason "back to a plain nodeos"
+
+            \(ActOptions.exitCodes)
+            """)
+
+    @OptionGroup var options: ActOptions
+
+    var act: any Act { DeactivateAct() }
+}
+
+struct SurviveCommand: ClientCommand, SessionCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "survive",
+        abstract: "Let the remaining peers continue without a quorum.",
+        discussion: """
+            Be certain first that the other machines are off, and not only cut off: two groups that produce fork the \
+            chain. The remaining peer with the longest log becomes the only voter, and continues at the chain's head. \
+            Other peers that it reaches follow by themselves. Those that return stop, until `prodha rejoin`.
+
+            Example:
+              prodha survive --confirm east --reason "bp2 and bp3 have no power"
+
+            Exit codes: 0 done; 3 refused, nothing was done; 5 unknown, `prodha status` shows whether it was done; 6 the \
+            peer continues, but the region is standby; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; \
+            78 the configuration file cannot be used.
+            """)
+
+    @Option(help: ArgumentHelp("The region's name, in place of typing it.", valueName: "region"), completion: .regions)
+    var confirm: String?
+
+    @Flag(help: "Continue although another peer has done so before, because that one is lost, too.")
+    var force = false
+
+    @OptionGroup var options: ActOptions
+
+    var target: TargetOptions { options.target }
+    var canBeWatched: Bool { false }
+    func confirmation(region: String) -> Confirmation? { .question(.survival(of: region)) }
+
+    func execute() throws {
+        guard confirm != nil || !options.yes && !options.isUnconfirmed else {
+            throw CommandError(
+                "this can fork the chain: type the region's name at a terminal, or give --confirm REGION; nothing was done",
+                name: "not_confirmed", exitCode: 3)
+        }
+        try options.conclude("survive", skipsChecks: force) { runner, metadata, _ in
+            runner.survive(region: options.region, metadata, confirmation: confirm)
+        }
+    }
+}
+
+struct RejoinCommand: ClientCommand, SessionCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "rejoin",
+        abstract: "Let a returned peer join the survivor of its group.",
+        discussion: """
+            After `prodha survive`, a peer that returns says group_superseded. Run this on its machine. The peer moves \
+            its data to the folder `former` in its data directory, catches up, and gets its vote. It keeps its id and \
+            its files.
+
+            Example:
+              prodha rejoin
+
+            Exit codes: 0 done, or nothing to do; 3 refused, nothing was done; 5 unknown, `prodha status` shows whether \
+            it was done; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; 78 the configuration file \
+            cannot be used.
+            """)
+
+    @Argument(
+        help: ArgumentHelp(
+            "The peer: 2, west/2, west-2 or an address. Default: each superseded peer that answers.", valueName: "peer"),
+        completion: .peers)
+    var peer: String?
+
+    @Option(help: ArgumentHelp("How long to wait for the vote, up to 300s.", valueName: "time"))
+    var wait = Timeout(.seconds(60))
+
+    @OptionGroup var options: ActOptions
+
+    var target: TargetOptions { options.target }
+    var canBeWatched: Bool { false }
+    func confirmation(region: String) -> Confirmation? { .question(.rejoining(region)) }
+    var namedPeer: PeerName? { peer }
+
+    func execute() throws {
+        try options.conclude("rejoin") { runner, metadata, _ in
+            runner.rejoin(peer, region: options.region, metadata, waitMS: Int64(wait.milliseconds))
+        }
+    }
+}

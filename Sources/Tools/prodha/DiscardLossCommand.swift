@@ -1,0 +1,45 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import ArgumentParser
+import Console
+import Operations
+
+struct DiscardLossCommand: ClientCommand, SessionCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "discard-loss",
+        abstract: "Delete the record of what a region lost in a forced switch.",
+        discussion: """
+            Each peer keeps the lost blocks and their transactions until this command deletes them. Run it when the \
+            owner of each transaction in `prodha history --loss` has been told. It cannot be undone, so without a \
+            terminal it needs --yes. Who ran it, and why, goes into each peer's log and not into the history.
+
+            Example:
+              prodha discard-loss 1798546113000000 --region east
+
+            Exit codes: 0 done, or nothing to do; 3 refused, nothing was done; 5 unknown, `prodha history --loss` shows \
+            whether it was done; 6 some peers may still have the record, repeat the command when they answer; 64 usage; \
+            69 a peer could not be asked, and nothing was done; 77 the peers refuse the token; 78 the configuration file \
+            cannot be used.
+            """)
+
+    @Argument(help: ArgumentHelp("The epoch of the loss, as `prodha history --loss` shows it.", valueName: "epoch"))
+    var epoch: UInt64
+
+    @OptionGroup var options: ActOptions
+
+    var target: TargetOptions { options.target }
+    var canBeWatched: Bool { false }
+    func confirmation(region: String) -> Confirmation? { .question(.discardingLoss(atEpoch: Epoch(epoch), in: region)) }
+
+    func execute() throws {
+        guard !options.isUnconfirmed else {
+            throw CommandError(
+                "this cannot be undone: without a terminal it needs --yes; nothing was done", name: "not_confirmed",
+                exitCode: 3)
+        }
+        try options.conclude("discard-loss") { runner, metadata, _ in
+            runner.discardLoss(atEpoch: Epoch(epoch), region: options.region, metadata)
+        }
+    }
+}

@@ -1,0 +1,248 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import ArgumentParser
+import Configuration
+import Console
+import Operations
+import Setup
+
+struct MemberCommand: SessionCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "member",
+        abstract: "Show, add, remove, replace or change the peers of a group.",
+        discussion: """
+            The members change while the group produces, one at a time. With the first change they become part of the \
+            replicated log, and `peers` and `leader_election_quorum_size` in the files are ignored. Each command can \
+            safely be repeated. A change needs --force if the group would no longer survive the loss of any one \
+            machine, or if its files would be invalid.
+
+            Examples:
+              prodha member list
+              prodha member add 4 10.0.0.4 --site rome
+              prodha member remove 1 --reason "bp1 is sold"
+              prodha member replace 2 5 10.0.0.5
+              prodha member set 3 --site oslo --witness
+
+            \(exitCodes)
+            """,
+        subcommands: [
+            MemberListCommand.self, MemberAddCommand.self, MemberRemoveCommand.self, MemberReplaceCommand.self,
+            MemberSetCommand.self,
+        ],
+        defaultSubcommand: MemberListCommand.self)
+
+    static let exitCodes = """
+        Exit codes: 0 done, or nothing to do; 1 `replace` has added the new peer and not removed the old one, or the \
+        command failed and nothing changed; 3 refused, nothing was done; 5 unknown, `prodha history` shows whether it \
+        was done; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; 78 the configuration file cannot \
+        be used; 130 after ^C, if nothing was done.
+        """
+}
+
+struct MemberListCommand: ClientCommand, SessionCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list", abstract: "Show the members of each region's group.",
+        discussion: "Shows the leader's list or, without a leader, that of the most up-to-date peer.")
+
+    @OptionGroup var target: TargetOptions
+
+    @Option(help: ArgumentHelp("Show only this region.", valueName: "region"), completion: .regions)
+    var region: String?
+
+    func execute() throws {
+        let report = target.report(of: RegionMembers.self)
+        let view = try target.inspector().clusterView()
+        let groups = try view.regions(named: region).map { RegionMembers($0) }
+        try target.print(report.text(groups))
+        if view.isDenied { throw ExitCode.denied }
+        if groups.contains(where: { $0.members == nil }) { throw ExitCode.unreachable }
+    }
+}
+
+/// The arguments that describe a new peer.
+struct NewMemberOptions: ParsableArguments {
+    @Argument(
+        help: ArgumentHelp("The new peer's id, higher than that of any peer the group ever had.", valueName: "id"))
+    var id: Int
+
+    @Argument(
+        help: ArgumentHelp(
+            "Where the other peers connect: a host, with a port unless it is 8988.", valueName: "address"))
+    var address: String
+
+    @Option(
+        help: ArgumentHelp(
+            "The new peer's API. Default: the host of its address, and the port + 1000.", valueName: "host:port"))
+    var api: String?
+
+    @Option(help: ArgumentHelp("The new peer's site.", valueName: "site"), completion: .sites)
+    var site: String?
+
+    @Flag(help: "Add a witness, which votes and stores blocks and has no nodeos.")
+    var witness = false
+
+    @Option(
+        help: ArgumentHelp(
+            "How long to wait for the peer to become a voter, up to 300s. It can still become one later.",
+            valueName: "time"))
+    var wait = Timeout(.milliseconds(ActRunner.joiningMS))
+
+    @Flag(help: "Continue even if the group gets weaker or its files invalid.")
+    var force = false
+
+    func validate() throws { _ = try request }
+
+    var request: MemberAddRequest {
+        get throws {
+            guard (0...Int(Int32.max)).contains(id) else { throw ValidationError("the id is not 0 to 2147483647") }
+            do throws(CommandError) {
+                return MemberAddRequest(
+                    id: id, address: try GroupPlan.address(address).description, api: api, site: site,
+                    witness: witness ? true : nil)
+            } catch {
+                throw ValidationError("\(error)")
+            }
+        }
+    }
+
+    /// The text to print once the peer has been added. It cannot start before that.
+    func instructions(_ lines: MemberLines, file: String?) -> String {
+        """
+        Peer \(id) belongs to the group now, and has no vote yet. Start it without any data.
+        An archive from prodha setup --add-peer needs no edit. Only a file that you write by hand needs these lines:
+
+        \(lines.text(for: file))
+        In such a file, these keys must be as in the files of the other peers: \(CrossCheck.keysInCommon.joined(separator: ", ")).
+
+        """
+    }
+}
+
+struct MemberAddCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "add",
+        abstract: "Add a peer to the group.",
+        discussion: """
+            Prints the lines for the new peer's configuration file and waits until the peer has its vote. The peer \
+            gets the log first, and its vote once it has caught up, whether or not the command still waits.
+            """)
+
+    @OptionGroup var new: NewMemberOptions
+    @OptionGroup var options: ActOptions
+
+    var act: any Act { get throws { AddMemberAct(try new.request) } }
+    var canBeWatched: Bool { false }
+
+    func execute() throws {
+        let request = try new.request
+        try options.conclude("member-add", skipsChecks: new.force) { runner, metadata, show in
+            runner.add(request, region: options.region, metadata, waitMS: Int64(new.wait.milliseconds)) {
+                show(new.instructions($0, file: try? target.source().file))
+            }
+        }
+    }
+}
+
+struct MemberRemoveCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "remove",
+        abstract: "Remove a peer from the group permanently.",
+        discussion: """
+            If the peer leads, another one takes over first, after its producer's turn as with `transfer`. Its process \
+            ends and does not start on its data again. Refused if the remaining peers that answer are not a quorum.
+            """)
+
+    @Argument(help: ArgumentHelp("The peer: 2, west/2, west-2 or an address.", valueName: "peer"), completion: .peers)
+    var peer: String
+
+    @Flag(help: "Remove it even if the group gets weaker. Without a reachable quorum, production stops.")
+    var force = false
+
+    @Flag(help: "Do not wait for the end of the producer's turn.")
+    var now = false
+
+    @OptionGroup var options: ActOptions
+
+    var act: any Act { RemoveMemberAct(peer, isForced: force) }
+
+    func execute() throws {
+        if force, options.isUnconfirmed {
+            throw CommandError(
+                "--force can stop the region: without a terminal it needs --yes; nothing was done",
+                name: "not_confirmed", exitCode: 3)
+        }
+        try options.carryOut(act, isNow: now)
+    }
+}
+
+struct MemberReplaceCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "replace",
+        abstract: "Add a peer, and remove another one once the new one has its vote.",
+        discussion: """
+            Runs `add` and then `remove`. If the new peer has no vote in time, nothing is removed; repeat the command \
+            to continue.
+            """)
+
+    @Argument(
+        help: ArgumentHelp("The peer to be removed: 2, west/2, west-2 or an address.", valueName: "peer"),
+        completion: .peers)
+    var old: String
+
+    @OptionGroup var new: NewMemberOptions
+
+    @Flag(help: "Do not wait for the end of the producer's turn.")
+    var now = false
+
+    @OptionGroup var options: ActOptions
+
+    var act: any Act { get throws { AddMemberAct(try new.request, replacing: old) } }
+    var canBeWatched: Bool { false }
+
+    func execute() throws {
+        let request = try new.request
+        try options.conclude("member-replace", skipsChecks: new.force) { runner, metadata, show in
+            runner.replace(
+                old, with: request, region: options.region, metadata, isNow: now,
+                waitMS: Int64(new.wait.milliseconds)
+            ) { show(new.instructions($0, file: try? target.source().file)) }
+        }
+    }
+}
+
+struct MemberSetCommand: ActCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "set",
+        abstract: "Change a peer's site, or whether it is a witness.",
+        discussion: "The peer keeps its id, its data and its vote. A leader hands over before it becomes a witness.")
+
+    @Argument(help: ArgumentHelp("The peer: 2, west/2, west-2 or an address.", valueName: "peer"), completion: .peers)
+    var peer: String
+
+    @Option(help: ArgumentHelp("The peer's site; '' for none.", valueName: "site"), completion: .sites)
+    var site: String?
+
+    @Flag(help: "The peer only votes and stores blocks from now on.")
+    var witness = false
+
+    @Flag(help: "The peer may produce from now on.")
+    var noWitness = false
+
+    @Flag(help: "Continue even if the group gets weaker or its files invalid.")
+    var force = false
+
+    @Flag(help: "Do not wait for the end of the producer's turn.")
+    var now = false
+
+    @OptionGroup var options: ActOptions
+
+    func validate() throws {
+        if witness, noWitness { throw ValidationError("--witness and --no-witness exclude each other") }
+        if site == nil, !witness, !noWitness { throw ValidationError("give --site, --witness or --no-witness") }
+    }
+
+    var act: any Act { SetMemberAct(peer, site: site, isWitness: witness || noWitness ? witness : nil) }
+
+    func execute() throws { try options.carryOut(act, isNow: now, skipsChecks: force) }
+}

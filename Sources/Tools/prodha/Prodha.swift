@@ -1,0 +1,97 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+// The executable: one small file per command, no logic.
+
+import APITypes
+import ArgumentParser
+import Console
+import Operations
+
+@main
+struct Prodha: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "prodha",
+        abstract: "High availability for block producers of EOSIO-style chains.",
+        discussion: """
+            Several machines share one producer key, each with a nodeos and a prodha peer. One of them produces at a \
+            time, and another takes over when it fails, without double signing. Begin with `prodha status`. The manual is \
+            in /usr/share/doc/prodha; during an outage, read incidents.md there.
+            """,
+        version: Build.title,
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Inspection",
+                subcommands: [
+                    StatusCommand.self, DoctorCommand.self, HistoryCommand.self, LogCommand.self, FindCommand.self,
+                    BundleCommand.self, ConsoleCommand.self,
+                ]),
+            CommandGroup(
+                name: "Maintenance",
+                subcommands: [
+                    RestartCommand.self, TransferCommand.self, MaintenanceCommand.self, PauseCommand.self,
+                    ResumeCommand.self, SnapshotCommand.self,
+                ]),
+            CommandGroup(
+                name: "Failover and recovery",
+                subcommands: [
+                    ReinitCommand.self, FailoverCommand.self, ConfirmCommand.self, DiscardLossCommand.self,
+                    SurviveCommand.self, RejoinCommand.self,
+                ]),
+            CommandGroup(
+                name: "Setup",
+                subcommands: [
+                    SetupCommand.self, ValidateCommand.self, ActivateCommand.self, DeactivateCommand.self,
+                    MemberCommand.self, KeyCommand.self, CertificateCommand.self,
+                ]),
+            CommandGroup(name: "Evaluation", subcommands: [DemoCommand.self, BenchCommand.self]),
+            CommandGroup(
+                name: "Service and script",
+                subcommands: [RunCommand.self, ReloadCommand.self, AfterTurnCommand.self, StopNodeosCommand.self]),
+        ]
+    )
+
+    static func main() {
+        let arguments = ProgramArguments.own
+        var isJSON = false
+        do {
+            if let mistake = unknownCommand(in: arguments) { throw ExitCode(mistake.report(isJSON: false)) }
+            var command = try parseAsRoot(arguments)
+            isJSON = (command as? any Command)?.printsErrorsAsJSON == true
+            try command.run()
+        } catch {
+            let end = report(error, among: arguments)
+            if exitCode(for: end) == .usage { Invocation.current.hintAtPasting(in: arguments, isJSON: isJSON) }
+            exit(withError: end)
+        }
+    }
+
+    /// ArgumentParser repeats an argument that it cannot use, which may be a secret or have control characters. So this
+    /// function writes the message of a failure, and returns only the exit code.
+    private static func report(_ error: any Error, among arguments: [String]) -> any Error {
+        var text = fullMessage(for: error)
+        guard exitCode(for: error) != .success, !text.isEmpty else { return error }
+        let values = arguments.map {
+            $0.hasPrefix("--") && $0.contains("=") ? String($0.drop { $0 != "=" }.dropFirst()) : $0
+        }
+        func clean(_ message: String) -> String {
+            values.filter { !$0.isEmpty }.reduce(message) { $0.replacing($1, with: Scrubber.quotable($1)) }
+        }
+        text = clean(text)
+        // Otherwise all line breaks in the message are ArgumentParser's own.
+        if !arguments.allSatisfy(\.isPrintable) {
+            let mistake = clean(message(for: error))
+            text = text.replacing(mistake, with: printable(mistake, limit: .max))
+        }
+        Invocation.current.sink.writeError(text + "\n")
+        return exitCode(for: error)
+    }
+}
+
+extension ExitCode {
+    /// The exit codes of the operator commands. The daemon declares those of `run`.
+    static let degraded = ExitCode(2)
+    static let usage = ExitCode(64)
+    static let unreachable = ExitCode(69)
+    static let denied = ExitCode(77)
+    static let badConfiguration = ExitCode(78)
+}

@@ -1,0 +1,93 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import ArgumentParser
+import Configuration
+import Glibc
+import Operations
+import PeerDaemon
+import Setup
+
+struct RunCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run",
+        abstract: "Run one peer of a group.",
+        discussion: """
+            Takes EOSIO-Taurus's producer-ha-config file as it is. Runs in the foreground and logs to standard error. \
+            SIGTERM hands leadership to another peer and ends; SIGHUP reads the file again; SIGUSR1 reopens the file \
+            that standard error goes to, for log rotation.
+
+            Example:
+              prodha run --config group.yaml --self 1 --data-dir /var/lib/prodha/1
+
+            Exit codes: 0 after SIGTERM or SIGINT; 64 usage; 70 an internal error, please report it with the output; \
+            74 a disk that failed, data that is damaged, or a directory that cannot be opened; 75 data in use by \
+            another process, a nodeos that another prodha of this machine guards, or an address that cannot be \
+            listened on; 78 wrong configuration, data of another peer, of a group of another shape or of a newer \
+            version, settings that this version cannot honour, or a peer that was removed from its group.
+            """)
+
+    @Option(
+        help: ArgumentHelp(
+            "The configuration file, JSON or YAML. Default: /etc/prodha/group.yaml or group.json.", valueName: "file"),
+        completion: .configurationFile)
+    var config: String?
+
+    @Option(
+        name: .customLong("self"),
+        help: ArgumentHelp(
+            "This peer's id; overrides `self` in the file. A group's name instead selects /etc/prodha/NAME/group.yaml.",
+            valueName: "id"), completion: .peers)
+    var instance: String?
+
+    private var selfID: Int? { instance.flatMap { Int($0) } }
+
+    @Option(
+        help: ArgumentHelp(
+            "The data directory, created if missing; overrides `data_dir` in the file.", valueName: "directory"),
+        completion: .directory)
+    var dataDir: String?
+
+    /// For tests: lets `PRODHA_HALT_AT` suspend the peer. A debug build always allows that.
+    @Flag(help: .private)
+    var allowTestHalt = false
+
+    /// A variable that a service has inherited by accident must not be able to stop a producer.
+    private var environment: [String: String] {
+        var environment = Invocation.current.environment
+        #if !DEBUG
+            if !allowTestHalt { environment["PRODHA_HALT_AT"] = nil }
+        #endif
+        return environment
+    }
+
+    /// Loads the configuration and prints its diagnostics. Returns nil if it has errors.
+    func load() throws -> Configuration? { load(try file()) }
+
+    private var overrides: ConfigurationLoader.Overrides { .init(selfID: selfID, dataDirectory: dataDir) }
+
+    func file() throws -> String {
+        guard let name = instance, selfID == nil else { return try config ?? usualFile() }
+        return try groupFile(named: name, unless: config)
+    }
+
+    func run() throws {
+        let file = try file()
+        guard let configuration = load(file) else { throw ExitCode.badConfiguration }
+        let code = Daemon.run(
+            configuration, environment: environment, versions: Build.versions, overrides: overrides,
+            stopLimit: { StopLimit(ofNodeosBeside: file) }, reload: { load(file) })
+        throw ExitCode(code)
+    }
+
+    private func load(_ file: String) -> Configuration? {
+        let result = ConfigurationLoader.load(
+            file: file, overrides: overrides,
+            environment: Invocation.current.environment, tlsCheck: TLSFilesCheck.checkForRunning)
+        let ofUnit = ServiceSandbox.ofThisProcess?.finding(in: file, overrides: overrides)
+        for finding in result.diagnostics + [ofUnit].compactMap(\.self) {
+            Invocation.current.sink.writeError(line: "\(finding)")
+        }
+        return result.configuration
+    }
+}

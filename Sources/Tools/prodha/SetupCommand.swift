@@ -1,0 +1,403 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import ArgumentParser
+import Checks
+import Configuration
+import Operations
+import Setup
+
+struct SetupCommand: Command {
+    static let configuration = CommandConfiguration(
+        commandName: "setup",
+        abstract: "Make or extend the files of a group: configuration, certificates and tokens.",
+        discussion: """
+            Makes a folder with an archive for each machine, which --install unpacks there, and with the group's \
+            own authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Then \
+            prints the commands for each machine, in a safe order. --add-peer, --add-region, --remove-peer and --remove-region change an \
+            existing folder, as do --queue and --remote-clients without regions, and --new-key and --keep-key rotate its signing key, as `prodha key` does on the machines. Every form can be repeated: it then changes nothing, and exits with 0.
+
+            With --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
+            `nodeos.ini`, to take the place of config.ini. Keys that sign blocks move from it to prodha; those of a \
+            finalizer stay with their machine, and the others get new ones from spring-util. Every other line stays in effect, or a \
+            note says what becomes of it. What would open or close a service needs consent: an answer, or --accept.
+
+            Examples:
+              prodha setup east=bp1.example.net,bp2.example.net,bp3.example.net
+              prodha setup east=10.0.0.1,10.0.0.2,10.0.0.3 --nodeos-config config.ini
+              prodha setup east=a,b,c --name wax --nodeos-config config.ini --nodeos-script start.sh
+              prodha setup bp=paris/10.0.0.1,oslo/10.0.0.2,rome/10.0.0.3 --witness 10.0.0.3
+              prodha setup --install east-2.tar --start
+              prodha setup --new-key next.key
+              prodha setup --add-peer 10.0.0.4
+              prodha setup --add-region west=10.1.0.1,10.1.0.2,10.1.0.3 --p2p-peer api.example.net:9876
+              prodha setup --remote-clients --queue amqps://bp@broker.example.net --queue-password pw.txt --queue-ca ca.pem
+
+            Exit codes: 0 written, there already, or shown with --dry-run; 1 nothing was written, or a command of --start has failed; 3 the \
+            chain may need a key that --keep-key would remove, or the region to remove is the active one; 64 usage; 69 the nodeos of \
+            --nodeos-url does not answer; 74 the files cannot be written, or others are in their place; 78 nodeos's configuration cannot be used, or \
+            needs an --accept.
+            """)
+
+    @Argument(
+        help: ArgumentHelp(
+            "Regions, each with the hosts of its peers, or SITE/HOST. Asked for when left out.",
+            valueName: "region=host,..."))
+    var regions: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "The config.ini of the nodeos beside each peer: one for all, or one for each in their order.",
+            valueName: "file"), completion: .file(extensions: ["ini"]))
+    var nodeosConfig: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "The script or systemd unit that starts nodeos: one for all, or one for each. It is not run.",
+            valueName: "file"),
+        completion: .file())
+    var nodeosScript: [String] = []
+
+    @Option(
+        parsing: .unconditionalSingleValue,
+        help: ArgumentHelp(
+            "The arguments of nodeos in one string, in place of the script's: once, or once for each.",
+            valueName: "text"))
+    var nodeosArguments: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "A running nodeos, to ask for its version and the chain's producers and keys.", valueName: "url"))
+    var nodeosUrl: String?
+
+    @Option(help: ArgumentHelp("The version of nodeos, like 4.0, 5.0 or 1.2.", valueName: "version"))
+    var nodeosVersion: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "A new permission of the producer's account, with which the leader activates its finalizer key.",
+            valueName: "name"))
+    var finalizerPermission: String?
+
+    @Flag(help: "The group makes all blocks of the chain.")
+    var soleProducer = false
+
+    @Option(help: ArgumentHelp("Agree to a change that needs consent; --yes does not.", valueName: "change"))
+    var accept: [SetupConsent] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "Gives the group a folder, a unit and ports of its own, for machines with several chains.",
+            valueName: "name"))
+    var name: String?
+
+    @Option(help: ArgumentHelp("A host whose peer only votes and stores blocks, without a nodeos.", valueName: "host"))
+    var witness: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "Make the archive for one more machine: HOST or SITE/HOST, after REGION= if there are several.",
+            valueName: "host"))
+    var addPeer: String?
+
+    @Option(help: ArgumentHelp("Make the archives for one more region.", valueName: "region=host,..."))
+    var addRegion: String?
+
+    @Option(help: ArgumentHelp("Take a machine out of the archives, like east-1.", valueName: "peer"))
+    var removePeer: String?
+
+    @Option(help: ArgumentHelp("Take a region out of the archives, also a lost one.", valueName: "name"))
+    var removeRegion: String?
+
+    @Option(
+        name: .customLong("p2p-peer"),
+        help: ArgumentHelp(
+            "One more node for the new machines to dial, such as an API node; once for each.", valueName: "address"))
+    var outsideNodes: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "A node of the message broker, like amqps://user@host/vhost; once for each. After REGION=, it is for that region.",
+            valueName: "url"))
+    var queue: [String] = []
+
+    @Option(help: ArgumentHelp("The queue at that broker.", valueName: "name"))
+    var queueName = "trx"
+
+    @Option(help: ArgumentHelp("The file with the password for the broker.", valueName: "file"), completion: .file())
+    var queuePassword: String?
+
+    @Option(
+        help: ArgumentHelp("For amqps: the authority of the broker's certificate.", valueName: "file"),
+        completion: .file(extensions: ["pem", "crt"]))
+    var queueCa: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "On a machine: take the members, regions, queue and access for clients from its archive into its group.yaml, and keep all edits.",
+            valueName: "archive"), completion: .file(extensions: ["tar"]))
+    var update: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "On a machine: unpack its archive in /etc/prodha. No file is replaced.", valueName: "archive"),
+        completion: .file(extensions: ["tar"]))
+    var install: String?
+
+    @Flag(
+        help:
+            "With --install: also replace nodeos's config.ini, restart nodeos as its script or unit showed, and start the peer."
+    )
+    var start = false
+
+    @Option(
+        help: ArgumentHelp(
+            "With --start: the shell command that restarts nodeos, if its script alone does not.", valueName: "command")
+    )
+    var restart: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Add the signing key in this file to the archives; a missing file gets a new key. For a keosd, give the public key.",
+            valueName: "file"), completion: .file())
+    var newKey: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Take all signing keys out of the archives but this public key; once for each.", valueName: "key"))
+    var keepKey: [String] = []
+
+    @Flag(
+        name: [.long, .customLong("remote-prometheus")],
+        help: "Let the APIs listen on the network, with TLS and a reading token, for clients or a Prometheus elsewhere."
+    )
+    var remoteClients = false
+
+    @Option(help: ArgumentHelp("The folder to create or change.", valueName: "folder"), completion: .directory)
+    var directory = SetupFolder.usualPath
+
+    @Flag(help: "Show what would be written, and write nothing.")
+    var dryRun = false
+
+    @Flag(name: .shortAndLong, help: "Do not ask for confirmation.")
+    var yes = false
+
+    @Option(
+        name: .shortAndLong,
+        help: ArgumentHelp("How to print the result. With json, nothing is asked.", valueName: "format"))
+    var output = ValidateCommand.ListFormat(rawValue: Invocation.current.defaultFormat.rawValue) ?? .table
+
+    var printsErrorsAsJSON: Bool { output == .json }
+
+    private var changes: [String] {
+        [addPeer, addRegion, removePeer, removeRegion, update, install, newKey, keepKey.first].compactMap { $0 }
+    }
+    /// Without regions or a config.ini, these options are for the folder that exists.
+    private var changesServices: Bool {
+        (!queue.isEmpty || remoteClients) && changes.isEmpty && regions.isEmpty && nodeosConfig.isEmpty
+            && (try? SetupFolder(directory).peerNames()) != nil
+    }
+    private var changesKeys: Bool { newKey != nil || !keepKey.isEmpty }
+
+    func validate() throws {
+        let ofNewGroup = [
+            regions, nodeosConfig, nodeosScript, nodeosArguments,
+            [changesKeys ? nil : nodeosUrl, name, finalizerPermission].compactMap { $0 },
+        ].joined()
+        guard changes.isEmpty || changes.count == 1 && ofNewGroup.isEmpty && !soleProducer else {
+            throw ValidationError(
+                "give one of --add-peer, --add-region, --remove-peer, --remove-region, --new-key, --keep-key, --update and --install, "
+                    + "without the arguments of a new group: the archives in the folder have the rest")
+        }
+        if queue.isEmpty, queuePassword != nil || queueCa != nil || queueName != "trx" {
+            throw ValidationError("--queue-name, --queue-password and --queue-ca need --queue")
+        }
+        let addsMachines = changes.isEmpty && !changesServices || addPeer != nil || addRegion != nil
+        if !queue.isEmpty, !addsMachines, !changesServices {
+            throw ValidationError("give --queue for a new group, peer or region, or by itself")
+        }
+        if !outsideNodes.isEmpty, !addsMachines {
+            throw ValidationError("--p2p-peer is for a new group, peer or region")
+        }
+        if start, install == nil { throw ValidationError("--start needs --install") }
+        if restart != nil, !start { throw ValidationError("--restart needs --start") }
+        if update != nil, dryRun { throw ValidationError("--update has no --dry-run") }
+        if ["active", "owner"].contains(finalizerPermission) {
+            throw ValidationError("--finalizer-permission gets a new key, so name a new permission, such as finkeys")
+        }
+        if let nodeosVersion, NodeosVersion(nodeosVersion) == nil {
+            throw ValidationError(
+                "--nodeos-version \(nodeosVersion) is not supported: write 4.x or 5.x for Leap, 1.x or 2.x for Spring")
+        }
+    }
+
+    func execute() throws {
+        let report = try changes.isEmpty && !changesServices ? makeFolder() : change()
+        if install != nil, output != .json {
+            for note in report.notes { Invocation.current.sink.writeError(line: "\(note)") }
+        }
+        try Invocation.current.print(
+            output == .json ? report.document.json() + "\n" : report.text, isJSON: output == .json)
+    }
+
+    private func change() throws -> SetupReport {
+        if changesKeys {
+            let keys = try FolderKeys(SetupFolder(directory), nodeosURL: nodeosUrl, isDryRun: dryRun)
+            if let newKey { return try keys.add(newKey) }
+            let line = ProgressLine()
+            defer { line.clear() }
+            return try keys.keep(keepKey, isUnchecked: accept.contains(.uncheckedKeys), progress: line.show)
+        }
+        if let install, start { return try MachineStart(install, restartCommand: restart).run(isDryRun: dryRun) }
+        if let install { return try ArchiveInstallation.run(install, isDryRun: dryRun) }
+        if let update {
+            return try GroupFile.update(from: update) { file in
+                statuses(of: .directory(file.directory, file, environment: Invocation.current.environment))
+            }
+        }
+        var change = try FolderChange(SetupFolder(directory))
+        (change.queue, change.admitsRemoteClients, change.outsideNodes) = (
+            try queuePlan(), remoteClients, try endpoints()
+        )
+        if changesServices { change.changeServices() }
+        if let removeRegion {
+            try change.removeRegion(removeRegion, statuses: change.peers.map(statuses) ?? [])
+        }
+        if let addPeer { try change.addPeer(addPeer, witnesses: witness) }
+        if let addRegion { try change.addRegion(addRegion, witnesses: witness) }
+        if let removePeer { try change.removePeer(removePeer) }
+        return try change.write(isDryRun: dryRun)
+    }
+
+    /// Those of the peers that answer.
+    private func statuses(of peers: PeerSource) -> [StatusDocument] {
+        let invocation = Invocation.current
+        let inspector = try? invocation.inspector(peers, timeout: invocation.defaultTimeout, CredentialChoice())
+        return inspector?.inspectAndWait().reports.compactMap(\.answer?.status) ?? []
+    }
+
+    private func queuePlan() throws -> QueuePlan? {
+        guard !queue.isEmpty else { return nil }
+        return try QueuePlan(
+            brokers: queue, name: queueName, password: queuePassword.map(InputFile.init(reading:)),
+            authority: queueCa.map(InputFile.init(reading:)))
+    }
+
+    private func endpoints() throws -> [P2PEndpoint] {
+        do { return try outsideNodes.map(P2PEndpoint.init(parsing:)) } catch {
+            throw ValidationError("--p2p-peer: \(error)")
+        }
+    }
+
+    private var ask: (@Sendable (String) -> String?)? { yes || output == .json ? nil : Invocation.current.ask }
+
+    private func request() throws -> SetupRequest {
+        var (regions, nodeosConfig) = (regions, nodeosConfig)
+        if regions.isEmpty {
+            guard let ask else { throw ValidationError("no region is named: write NAME=HOST,HOST,HOST") }
+            (regions, nodeosConfig) = Self.answers(ask, nodeosConfig)
+        }
+        var plan: GroupPlan
+        do throws(CommandError) { plan = try GroupPlan(regions, witnesses: witness, name: name) } catch {
+            throw ValidationError("\(error)")
+        }
+        if remoteClients { plan.hasReaderToken = true }
+        plan.queue = try queuePlan()
+        for (option, values) in [("config", nodeosConfig), ("script", nodeosScript), ("arguments", nodeosArguments)]
+        where values.count > 1 && values.count != plan.guarded.count {
+            throw ValidationError(
+                "\(values.count) --nodeos-\(option) and \(plan.guarded.count) peers with a nodeos: give one for all, or one for each"
+            )
+        }
+        let hasCommandLine = !nodeosScript.isEmpty || !nodeosArguments.isEmpty
+        if nodeosConfig.isEmpty, !queue.isEmpty || !outsideNodes.isEmpty {
+            throw ValidationError("--queue and --p2p-peer need --nodeos-config")
+        }
+        guard
+            !nodeosConfig.isEmpty || !hasCommandLine && nodeosUrl == nil && finalizerPermission == nil && !soleProducer
+        else {
+            throw ValidationError("--nodeos-config is missing; give /dev/null if nodeos has no config.ini")
+        }
+        var choices = GroupSetup.Choices()
+        (choices.scripts, choices.arguments) = (try nodeosScript.map(InputFile.init(reading:)), nodeosArguments)
+        (choices.isSoleProducer, choices.finalizerPermission) = (soleProducer, finalizerPermission)
+        (choices.version, choices.nodeosURL) = (nodeosVersion.flatMap(NodeosVersion.init), nodeosUrl)
+        choices.outsideNodes = try endpoints()
+        (choices.accepted, choices.canAsk) = (Set(accept), ask != nil && !dryRun)
+        if let ask, !dryRun, !nodeosConfig.isEmpty, !hasCommandLine {
+            let answer = ask("Options on nodeos's command line, as `ps -o args= -C nodeos` shows them [none]: ") ?? ""
+            if !answer.allSatisfy(\.isWhitespace) { choices.arguments = [answer] }
+        }
+        return SetupRequest(plan, files: try nodeosConfig.map(InputFile.init(reading:)), choices: choices)
+    }
+
+    private func makeFolder() throws -> SetupReport {
+        let (request, folder) = (try request(), SetupFolder(directory))
+        if let earlier = try folder.repetition(of: request, isDryRun: dryRun) { return earlier }
+        let setup = try GroupSetup(request)
+        if output == .table { try show(setup) }
+        guard setup.isUsable else { throw refusal(of: setup, "correct the errors") }
+        try obtainConsent(for: setup)
+        guard !dryRun else { return setup.report(in: directory, isDryRun: true) }
+        let question = ActQuestion(text: "Make the folder \(directory) with this?")
+        if let ask, !question.isConfirmed(by: ask("\n" + question.prompt)) {
+            throw CommandError("nothing was written", name: "not_confirmed", exitCode: 1)
+        }
+        try folder.create(setup)
+        return setup.report(in: directory)
+    }
+
+    private func show(_ setup: GroupSetup) throws {
+        let sink = Invocation.current.sink
+        for finding in setup.findings { sink.writeError(line: "\(finding)") }
+        guard setup.isUsable else {
+            for note in setup.notes where note.finding != nil { sink.writeError(line: "\(note)") }
+            return
+        }
+        try Invocation.current.print(setup.text, isJSON: false)
+        if !setup.notes.isEmpty { sink.writeError("\n") }
+        for note in setup.notes { sink.writeError(line: "\(note)") }
+    }
+
+    private func refusal(of setup: GroupSetup, _ remedy: String) -> CommandError {
+        .badConfiguration(
+            "nothing was written; \(remedy)",
+            findings: output == .json ? setup.findings + setup.notes.compactMap(\.finding) : nil)
+    }
+
+    private func obtainConsent(for setup: GroupSetup) throws {
+        let missing = SetupConsent.allCases.filter(Set(setup.notes.compactMap(\.consent)).subtracting(accept).contains)
+        guard !missing.isEmpty else { return }
+        guard let ask, !dryRun else {
+            let options = missing.map { "--accept \($0.rawValue)" }.joined(separator: " ")
+            throw refusal(of: setup, "to continue despite the warning above, give \(options)")
+        }
+        for consent in missing {
+            let question = ActQuestion(text: "Continue despite the warning above (\(consent.rawValue))?")
+            guard question.isConfirmed(by: ask(question.prompt)) else {
+                throw CommandError("nothing was written", name: "not_confirmed", exitCode: 1)
+            }
+        }
+    }
+
+    private static func answers(_ ask: (String) -> String?, _ files: [String]) -> ([String], [String]) {
+        func answer(_ question: String, default usual: String = "") -> String {
+            let text = (ask(question) ?? "").filter { !$0.isWhitespace }
+            return text.isEmpty ? usual : text
+        }
+        var regions: [String] = []
+        while true {
+            let question =
+                regions.isEmpty
+                ? "Name of the region [east]: " : "Another region, to take over when this one is lost [none]: "
+            let name = answer(question, default: regions.isEmpty ? "east" : "")
+            if name.isEmpty { break }
+            regions.append("\(name)=\(answer("Hosts of its peers, with commas between them: "))")
+        }
+        guard files.isEmpty else { return (regions, files) }
+        let file = answer("config.ini of the nodeos beside each peer [none]: ")
+        return (regions, file.isEmpty ? [] : [file])
+    }
+}
+
+extension SetupConsent: ExpressibleByArgument {}

@@ -1,9 +1,0 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-
-import API
-import Testing
-
-@Test(arguments: [(0.2, 750, 250), (30, 750, 250), (110, 750, 450), (290, 1200, 1200), (1e300, 14_400_000, 14_400_000)])
-func advisedTimingsAreFourRoundTripsOrTheDefaults(roundTrip: Double, lease: Int, election: Int) {
-    #expect(advisedTimings(roundTrip: roundTrip) == (lease, election))
-}

@@ -1,0 +1,70 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Guard
+import Raft
+import ReplicatedState
+import Testing
+
+@testable import PeerDaemon
+
+/// The parts that later versions have appended to a report.
+@Suite struct PeerReportExtensionTests {
+    @Test(arguments: [nil, ChainHead(number: 0xfedc_ba98, slot: BlockTimestamp(slot: 77))])
+    func aChainReportIsDecodedCompletelyOrNotAtAll(head: ChainHead?) {
+        let chain = PeerReport.Chain(acceptsOtherProducers: head == nil, head: head, finalizerKeys: [1, .max])
+        let (bytes, released) = (PeerReport(chain: chain).encoded(), PeerReport().encoded())
+        #expect(PeerReport(encoded: bytes)?.chain == chain)
+        #expect(bytes.starts(with: released), "version 0.1.0 must find what it knows")
+        for count in released.count..<bytes.count {
+            let cut = PeerReport(encoded: Array(bytes.prefix(count)))
+            #expect(cut != nil && cut?.chain == nil)
+        }
+    }
+
+    @Test func theAnnouncedHeightFollowsAllThatReleasedVersionsRead() {
+        let plain = PeerReport(chain: .init(acceptsOtherProducers: false))
+        var longer = plain
+        longer.announcedHeight = 110
+        #expect(longer.encoded().starts(with: plain.encoded() + [0]), "no departures")
+        #expect([plain, longer].map { PeerReport(encoded: $0.encoded())?.announcedHeight } == [nil, 110])
+    }
+
+    @Test(arguments: [nil, 110] as [UInt32?]) func theConfirmedActivationFollowsTheAnnouncedHeight(height: UInt32?) {
+        var sent = PeerReport(chain: .init(acceptsOtherProducers: false))
+        sent.announcedHeight = height ?? 0
+        let released = sent.encoded()
+        (sent.announcedHeight, sent.confirmedActivation) = (height, 7)
+        let received = PeerReport(encoded: sent.encoded())
+        #expect(sent.encoded().starts(with: released))
+        #expect(received?.announcedHeight == height && received?.confirmedActivation == 7)
+    }
+
+    @Test func theRecordFollowsAllThatReleasedVersionsRead() {
+        let clean = PeerReport(chain: .init(acceptsOtherProducers: true))
+        var failed = clean
+        failed.record = LeadingRecord(failedInTerm: 7, expectedLoss: 12)
+        #expect(failed.encoded().starts(with: clean.encoded() + [0]), "no departures")
+        #expect([clean, failed].map { PeerReport(encoded: $0.encoded())?.record } == [LeadingRecord(), failed.record])
+    }
+
+    @Test(arguments: 0..<16) func eachFlagArrivesByItself(flags: Int) throws {
+        let sent = PeerReport(
+            chain: .init(acceptsOtherProducers: true), isStalling: flags & 1 != 0, defersBlocks: flags & 2 != 0,
+            isAskingForHeads: flags & 4 != 0, mayChangeChain: flags & 8 != 0)
+        let got = try #require(PeerReport(encoded: sent.encoded()))
+        #expect(
+            [got.isStalling, got.defersBlocks, got.isAskingForHeads, got.mayChangeChain]
+                == [1, 2, 4, 8].map { flags & $0 != 0 })
+    }
+
+    @Test(arguments: [NodeosFitness.unusable, .faulty, .degraded, .healthy])
+    func theFitnessFollowsAllThatReleasedVersionsRead(fitness: NodeosFitness) {
+        func report(_ fitness: NodeosFitness) -> [UInt8] {
+            let nodeos = PeerReport.Nodeos(fitness: fitness, chainID: .zero, irreversible: 1, recentBlocks: [])
+            return PeerReport(nodeos: nodeos, chain: .init(acceptsOtherProducers: true)).encoded()
+        }
+        #expect(PeerReport(encoded: report(fitness))?.nodeos?.fitness == fitness)
+        #expect(report(fitness).starts(with: report(.unusable)) == (fitness != .healthy))
+    }
+}

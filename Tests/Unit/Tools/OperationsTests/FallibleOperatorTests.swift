@@ -1,0 +1,219 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Checks
+import Testing
+
+@testable import Operations
+@testable import StatusFixtures
+
+/// What the commands make of half a partition, and of a switch that was forced by mistake.
+@Suite struct FallibleOperatorTests {
+    private static let force = FailoverRequest(.forced, region: "west", acceptsLoss: true)
+
+    /// Each peer has a nodeos at its log's head.
+    private func view(without silent: String? = nil, _ change: (inout StatusDocument) -> Void) -> ClusterView {
+        let replies = TwoRegions().reports.map { reply in
+            guard var answer = reply.answer, reply.target.region != silent else {
+                return StatusReply(target: reply.target, outcome: .failure(.noAnswer(withinMS: 2000)))
+            }
+            var nodeos = StatusDocument.Nodeos(http: "", reachable: true)
+            nodeos.head = answer.status.production.head?.reference
+            nodeos.signer = .init(publicKeys: ["key"])
+            answer.status.nodeos = nodeos
+            answer.status.evidence = .init(service: "prodha")
+            answer.status.evidence?.chain = .init()
+            answer.status.production.holdsLastBlock = true
+            if silent != nil { answer.status.regions?[0].ageMS = 60_000 }
+            change(&answer.status)
+            return StatusReply(target: reply.target, outcome: .success(answer))
+        }
+        return ClusterView(Inspection(reports: replies))
+    }
+
+    private func screen(_ view: ClusterView) -> String { StatusScreen(width: 2000).lines(view).joined(separator: "\n") }
+
+    /// All times are ages, except that of the next turn.
+    private func west(
+        contact: Milliseconds, slot: Milliseconds, accepted: Milliseconds? = nil, due: Milliseconds = 3000,
+        turn: Milliseconds? = nil
+    ) -> ClusterView {
+        view(without: "east") {
+            $0.regions?[0].currentAgeMS = contact
+            $0.nodeos?.arrivals = .init(
+                last: .init(blockNum: 1050, slotAgeMS: slot, acceptedAgeMS: accepted ?? slot), dueAgeMS: due)
+            $0.evidence?.chain?.nextTurnInMS = turn
+        }
+    }
+
+    // MARK: - Blocks that arrive
+
+    @Test func aRegionWhoseBlocksArriveIsNotLost() {
+        let view = west(contact: 8000, slot: 200)
+        var request = Self.force
+        (request.acceptsFaults, request.hasSeenStop) = (true, true)
+        #expect(Preflight(view.regions, for: request).refusals.map(\.check) == [.blocksArrive])
+        #expect(view.headline.contains("east produces, and only its API is unreachable"))
+        #expect(!screen(view).contains("--force") && screen(view).contains("prodha deactivate --region east"))
+        #expect(
+            !Preflight(view.regions, to: "west", kind: .planned).refusals.contains { $0.remedy.contains("--force") })
+    }
+
+    @Test func blocksThatHaveStoppedOrPredateTheSilenceRefuseNothing() {
+        let views = [
+            west(contact: 60_000, slot: 3500), west(contact: 3500, slot: 1500),
+            west(contact: 60_000, slot: 59_000, accepted: 100),
+        ]
+        for view in views {
+            #expect(Preflight(view.regions, for: Self.force).passes && screen(view).contains("--force --accept-loss"))
+        }
+    }
+
+    @Test func aBlockThatOutlastsTheCommandsOwnWaitRefusesIt() {
+        let view = west(contact: 500, slot: 200)
+        let statuses = view.regions.flatMap(\.answers).map(\.status)
+        var preflight = Preflight(view.regions, for: Self.force)
+        let isSettled = [0, 1500].map { preflight.checkChainAgain(statuses, elapsedMS: $0) }
+        #expect(isSettled == [false, true] && preflight.refusals.map(\.check) == [.blocksArrive])
+    }
+
+    @Test func beforeTheNextTurnThePlanSaysWhenTheChainWillTell() {
+        let preflight = Preflight(
+            west(contact: 20_000, slot: 80_000, due: 82_500, turn: 40_000).regions, for: Self.force)
+        #expect(preflight.passes)
+        #expect(preflight.findings.contains { $0.check == .noBlockDue && $0.text.hasSuffix("it will in 43 s") })
+    }
+
+    @Test func afterATurnWithoutContactOnlyTheOperatorKnowsThatTheRegionHasStopped() {
+        let regions = west(contact: 100_000, slot: 80_000, due: 82_500, turn: 40_000).regions
+        var request = Self.force
+        #expect(!Preflight(regions, for: request).passes)
+        request.acceptsFaults = true
+        #expect(!Preflight(regions, for: request).passes)
+        request.hasSeenStop = true
+        #expect(Preflight(regions, for: request).passes)
+    }
+
+    @Test(arguments: [false, true]) func twoRegionsThatSignNameTheSameOneToStop(wereRestarted: Bool) {
+        for silent in ["east", "west"] {
+            let view = view(without: silent) {
+                $0.nodeos?.signedElsewhere = BlockReference(blockNum: 1040, blockID: "")
+                if silent == "east" { $0.production.activatedEpoch = 5_000_000 }
+                if wereRestarted { $0.regions = [.init(name: silent)] }
+            }
+            #expect(
+                screen(view).contains("two regions sign") && screen(view).contains("prodha deactivate --region east"))
+            #expect(!screen(view).contains("stolen") && screen(view).contains("or a forgotten nodeos has the key"))
+        }
+    }
+
+    @Test(arguments: ["east", "west"]) func aSoleProducersRegionsOnTwoForksNameTheSameOneToStop(silent: String) {
+        let view = view(without: silent) {
+            $0.regions?[0].forked = true
+            guard silent == "east" else { return }
+            ($0.production.regionActive, $0.production.state, $0.production.activatedEpoch) = (true, .active, 5_000_000)
+        }
+        #expect(screen(view).contains("two regions sign") && screen(view).contains("prodha deactivate --region east"))
+        let own = silent == "east" ? "west" : "east"
+        let request = FailoverRequest(.planned, region: own, acceptsLoss: true, keepsOwnBranch: true)
+        #expect(!Preflight(view.regions, for: request).refusals.contains { $0.check == .alarm })
+    }
+
+    @Test func aRegionThatHasTakenASwitchBackDoesNotAdviseItsOwnStop() {
+        let view = view(without: "west") {
+            $0.regions?[0].forked = true
+            $0.regions?[0].ageMS = 60_000
+            $0.production.activatedEpoch = Epoch.first.forced(at: PeerFixture.now - 5000)
+        }
+        #expect(
+            screen(view).contains("prodha deactivate --region west")
+                && !screen(view).contains("deactivate --region east"))
+    }
+
+    @Test func aForkIsNoAlarmInAStandbyOrWhileTheRegionsHearEachOther() {
+        for silent in [nil, "east"] {
+            let view = view(without: silent) { $0.regions?[0].forked = true }
+            #expect(!screen(view).contains("two regions sign"))
+        }
+    }
+
+    /// `--resume` and `--rollback` need both regions.
+    @Test func anOpenSwitchDoesNotHideTheCommandThatWorksWithoutTheOldRegion() {
+        let record = SwitchRecord(id: "s", kind: .planned, from: "east", to: "west", fromExpects: 1, toExpects: 1)
+        let view = view(without: "east") {
+            $0.production.switch = OpenSwitch(
+                record, act: OperatorAct(operation: "s/begin", who: "alice", from: "here", reason: "", at: 1))
+            $0.regions?[0].report?.state = .activating
+        }
+        #expect(screen(view).contains("--force --accept-loss"), "\(screen(view))")
+        #expect(Preflight(view.regions, for: Self.force).passes)
+    }
+
+    // MARK: - A mistaken force
+
+    /// West was forced from block 990 and deactivated, and east has heard of it.
+    private func afterMistake(isWestLost: Bool = false) -> ClusterView {
+        view(without: isWestLost ? "west" : nil) { status in
+            status.regions?[0].report?.state = .standby
+            guard status.peer.region == "east" else {
+                status.production.activatedEpoch = 5_000_000
+                return
+            }
+            (status.production.regionActive, status.production.canProduce) = (false, false)
+            status.production.state = .standby
+            status.production.reason = status.production.reason ?? .regionStandby
+            status.production.superseded = .init(
+                by: "west", epoch: 5_000_000, base: BlockReference(blockNum: 990, blockID: ""),
+                head: status.production.head?.reference, at: nil)
+            status.nodeos?.condition = .diverged
+            status.evidence?.chain?.steady = false
+        }
+    }
+
+    @Test(arguments: ["east", "west"]) func eitherBranchCanBeChosen(region: String) throws {
+        let view = afterMistake()
+        #expect(screen(view).contains(Check.ownBranch(of: region)))
+        #expect(!screen(view).contains("reinit"), "\(screen(view))")
+        let request = FailoverRequest(.planned, region: region, acceptsLoss: true, keepsOwnBranch: true)
+        let preflight = Preflight(view.regions, for: request)
+        let activation = try #require(preflight.soleRequest(above: 5_000_001, timeOfDay: 0))
+        #expect(preflight.passes && activation.ownBranch == true && activation.epoch == 6_000_000)
+        let loss = try #require(FailoverPlan(preflight, view.regions)?.loss)
+        #expect(
+            loss.contains(
+                "that \(region == "east" ? "west" : "east") has committed since the fork, which is at block 990"))
+    }
+
+    @Test func withoutTheOptionNoOrphanedBranchIsContinued() {
+        let view = afterMistake(isWestLost: true)
+        let refusals = Preflight(view.regions, for: FailoverRequest(.forced, region: "east", acceptsLoss: true))
+            .refusals
+        #expect(refusals.map(\.check) == [.nodeosNotReady] && refusals[0].remedy.contains("--own-branch"))
+        #expect(!screen(view).contains("--force") && screen(view).contains(Check.ownBranch(of: "east")))
+    }
+
+    @Test func withoutAForkTheOptionLosesNothing() {
+        let request = FailoverRequest(.forced, region: "west", acceptsLoss: true, keepsOwnBranch: true)
+        let preflight = Preflight(view { _ in }.regions, for: request)
+        #expect(preflight.kind == .planned && preflight.findings.contains { $0.check == .noOwnBranch })
+    }
+
+    // MARK: - Dry runs
+
+    @Test func theSearchForASurvivorRefusesASwitchWhateverReasonHidesIt() {
+        let view = view { status in
+            guard status.production.canProduce else { return }
+            (status.production.canProduce, status.production.looksForSurvivor) = (false, true)
+            status.production.reason = .nodeosUnreachable
+        }
+        #expect(Preflight(view.regions, to: "west", kind: .planned).refusals.contains { $0.check == .survivorSearch })
+    }
+
+    @Test func aReadingWithoutALeaseIsWaitedOutAndAPauseIsNot() {
+        var regions = TwoRegions()
+        regions.west[0].lease = false
+        #expect(Preflight(regions.view.regions, to: "west", kind: .planned).patienceMS == 5000)
+        regions.eachOfWest { $0.paused = true }
+        #expect(Preflight(regions.view.regions, to: "west", kind: .planned).patienceMS == 0)
+    }
+}

@@ -1,0 +1,256 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Configuration
+import Foundation
+import Operations
+import Testing
+import Vocabulary
+
+@testable import Setup
+
+/// A producer among others, with Savanna, whose group begins with three machines.
+private struct Folder {
+    let scratch: Scratch
+    let folder: SetupFolder
+    private let tool: SpringUtil
+
+    init(_ plan: GroupPlan? = nil, more: String = "") throws {
+        scratch = try Scratch()
+        (folder, tool) = (SetupFolder("\(scratch.path)/group"), try .standIn(in: scratch))
+        let text = """
+            \(producer)\(chainAPI)p2p-peer-address = seed.example.org:9876
+            signature-provider = \(SpringUtil.standInKeys[0])=KEY:PVT_BLS_0
+            \(more)
+            """
+        var choices = GroupSetup.Choices()
+        (choices.springUtil, choices.finalizerPermission) = (tool, "finkeys")
+        let setup = try GroupSetup(
+            SetupRequest(
+                try plan ?? GroupPlan(["east=192.0.2.1,192.0.2.2,192.0.2.3"]),
+                files: [InputFile(name: "config.ini", text: text)], choices: choices))
+        try #require(setup.isUsable, "\(setup.findings) \(setup.notes)")
+        try folder.create(setup)
+    }
+
+    var archives: [MachineArchive] { get throws { try FolderChange(folder).archives } }
+
+    func change(_ body: (inout FolderChange) throws -> Void) throws {
+        var change = try FolderChange(folder)
+        change.springUtil = tool
+        try body(&change)
+        try change.write()
+    }
+
+    func archive(_ name: String) throws -> MachineArchive { try MachineArchive(reading: "\(folder.path)/\(name).tar") }
+
+    func rewrite(_ name: String, _ file: String, _ change: (String) -> String) throws {
+        var archive = try archive(name)
+        archive.put(.init(name: file, bytes: Array(change(archive.text(of: file) ?? "").utf8), access: .everybody))
+        try folder.pack(archive.entries, "\(name).tar")
+    }
+}
+
+@Suite struct GrownGroupTests {
+    private static let listeners = [
+        "", "p2p-listen-endpoint = 192.0.2.1:9876\nhttp-server-address = 192.0.2.1:8888",
+        "p2p-server-address = 192.0.2.1:9876", "p2p-listen-endpoint = 0.0.0.0:9876:blk",
+    ]
+
+    /// Without keys, secrets and certificates.
+    private func files(of archive: MachineArchive) -> [String: String] {
+        let secret = archive.text(of: "signer.secret")?.trimmed ?? "none"
+        let texts = archive.entries.map { entry -> (String, String) in
+            guard !entry.name.hasPrefix("tls/"), !entry.name.hasSuffix(".token"),
+                entry.name != "finalizer-permission.key"
+            else { return (entry.name, "") }
+            let text = String(decoding: entry.bytes, as: UTF8.self).replacing(secret, with: "SECRET")
+            return (entry.name, text.replacing(/(PUB|PVT)_BLS_[\w-]+/, with: "KEY"))
+        }
+        return Dictionary(uniqueKeysWithValues: texts)
+    }
+
+    /// Together these seeds add and remove peers and regions, with witnesses and each form of listener.
+    @Test(arguments: [11, 16, 17, 22]) func aGroupThatHasGrownHasTheFilesOfOneMadeAtOnce(seed: Int) throws {
+        var state = UInt64(seed)
+        func random(_ count: Int) -> Int {
+            state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
+            return Int(state >> 33) % count
+        }
+        let more = Self.listeners[seed % Self.listeners.count]
+        let grown = try Folder(more: more)
+        var (hosts, history) = ((10...).lazy.map { "192.0.2.\($0)" }.makeIterator(), [String]())
+        for step in 0..<4 {
+            let regions = try FolderChange(grown.folder).plan.regions
+            let region = regions[random(regions.count)]
+            let (new, hasWitness) = ((0..<3).compactMap { _ in hosts.next() }, random(3) == 0)
+            // The machine of the first config.ini keeps lines that no copy of that file has.
+            let leaving = region.machines.filter { $0.name != "east-1" }
+            try grown.change { change in
+                switch random(4) {
+                case 0 where region.machines.count > 3 && region.machines.count { !$0.isWitness } > 2:
+                    history.append(leaving[random(leaving.count)].name)
+                    try change.removePeer(history[step])
+                case 1 where region.name != "east":
+                    history.append(region.name)
+                    try change.removeRegion(region.name)
+                case 0...2 where regions.count < 2:
+                    history.append("r\(step)=\(new.joined(separator: ","))")
+                    try change.addRegion(history[step], witnesses: hasWitness ? [new[2]] : [])
+                default:
+                    history.append("\(region.name)=\(new[0])")
+                    let mayBeWitness = hasWitness && !region.machines.contains(where: \.isWitness)
+                    try change.addPeer(history[step], witnesses: mayBeWitness ? [new[0]] : [])
+                }
+            }
+        }
+        // The plan has what only the past explains: the ids, who has joined, and whether the APIs were opened.
+        let atOnce = try Folder(FolderChange(grown.folder).plan, more: more)
+        let (archives, models) = (try grown.archives, try atOnce.archives)
+        #expect(archives.map(\.machine) == models.map(\.machine))
+        for (archive, model) in zip(archives, models) {
+            let (own, wanted) = (files(of: archive), files(of: model))
+            for name in Set(own.keys).union(wanted.keys) {
+                #expect(own[name] == wanted[name], "\(archive.machine.name)/\(name) after \(history)")
+            }
+            #expect(archive.configuration.nodeos.finalizer?.finalizerKey == archive.finalizer?.publicKey)
+        }
+        let keys = archives.compactMap(\.finalizer?.publicKey)
+        #expect(Set(keys).count == archives.count(where: \.hasNodeos))
+    }
+
+    @Test func aChangeCorrectsAnArchiveThatNamesAnotherMachinesKey() throws {
+        let group = try Folder()
+        try group.rewrite("east-3", "group.yaml") {
+            $0.replacing(SpringUtil.standInKeys[2], with: SpringUtil.standInKeys[1])
+        }
+        try group.change { $0.changeServices() }
+        #expect(try group.archive("east-3").configuration.nodeos.finalizer?.finalizerKey == SpringUtil.standInKeys[2])
+    }
+
+    @Test(arguments: [
+        ("nodeos.ini", "max-clients = 0", "p2p-peer-address = seed.example.org:9876"),
+        ("group.yaml", "  producers: [\"yourbp\"]\n", ""),
+    ]) func archivesThatValidateWouldRefuseAreNotWritten(file: String, old: String, new: String) throws {
+        let group = try Folder()
+        let valid = try group.archives
+        try GroupValidation.require(valid, replacing: valid)
+        try group.rewrite("east-3", file) { $0.replacing(old, with: new) }
+        #expect(throws: CommandError.self) { try GroupValidation.require(group.archives, replacing: valid) }
+    }
+
+    @Test func aFolderWhoseFilesDisagreeStaysAsItIs() throws {
+        let group = try Folder()
+        try group.rewrite("east-3", "group.yaml") { $0.replacing("  producers: [\"yourbp\"]\n", with: "") }
+        #expect(throws: CommandError.self) { try group.change { try $0.addPeer("192.0.2.4", witnesses: []) } }
+        #expect(try group.folder.peerNames().count == 3)
+    }
+}
+
+@Suite struct MachineEditTests {
+    private let group: Folder
+
+    init() throws {
+        group = try Folder()
+        try group.change { try $0.addRegion("west=192.0.2.11,192.0.2.12,192.0.2.13", witnesses: []) }
+    }
+
+    private func install(_ edit: (String) -> String = { $0 }) throws {
+        try group.scratch.write("group.yaml", edit(try #require(group.archive("east-2").text(of: "group.yaml"))))
+    }
+
+    private func update(statuses: [StatusDocument] = []) throws -> String {
+        try GroupFile.update(from: "\(group.folder.path)/east-2.tar", in: group.scratch.path) { _ in statuses }.text
+    }
+
+    @Test func anUpdateAddsAndRemovesEntriesAndKeepsEveryEditOfTheOthers() throws {
+        let edits = [
+            (#"  - {id: 3, address: "192.0.2.3:8988"}"#, "  - address: \"bp3.example.org:8988\"   # moved\n    id: 3"),
+            ("https://192.0.2.12:9988", "https://west2.example.org:9988"), (#""east-3""#, #""east-3", "monitor""#),
+        ]
+        try install { edits.reduce($0) { $0.replacing($1.0, with: $1.1) } }
+        try group.change { try $0.addPeer("east=192.0.2.4", witnesses: []) }
+        try group.change { try $0.addPeer("west=192.0.2.14", witnesses: []) }
+        try group.change { try $0.removePeer("west-1") }
+        let said = try update()
+        let text = try group.scratch.read("group.yaml")
+        #expect(edits.allSatisfy { text.contains($0.1) } && text.contains(#""monitor", "east-4"]"#), "\(text)")
+        #expect(
+            said.contains("added east-4 and west-4; removed west-1; changed ") && said.contains("quorum"), "\(said)")
+        #expect(said.contains("kept the entry of peer 3") && said.contains("kept the addresses of west"), "\(said)")
+    }
+
+    @Test func aListInAnotherFormIsNotReplaced() throws {
+        let list = (1...3).map { #"{id: \#($0), address: "192.0.2.\#($0):8988"}"# }
+        try install {
+            $0.replacing(
+                (["\npeers:"] + list).joined(separator: "\n  - "), with: "\npeers: [\(list.joined(separator: ", "))]")
+        }
+        let before = try group.scratch.read("group.yaml")
+        #expect(try !update().contains("changed"))
+        try group.change { try $0.addPeer("east=192.0.2.4", witnesses: []) }
+        #expect(throws: CommandError.self) { try update() }
+        #expect(try group.scratch.read("group.yaml") == before)
+    }
+
+    /// Of a peer of east, which has heard that west became active with epoch 5.
+    private func status(activeSince epoch: Epoch?) -> StatusDocument {
+        let west = RegionReportDocument(
+            region: "west", peer: 1, epoch: 5, state: .active, paused: false, activatedEpoch: 5, current: true,
+            leaderID: 1, term: 1)
+        return StatusDocument(
+            peer: .init(id: 2, region: "east", address: "", api: "", version: "", uptimeMS: 0),
+            raft: .init(
+                role: .leader, term: 1, leaderID: 2, commitIndex: 1, appliedIndex: 1, lastIndex: 1, snapshotIndex: 0,
+                quorumSize: 2, lease: .init(held: true, remainingMS: 1, expiryMS: 1)), peers: [],
+            production: .init(
+                regionActive: epoch != nil, activatedEpoch: epoch ?? .unset, epoch: epoch ?? 1, paused: false,
+                canProduce: false), regions: [.init(name: "west", report: west)])
+    }
+
+    @Test func theActiveRegionIsRemovedOnlyAfterASwitch() throws {
+        try install()
+        let (before, after) = ([status(activeSince: nil)], [status(activeSince: 6)])
+        #expect(throws: CommandError.self) { try group.change { try $0.removeRegion("west", statuses: before) } }
+        try group.change { try $0.removeRegion("west", statuses: after) }
+        #expect(throws: CommandError.self) { try update(statuses: before) }
+        #expect(try update(statuses: after).contains("removed west-1, west-2 and west-3"))
+    }
+
+    @Test func aRepeatedInstallationStopsBeforeAnEditedConfigFileIsReplaced() throws {
+        var archive = try group.archive("east-2")
+        var service = NodeosService()
+        let text = try #require(archive.nodeosText)
+        service.configFile = try group.scratch.write("config.ini", producer)
+        archive.put(ServiceRecord(nodeos: service).entry)
+        try group.folder.pack(archive.entries, "east-2.tar")
+        func install(over file: String) throws {
+            try group.scratch.write("config.ini", file)
+            _ = try ArchiveInstallation.run("\(group.folder.path)/east-2.tar", in: group.scratch.path, isDryRun: true)
+        }
+        try install(over: producer)
+        try install(over: text)
+        #expect(throws: CommandError.self) { try install(over: text + "max-transaction-time = 140\n") }
+    }
+}
+
+@Suite struct TemplateUnitTests {
+    private func service(savedAs name: String, more: String = "") throws -> NodeosService {
+        let text =
+            "# /lib/systemd/system/node@.service\n[Service]\nUser=%i\nExecStart=/bin/nodeos --config-dir /srv/%i\n"
+        return try NodeosStart(script: InputFile(name: name, text: text + more)).service
+    }
+
+    @Test func theInstanceComesFromTheFilesNameOrFromADropIn() throws {
+        let dropIn = "\n# /etc/systemd/system/node@wax.service.d/override.conf\n[Service]\nNice=-5\n"
+        for service in try [service(savedAs: "node@wax.service"), service(savedAs: "unit.txt", more: dropIn)] {
+            #expect(service.isCertain && service.user == "wax" && service.configFile == "/srv/wax/config.ini")
+            #expect(service.laterRestart.map(\.description).last == "systemctl restart node@wax")
+        }
+    }
+
+    @Test func aTemplateWithoutItsInstanceIsRefusedWithTheWayOut() {
+        let note = #expect(throws: SetupNote.self) { try service(savedAs: "unit.txt") }
+        #expect(note?.text.contains("systemctl cat node@INSTANCE > node@INSTANCE.service") == true)
+    }
+}
