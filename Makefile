@@ -14,7 +14,7 @@ SEEDS ?= 2000
 # A seed on a chain runs whole peers, and takes longer.
 CHAIN_SEEDS ?= 200
 # Seeds within which every mutation must be found.
-BUG_SEEDS ?= 2000
+MUTATION_SEEDS ?= $(or $(BUG_SEEDS),2000)
 ROUNDS ?= 2
 SECONDS ?= 60
 # For how long in all `make ci` goes on with further parts.
@@ -32,7 +32,7 @@ export PRODHA_ROUNDS = $(ROUNDS)
 export PRODHA_SYSTEM_TESTS = 1
 export PRODHA_LONG_PROOFS = 1
 
-.PHONY: demo demo-sites demo-nodeos test ci check test-all test-released test-runbooks test-rehearsal sanitize-thread sanitize-address simulate soak replay bugs bugs-units bugs-real fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
+.PHONY: demo demo-sites demo-nodeos test ci check test-all test-released test-runbooks test-rehearsal sanitize-thread sanitize-address simulate soak replay mutations mutations-units mutations-real bugs bugs-units bugs-real fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
 
 demo: packages
 	$(SWIFT) build --product prodha
@@ -116,17 +116,22 @@ replay: $(SOAK)
 $(SOAK): packages
 	Tests/prebuilt.py $(SWIFT) build --scratch-path .build-soak -c release -Xswiftc -gline-tables-only --product soak
 
-# Every mutation of Tests/Simulation/Bugs must be found.
-bugs: packages
-	python3 Tests/Simulation/Bugs/find.py --seeds $(BUG_SEEDS) --swift $(SWIFT)
+# Every mutation of Tests/Simulation/Mutations must be found.
+mutations: packages
+	python3 Tests/Simulation/Mutations/find.py --seeds $(MUTATION_SEEDS) --swift $(SWIFT)
 
 # Those of what stands around the core, by the unit tests.
-bugs-units: test-packages
-	python3 Tests/Simulation/Bugs/find.py --units --swift $(SWIFT)
+mutations-units: test-packages
+	python3 Tests/Simulation/Mutations/find.py --units --swift $(SWIFT)
 
 # Those of the guarantees, by the random tests beside real nodeos. It needs the build of `make test`.
-bugs-real: packages
-	python3 Tests/Simulation/Bugs/find.py --real --swift $(SWIFT)
+mutations-real: packages
+	python3 Tests/Simulation/Mutations/find.py --real --swift $(SWIFT)
+
+# Their other names.
+bugs: mutations
+bugs-units: mutations-units
+bugs-real: mutations-real
 
 # Bytes from outside: make fuzz SECONDS=3600 TARGETS="blocks gate-stream"
 fuzz: packages
@@ -134,7 +139,7 @@ fuzz: packages
 
 lint:
 	$(SWIFT) format lint --strict --parallel --recursive $(CODE)
-	@Tests/Simulation/Bugs/find.py --check
+	@Tests/Simulation/Mutations/find.py --check
 	@Tests/lint-sources Sources
 	@! grep -rnE 'try!|Thread\.sleep' Sources || (echo 'Sources must not use these' && false)
 	@! grep -rnE '\.(connect|bind)\(host:|ResolvingHost|gethostbyname|getaddrinfo\([^n]' Sources --exclude-dir=Names \

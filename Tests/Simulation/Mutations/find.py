@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-"""Plants the deliberate bugs of a list and checks that each is found: those of bugs.txt by the scenarios or the simulator,
+"""Plants the mutations (deliberate mistakes) of a list and checks that each is found: those of core.txt by the scenarios or the simulator,
 those of units.txt by the unit tests of their layer. Those of guarantees.txt must be found by what outside nodes and clients
 see: in the simulator's random runs, and with --real in the random tests beside real nodeos.
 
-All of a list go into one copy of the sources, which is built once; PRODHA_BUG says which one a run has. Each is a
+All of a list go into one copy of the sources, which is built once; PRODHA_MUTATION says which one a run has. Each is a
 change of the very line that `prodha run` executes: where that line is not there any more, exactly once, this script fails.
 
 usage: find.py [--units | --real] [--in PATH...] [--seeds N] [--swift COMMAND] [NAME...]
@@ -30,7 +30,7 @@ from outcomes import Outcome  # noqa: E402
 
 PLACE = os.path.join(ROOT, ".build-mutated")
 PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
-# Tests that take longer run only if the quick ones do not find a bug, one at a time and the slowest last.
+# Tests that take longer run only if the quick ones do not find a mutation, one at a time and the slowest last.
 QUICK_SECONDS = 0.2
 # Layers that the tests of other layers cover, too.
 TESTED_IN = {"Raft": ["Raft", "ReplicatedState"], "Guard": ["Guard", "Gate", "PeerDaemon", "ReplicatedState", "RegionRules"],
@@ -43,10 +43,10 @@ NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.
 LONGEST = 3600
 FIRST_SEEDS = 20
-# The beginning of a bug's name can ask for another kind of run. The first that fits counts.
+# The beginning of a mutation's name can ask for another kind of run. The first that fits counts.
 KINDS = {"chain-regions-": ["--chain", "--regions"], "chain-lasting-": ["--chain", "--lasting"], "chain-": ["--chain"],
          "regions-": ["--regions"], "survivor-": ["--survivor"]}
-LISTS = BUGS, UNITS, GUARANTEES = "bugs.txt", "units.txt", "guarantees.txt"
+LISTS = CORE, UNITS, GUARANTEES = "core.txt", "units.txt", "guarantees.txt"
 # How a program ends by its own fault. Other signals come from outside, such as from a lack of memory.
 CRASHES = signal.SIGILL, signal.SIGTRAP, signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS
 ISSUE = re.compile(r"✘.* recorded an issue")
@@ -55,11 +55,11 @@ MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
 SWITCH = """import Glibc
 
 /// The number of the mutation that is on.
-let activeMutation = getenv("PRODHA_BUG").flatMap { Int(String(cString: $0)) } ?? 0
+let activeMutation = getenv("PRODHA_MUTATION").flatMap { Int(String(cString: $0)) } ?? 0
 """
 
 
-class Bug:
+class Mutation:
     def __init__(self, number, name, meaning, file, line, symptoms):
         self.number, self.name, self.meaning, self.file, self.line = number, name, meaning, file, line
         # Of its module, such as Sources/Core/Raft.
@@ -94,10 +94,10 @@ class Bug:
         return f"{before}{self.value()}{after}"
 
 
-def read_bugs(*names):
-    bugs = []
+def read_mutations(*names):
+    mutations = []
     for name in names:
-        with open(os.path.join(ROOT, "Tests/Simulation/Bugs", name)) as file:
+        with open(os.path.join(ROOT, "Tests/Simulation/Mutations", name)) as file:
             blocks = file.read().split("\n\n")
         for block in blocks:
             lines = [line for line in block.split("\n") if line and not line.startswith("#")]
@@ -107,44 +107,44 @@ def read_bugs(*names):
             if len(lines) < 3 or bool(symptoms) != (name == GUARANTEES) or any(": " not in line for line in lines[:1] + symptoms):
                 sys.exit(f"{name}: not a name, a file and a line, with symptoms in {GUARANTEES} only:\n{block}")
             title, meaning = lines[0].split(": ", 1)
-            bugs.append(Bug(len(bugs) + 1, title, meaning, lines[1], lines[2], dict(line.split(": ", 1) for line in symptoms)))
-    return bugs
+            mutations.append(Mutation(len(mutations) + 1, title, meaning, lines[1], lines[2], dict(line.split(": ", 1) for line in symptoms)))
+    return mutations
 
 
-def mutated_files(bugs):
-    """The changed files, by path, and for each bug whose line is not there what is wrong."""
+def mutated_files(mutations):
+    """The changed files, by path, and for each mutation whose line is not there what is wrong."""
     texts, places, stale = {}, {}, {}
-    for bug in bugs:
-        if bug.file not in texts:
-            path = os.path.join(ROOT, bug.file)
+    for mutation in mutations:
+        if mutation.file not in texts:
+            path = os.path.join(ROOT, mutation.file)
             if not os.path.exists(path):
-                stale[bug.name] = f"there is no {bug.file}"
+                stale[mutation.name] = f"there is no {mutation.file}"
                 continue
             with open(path) as file:
-                texts[bug.file] = file.read().split("\n")
-        lines = texts[bug.file]
-        if (bug.file, bug.original) in places:
-            # Another bug's line, too.
-            at = places[bug.file, bug.original]
-            if lines[at].count(bug.right) != 1:
-                stale[bug.name] = f"its part of the line is there {lines[at].count(bug.right)} times, not once"
+                texts[mutation.file] = file.read().split("\n")
+        lines = texts[mutation.file]
+        if (mutation.file, mutation.original) in places:
+            # Another mutation's line, too.
+            at = places[mutation.file, mutation.original]
+            if lines[at].count(mutation.right) != 1:
+                stale[mutation.name] = f"its part of the line is there {lines[at].count(mutation.right)} times, not once"
                 continue
-            lines[at] = lines[at].replace(bug.right, bug.value())
-        elif lines.count(bug.original) != 1:
-            stale[bug.name] = f"{bug.file} has its line {lines.count(bug.original)} times, not once:\n{bug.original}"
+            lines[at] = lines[at].replace(mutation.right, mutation.value())
+        elif lines.count(mutation.original) != 1:
+            stale[mutation.name] = f"{mutation.file} has its line {lines.count(mutation.original)} times, not once:\n{mutation.original}"
         else:
-            at = places[bug.file, bug.original] = lines.index(bug.original)
-            lines[at] = bug.mutated()
+            at = places[mutation.file, mutation.original] = lines.index(mutation.original)
+            lines[at] = mutation.mutated()
     return {name: "\n".join(lines) for name, lines in texts.items()}, stale
 
 
-def plant(bugs, tree):
+def plant(mutations, tree):
     """Makes the copy: the layers that change, and links to the others. What is there and right stays untouched, so that it
     need not be compiled again."""
-    changed, stale = mutated_files(bugs)
+    changed, stale = mutated_files(mutations)
     if stale:
         sys.exit("\n".join(f"{name}: {what}" for name, what in stale.items()))
-    layers = {bug.folder for bug in bugs}
+    layers = {mutation.folder for mutation in mutations}
     for layer in layers:
         changed[f"{layer}/ActiveMutation.swift"] = SWITCH
     with open(os.path.join(ROOT, "Package.swift")) as file:
@@ -174,7 +174,7 @@ def plant(bugs, tree):
         if os.path.islink(path):
             os.unlink(path)
         elif os.path.isdir(path):
-            # Its layer had a bug in it, and has none any more.
+            # Its layer had a mutation in it, and has none any more.
             shutil.rmtree(path)
         os.makedirs(os.path.dirname(path), exist_ok=True)
         if text is None:
@@ -195,7 +195,7 @@ def build(swift, tree, arguments, environment={}):
 
 def run(program, number, arguments, until=None, **more):
     """Its exit code and output. A line that matches `until` ends it."""
-    environment = dict(os.environ, PRODHA_BUG=str(number), PRODHA_SYSTEM_TESTS="1", PRODHA_LONG_PROOFS="1",
+    environment = dict(os.environ, PRODHA_MUTATION=str(number), PRODHA_SYSTEM_TESTS="1", PRODHA_LONG_PROOFS="1",
                        SWIFT_BACKTRACE="enable=no", **more)
     lines = []
     with subprocess.Popen([program] + arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
@@ -219,24 +219,24 @@ def ending(code):
     return f"signal {-code} ({signal.strsignal(-code)})" if code < 0 else f"exit code {code}"
 
 
-def hunt(soak, bug, seeds):
+def hunt(soak, mutation, seeds):
     """By what it was found: scenarios, and the first seed with what that broke. None: it was not."""
-    scenarios, kind = [], bug.kind
-    if bug.is_for_outside and kind == ["--chain"]:
+    scenarios, kind = [], mutation.kind
+    if mutation.is_for_outside and kind == ["--chain"]:
         kind = kind + ["--outside"]
     for file in [] if kind else sorted(glob.glob(os.path.join(ROOT, "Tests/Simulation/Scenarios/*.txt"))):
-        if run(soak, bug.number, ["play", file])[0] != 0:
+        if run(soak, mutation.number, ["play", file])[0] != 0:
             scenarios.append(os.path.basename(file)[:-4])
 
     def run_seeds(first, last):
-        return run(soak, bug.number, ["run", "--first", str(first), "--seeds", str(last - first + 1), "--threads", "1",
+        return run(soak, mutation.number, ["run", "--first", str(first), "--seeds", str(last - first + 1), "--threads", "1",
                                       "--quiet"] + kind)
 
-    # Most bugs show in the first few seeds. Only a chain has written plans. What a scenario or a moment finds need not be
+    # Most mutations show in the first few seeds. Only a chain has written plans. What a scenario or a moment finds need not be
     # found by chance, too.
     code, output = run_seeds(1, min(seeds, FIRST_SEEDS))
     if code == 0 and kind == ["--chain"]:
-        scenarios = re.findall(r"^moment ([\w-]+):", run(soak, bug.number, ["moments"])[1], re.M)
+        scenarios = re.findall(r"^moment ([\w-]+):", run(soak, mutation.number, ["moments"])[1], re.M)
     if code == 0 and not scenarios and seeds > FIRST_SEEDS:
         code, output = run_seeds(FIRST_SEEDS + 1, seeds)
     seed, broken = None, ""
@@ -249,18 +249,18 @@ def hunt(soak, bug, seeds):
             seed, broken = int(trapped.group(1)), "an invariant of the core"
         else:
             broken = output.strip().split("\n")[-1]
-    if bug.is_for_outside and not re.fullmatch(bug.checker, broken):
+    if mutation.is_for_outside and not re.fullmatch(mutation.checker, broken):
         seed = None
-    return bug, scenarios, seed, broken
+    return mutation, scenarios, seed, broken
 
 
-def each(bugs, find):
+def each(mutations, find):
     """What `find` gives for each, in order. Two at a time."""
     with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
-        yield from pool.map(find, bugs)
+        yield from pool.map(find, mutations)
 
 
-def simulate(bugs, tree, options):
+def simulate(mutations, tree, options):
     """The names of those that were not found."""
     build(options.swift, tree, ["-c", "release", "-Xswiftc", "-gline-tables-only", "--product", "soak"])
     soak = os.path.join(PLACE, "build/release/soak")
@@ -268,19 +268,19 @@ def simulate(bugs, tree, options):
     for arguments in seeds, *(seeds + kind for kind in KINDS.values()), ["moments"]:
         code, output = run(soak, 0, arguments)
         if code != 0:
-            sys.exit(f"{output}\nthe mutated copy fails with no bug switched on, with {ending(code)}")
+            sys.exit(f"{output}\nthe mutated copy fails with no mutation switched on, with {ending(code)}")
     missed = []
-    for bug, scenarios, seed, broken in each(bugs, lambda bug: hunt(soak, bug, options.seeds)):
+    for mutation, scenarios, seed, broken in each(mutations, lambda mutation: hunt(soak, mutation, options.seeds)):
         by_seed = f"seed {seed}: {broken}" if seed else "no seed"
-        print(f"{bug.name:34} {by_seed:44} {', '.join(scenarios) or 'no scenario'}", flush=True)
+        print(f"{mutation.name:34} {by_seed:44} {', '.join(scenarios) or 'no scenario'}", flush=True)
         if not seed and not scenarios:
-            missed.append(bug)
+            missed.append(mutation)
     return missed
 
 
-def test(bugs, tree, options):
+def test(mutations, tree, options):
     """The same, by unit tests; what they need of a real nodeos is left to others."""
-    layers = sorted({bug.layer for bug in bugs})
+    layers = sorted({mutation.layer for mutation in mutations})
     targets = sorted({f"{name}Tests" for layer in layers for name in TESTED_IN.get(layer, [layer])})
     build(options.swift, tree, ["--product", "prodhaPackageTests"], {"PRODHA_TEST_TARGETS": ",".join(targets)})
     bundle = os.path.join(PLACE, "build/debug/prodhaPackageTests.xctest")
@@ -289,47 +289,47 @@ def test(bugs, tree, options):
         selection = ["--filter", names] + [word for name in (NEVER, *without) for word in ("--skip", name)]
         return run(bundle, number, ["--testing-library", "swift-testing", "--no-parallel", *selection, *more], until)
 
-    report = pathlib.Path(PLACE, "without-bugs.xml")
+    report = pathlib.Path(PLACE, "without-mutations.xml")
     code, output = tests(0, "^(" + "|".join(targets) + ")[.]", more=["--xunit-output", str(report)])
     if code != 0:
-        sys.exit(f"{output}\nthe mutated copy fails with no bug switched on, with {ending(code)}")
+        sys.exit(f"{output}\nthe mutated copy fails with no mutation switched on, with {ending(code)}")
     seconds = Outcome.read(report, output).seconds
 
     @functools.cache
-    def passes_without_bug(attempt):
+    def passes_without_mutation(attempt):
         return tests(0, *attempt)[0] == 0
 
-    def find(bug):
+    def find(mutation):
         """The first test that fails."""
-        layer = bug.layer
+        layer = mutation.layer
         names = f"^({'|'.join(TESTED_IN.get(layer, [layer]))})Tests[.]"
         own = sorted((name for name in seconds if re.match(names, name)), key=seconds.get)
         if not own:
-            sys.exit(f"{bug.name}: {layer} has no tests of its own, and no entry in TESTED_IN")
+            sys.exit(f"{mutation.name}: {layer} has no tests of its own, and no entry in TESTED_IN")
         slow = tuple(f"^{re.escape(name)}" for name in own if seconds[name] > QUICK_SECONDS)
         for attempt in [(names, slow)] * (len(slow) < len(own)) + [(name,) for name in slow]:
-            code, output = tests(bug.number, *attempt, until=ISSUE)
+            code, output = tests(mutation.number, *attempt, until=ISSUE)
             if code == 0:
                 continue
             # An issue from another thread does not name its test.
             started, has_issue = STARTED.findall(output), ISSUE.search(output)
             if not started or not has_issue and -code not in CRASHES:
-                sys.exit(f"{output}\n{bug.name}: the tests end with {ending(code)}, and name no issue")
-            if not passes_without_bug(attempt):
-                sys.exit(f"{output}\n{bug.name}: the same choice of tests fails with no bug switched on")
-            return bug, started[-1] + ("" if has_issue else f", with {ending(code)}")
-        return bug, None
+                sys.exit(f"{output}\n{mutation.name}: the tests end with {ending(code)}, and name no issue")
+            if not passes_without_mutation(attempt):
+                sys.exit(f"{output}\n{mutation.name}: the same choice of tests fails with no mutation switched on")
+            return mutation, started[-1] + ("" if has_issue else f", with {ending(code)}")
+        return mutation, None
 
     missed = []
-    for bug, failed in each(bugs, find):
-        print(f"{bug.name:34} {failed or 'no test'}", flush=True)
+    for mutation, failed in each(mutations, find):
+        print(f"{mutation.name:34} {failed or 'no test'}", flush=True)
         if not failed:
-            missed.append(bug)
+            missed.append(mutation)
     return missed
 
 
-def run_beside_nodeos(bugs, tree, options):
-    """The same, by the random tests beside real nodeos, one at a time. Only the peers have the bug."""
+def run_beside_nodeos(mutations, tree, options):
+    """The same, by the random tests beside real nodeos, one at a time. Only the peers have the mutation."""
     build(options.swift, tree, ["--product", "prodha"])
     bundle = os.path.join(ROOT, ".build/debug/prodhaPackageTests.xctest")
     if not os.path.exists(bundle):
@@ -337,23 +337,23 @@ def run_beside_nodeos(bugs, tree, options):
 
     def test_with(number, name):
         # The tests pass on only a few variables.
-        program = os.path.join(PLACE, f"prodha-with-bug-{number}")
+        program = os.path.join(PLACE, f"prodha-with-mutation-{number}")
         with open(program, "w") as file:
-            file.write(f'#!/bin/sh\nPRODHA_BUG={number} exec {shlex.quote(os.path.join(PLACE, "build/debug/prodha"))} "$@"\n')
+            file.write(f'#!/bin/sh\nPRODHA_MUTATION={number} exec {shlex.quote(os.path.join(PLACE, "build/debug/prodha"))} "$@"\n')
         os.chmod(program, 0o755)
         return run(bundle, 0, ["--testing-library", "swift-testing", "--no-parallel", "--filter", name], PRODHA_BINARY=program)
 
-    for name in sorted({bug.test for bug in bugs}):
+    for name in sorted({mutation.test for mutation in mutations}):
         code, output = test_with(0, name)
         if code != 0 or not re.search(r"Test \w+\(\) passed", output):
-            sys.exit(output + "\nthe mutated copy does not pass with no bug switched on")
+            sys.exit(output + "\nthe mutated copy does not pass with no mutation switched on")
     missed = []
-    for bug in bugs:
-        issues = re.findall(r"recorded an issue at \S+ (.*)", test_with(bug.number, bug.test)[1])
-        expected = [issue for issue in issues if re.search(bug.symptom, issue)]
-        print(f"{bug.name:38} {(expected or issues or ['no test'])[0][:200]}", flush=True)
+    for mutation in mutations:
+        issues = re.findall(r"recorded an issue at \S+ (.*)", test_with(mutation.number, mutation.test)[1])
+        expected = [issue for issue in issues if re.search(mutation.symptom, issue)]
+        print(f"{mutation.name:38} {(expected or issues or ['no test'])[0][:200]}", flush=True)
         if not expected:
-            missed.append(bug)
+            missed.append(mutation)
     return missed
 
 
@@ -369,29 +369,29 @@ def main():
     parser.add_argument("names", nargs="*", help="only these")
     options = parser.parse_args()
     if options.check:
-        stale = {name: what for file in LISTS for name, what in mutated_files(read_bugs(file))[1].items()}
+        stale = {name: what for file in LISTS for name, what in mutated_files(read_mutations(file))[1].items()}
         for name, what in stale.items():
-            print(f"Tests/Simulation/Bugs: {name}: {what}")
+            print(f"Tests/Simulation/Mutations: {name}: {what}")
         sys.exit(1 if stale else 0)
     if options.units:
-        bugs, folder, find = read_bugs(UNITS), "units", test
+        mutations, folder, find = read_mutations(UNITS), "units", test
     elif options.real:
-        bugs, folder, find = read_bugs(GUARANTEES), "real", run_beside_nodeos
+        mutations, folder, find = read_mutations(GUARANTEES), "real", run_beside_nodeos
     else:
-        bugs = [bug for bug in read_bugs(BUGS, GUARANTEES) if bug.kind or not bug.is_for_outside]
+        mutations = [mutation for mutation in read_mutations(CORE, GUARANTEES) if mutation.kind or not mutation.is_for_outside]
         folder, find = "core", simulate
     # Of the latest change: only what stands in its files, if it has any of them.
     changed = os.environ.get("PRODHA_CHANGED", "").split("\n")
-    wanted = [bug for bug in bugs if (not options.names or bug.name in options.names)
-              and (not options.paths or any(f"{bug.file}/".startswith(f"{path}/") for path in options.paths))]
-    wanted = [bug for bug in wanted if bug.file in changed] or wanted
+    wanted = [mutation for mutation in mutations if (not options.names or mutation.name in options.names)
+              and (not options.paths or any(f"{mutation.file}/".startswith(f"{path}/") for path in options.paths))]
+    wanted = [mutation for mutation in wanted if mutation.file in changed] or wanted
     if not wanted:
-        sys.exit("there are no such bugs")
+        sys.exit("there are no such mutations")
     tree = os.path.join(PLACE, folder)
-    plant(bugs, tree)
+    plant(mutations, tree)
     missed = find(wanted, tree, options)
-    for bug in missed:
-        print(f"not found: {bug.name} ({bug.meaning})")
+    for mutation in missed:
+        print(f"not found: {mutation.name} ({mutation.meaning})")
     print(f"{len(wanted) - len(missed)} passed, {len(missed)} failed")
     sys.exit(1 if missed else 0)
 
