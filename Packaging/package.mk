@@ -1,6 +1,8 @@
 # make package: a Debian package, an archive for other systems and their checksums, for this machine's architecture, in
 # .build-package. On a system without dpkg, the archive alone.
 # make package-test: checks the package with lintian, then installs, upgrades and removes both in a Debian of their own, as root.
+# make release-notes TAG=v1.2.3: writes that version's section of CHANGELOG.md to .build-package, and fails for any tag but the
+# program's. LINKS=URL/ is put before its links to files.
 
 PACKAGE_PACKAGES := debhelper dpkg-dev fakeroot
 PACKAGE_TEST_PACKAGES := debootstrap iproute2 lintian procps systemd-container
@@ -16,8 +18,9 @@ DEB_FILE = prodha_$(DEB_VERSION)_$(shell dpkg --print-architecture).deb
 ARCHIVE = prodha-$(VERSION)-linux-$(shell uname -m)
 HAS_DPKG = $(shell command -v dpkg)
 PACKAGE_FILES = $(if $(HAS_DPKG),$(DEB_FILE)) $(ARCHIVE).tar.gz
+RELEASE_NOTES := $(PACKAGE_PLACE)/release-notes.md
 
-.PHONY: package package-test deb archive
+.PHONY: package package-test deb archive release-notes
 
 package: static
 	$(MAKE) $(if $(HAS_DPKG),deb) archive
@@ -55,3 +58,9 @@ package-test: package
 	$(MAKE) deb DEB_SUFFIX=$(DEB_SUFFIX)+next
 	$$([ "$$(id -u)" = 0 ] || echo sudo) Tests/System/Package/run $(PACKAGE_PLACE)/$(DEB_FILE) \
 	    $(PACKAGE_PLACE)/prodha_$(DEB_VERSION)+next_*.deb $(PACKAGE_PLACE)/$(ARCHIVE).tar.gz
+
+release-notes:
+	@[ "$$TAG" = 'v$(VERSION)' ] || { echo "The tag is '$$TAG', but the program has version $(VERSION)." >&2; exit 1; }
+	@mkdir -p $(PACKAGE_PLACE)
+	@awk '/^## / { inside = $$2 == "$(VERSION)"; next } inside' CHANGELOG.md | sed -E "s,\]\(([^):]*)\),]($$LINKS\1),g" > $(RELEASE_NOTES)
+	@grep -q . $(RELEASE_NOTES) || { echo 'CHANGELOG.md has no section for version $(VERSION).' >&2; exit 1; }

@@ -40,13 +40,5 @@ jobs:
       - run: sudo git config --system --add safe.directory "$PWD"
       - run: sudo env "PATH=$PATH" CI=true make ${{ matrix.target }}
 
-  # It needs Debian 12's lintian and C library, and boots a machine with systemd.
   package:
-    runs-on: ubuntu-24.04
-    container: {image: "swift:6.3-bookworm", options: --privileged}
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@v4
-      - run: git config --system --add safe.directory "$PWD"
-      - run: apt-get update && apt-get install -y make
-      - run: make test-packages package-test
+    uses: ./.github/workflows/package.yml
