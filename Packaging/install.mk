@@ -21,13 +21,15 @@ UNITS := $(wildcard Config/*.service Config/*.timer Config/*.path)
 WEBHOOK := Packaging/notify-webhook
 SYSTEM := $(UNITS) Config/prodha.sysusers Config/prodha.tmpfiles Config/prodha.needrestart
 
-# The pages directly in Documentation only lead from former paths to these.
-PAGES := README.md $(wildcard Documentation/*/*.md)
+PAGES := README.md CHANGELOG.md $(wildcard Documentation/*/*.md)
+# The pages directly in Documentation only lead on from paths that released programs print. One is installed if no page has its name.
+PAGES += $(filter-out $(addprefix Documentation/,$(notdir $(PAGES))),$(wildcard Documentation/*.md))
 INDEX := index.md
 # The pages are installed side by side, with Config as examples. A link to anything else in the sources becomes plain text.
 RELINK := -e 's,\]\(Documentation/README\.md,]($(INDEX),g' -e 's,\]\((\.\./\.\./)?Config/,](examples/,g' \
     -e 's,\]\((Documentation/|\.\./)?(guides|reference|internals)/,](,g' \
     -e 's,\]\((Documentation/|\.\./)([a-z]*\.svg),](\2,g' -e 's,\]\(\.\./\.\./README\.md,](README.md,g' \
+    -e 's,\]\((\.\./)+CHANGELOG\.md,](CHANGELOG.md,g' \
     -e 's,\[([^]]*)\]\((\.\./[^)]*|LICENSE|examples/prodha[@.][^)]*)\),\1,g'
 
 # Pairs of a file and its place.

@@ -37,7 +37,7 @@ struct InstallTests {
         case "Config/prodha.sysusers": return "usr/lib/sysusers.d/prodha.conf"
         case "Config/prodha.tmpfiles": return "usr/lib/tmpfiles.d/prodha.conf"
         case "Config/prodha.needrestart": return "usr/share/prodha/needrestart.conf"
-        case "LICENSE", "README.md": return "usr/share/doc/prodha/\(name)"
+        case "LICENSE", "README.md", "CHANGELOG.md": return "usr/share/doc/prodha/\(name)"
         case "Documentation/README.md": return "usr/share/doc/prodha/index.md"
         case "Completions/_prodha": return "usr/share/zsh/site-functions/_prodha"
         case "Completions/prodha.bash": return "usr/share/bash-completion/completions/prodha"
@@ -54,14 +54,14 @@ struct InstallTests {
             try await make("install", "DESTDIR=\(directory.path)", "PREFIX=/usr", "PROGRAM=/bin/true")
             let programs: Set = ["usr/bin/prodha", "usr/share/prodha/notify-webhook"]
             var wanted = programs
-            var sources = ["LICENSE", "README.md"]
+            var sources = ["LICENSE", "README.md", "CHANGELOG.md"]
             for folder in ["Man", "Completions", "Config", "Documentation"] {
                 let names = try files(under: project.appending(path: folder))
                 #expect(!names.isEmpty, "is \(folder) read?")
                 // The sources of the manual pages are not installed.
                 let made = folder == "Man" ? names.filter { !$0.contains("/") && $0 != "generate" } : names
-                // Nor are the pages that only lead from a former path to the present one.
-                sources += made.filter { $0.contains("/") || !$0.hasSuffix(".md") || $0 == "README.md" }.map {
+                // Nor is a page that only leads from a former path to a page of the same name.
+                sources += made.filter { name in !made.contains { $0.hasSuffix("/\(name)") } }.map {
                     "\(folder)/\($0)"
                 }
             }

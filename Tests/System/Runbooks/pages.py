@@ -4,6 +4,8 @@
 - An `sh` block has commands. A comment in it says where the commands below it run. A backslash continues a line.
 - A `text` block below the comment MARK is the whole output of one command of the `sh` block before it.
 - A `console` block below that comment has a command that only looks, after `$`, and its output.
+
+A section that is executed may have no other block, except those that Tests/System/Manual/run checks.
 """
 import dataclasses
 import re
@@ -11,6 +13,18 @@ from pathlib import Path
 
 DOCUMENTATION = Path(__file__).resolve().parents[3] / 'Documentation/guides'
 MARK = '<!-- runbook output -->\n'
+# The sections that are executed, by page. None stands for all of them.
+SECTIONS = {
+    'take-over.md': None, 'members.md': None, 'survivor.md': None,
+    'disaster-recovery.md': ('Add a region', 'Drill'),
+    'operations.md': ('Change config.ini', 'Change group.yaml', 'Upgrade nodeos', 'A test network was reset'),
+    'security.md': ('Rotate the signing key', 'Rotate the finalizer keys', 'Renew the certificates'),
+    'upgrading.md': ('Leave prodha', 'Go back', 'Leave prodha without a quorum')}
+# `first-day` executes both of these, and `run` all sections but the second.
+TAKE_OVER = ('4. Start the witness and the backup', '5. Let the group wait for the producer', '6. Restart the producer')
+ONLY_FIRST_DAY = (
+    '1. Make the files', '2. Register the finalizer keys', '3. Switch off the failover script', '7. Check the group',
+    '8. Keep snapshots', 'Go back')
 # What differs from run to run. How many peers are up does not.
 MASKS = [
     (r'PUB_BLS_[\w-]*', 'KEY'), (r'\bv\d+\.\d+\.\d+\S*', 'VERSION'), (r'\b\d+(\.\d+)? (ms|s|min)\b', 'TIME'),
@@ -31,23 +45,40 @@ class Look:
     output: str
 
 
-def read(*names):
+def sections():
+    """The text of each section that is executed, by its heading."""
+    found = {}
+    for page in sorted(DOCUMENTATION.glob('*.md')):
+        wanted = SECTIONS.get(page.name, ())
+        texts = dict(text.split('\n', 1) for text in re.split(r'^## ', page.read_text(), flags=re.M)[1:])
+        if missing := set(wanted or ()) - set(texts):
+            raise SystemExit(f'FAIL {page.name} lacks {sorted(missing)}')
+        for heading, text in texts.items():
+            if wanted is not None and heading not in wanted:
+                if MARK in text:
+                    raise SystemExit(f'FAIL {page.name}, {heading}: an output that nothing compares')
+            elif found.setdefault(heading, text) != text:
+                raise SystemExit(f'FAIL two pages have the section {heading}')
+    return found
+
+
+def read():
     """By heading, the `Commands` and the `Look`s in their order."""
     commands, looks = {}, {}
-    for name in names:
-        for section in re.split(r'^## ', (DOCUMENTATION / name).read_text(), flags=re.M)[1:]:
-            heading = section.split('\n', 1)[0]
-            for mark, kind, text in re.findall(f'^({MARK})?```(\\w*)\n(.*?)^```', section, flags=re.M | re.S):
-                if kind == 'sh':
-                    parts = [re.split(r'(?<!\\)\n', part.rstrip('\n')) for part in re.split(r'^# ', text, flags=re.M)[1:]]
-                    commands.setdefault(heading, []).append(Commands([(lines[0].rstrip(':'), lines[1:]) for lines in parts]))
-                elif mark and kind == 'text':
-                    commands[heading][-1].outputs.append(text)
-                elif mark and kind == 'console':
-                    command, output = text.split('\n', 1)
-                    looks.setdefault(heading, []).append(Look(command.removeprefix('$ '), output))
-                else:
-                    raise SystemExit(f'FAIL {name}, {heading}: a block that nothing checks')
+    for heading, section in sections().items():
+        for mark, kind, text in re.findall(f'^({MARK}|<!-- output: .*?-->\n)?```(\\w*)\n(.*?)^```', section, flags=re.M | re.S):
+            if mark not in ('', MARK):
+                continue
+            if kind == 'sh' and text.startswith('# '):
+                parts = [re.split(r'(?<!\\)\n', part.rstrip('\n')) for part in re.split(r'^# ', text, flags=re.M)[1:]]
+                commands.setdefault(heading, []).append(Commands([(lines[0].rstrip(':'), lines[1:]) for lines in parts]))
+            elif mark and kind == 'text':
+                commands[heading][-1].outputs.append(text)
+            elif mark and kind == 'console':
+                command, output = text.split('\n', 1)
+                looks.setdefault(heading, []).append(Look(command.removeprefix('$ '), output))
+            else:
+                raise SystemExit(f'FAIL {heading}: a block that nothing checks')
     return commands, looks
 
 

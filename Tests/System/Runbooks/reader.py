@@ -18,7 +18,6 @@ from harness.slots import slot_in
 from harness.systemd import Container, find_nspawn, library_folders, make_package
 from harness.waiting import eventually
 
-PAGES = ('take-over.md', 'runbooks.md', 'members.md', 'survivor.md')
 # Seconds until a page's output must have appeared.
 OUTPUT_PATIENCE = 60
 until = functools.partial(eventually, within=COMMAND_SECONDS, every=0.5)
@@ -40,8 +39,9 @@ def make_nodeos_package(folder):
 class PageReader:
     """Types the commands of pages, and compares the outputs. A subclass has the `machines`."""
 
-    def __init__(self, workspace, *names):
-        self.blocks, self.looks = pages.read(*names)
+    def __init__(self, workspace, is_own):
+        """`is_own` says of a heading whether this reader must use all its blocks."""
+        self.blocks, self.looks = ({heading: found for heading, found in kind.items() if is_own(heading)} for kind in pages.read())
         self.unused = {('commands', heading, index) for heading, found in self.blocks.items() for index in range(len(found))}
         self.unused |= {('output', heading, index) for heading, found in self.looks.items() for index in range(len(found))}
         self.commands, self.waiting, self.outdated = 0, None, []
@@ -82,7 +82,9 @@ class PageReader:
     def see(self, heading, index=0, machine=None):
         """Repeats a command that only looks until it shows what the page has."""
         self.unused.discard(('output', heading, index))
-        look, machine = self.looks[heading][index], machine or self.machines[0]
+        self.wait_for(self.looks[heading][index], heading, machine or self.machines[0])
+
+    def wait_for(self, look, heading, machine):
         end = time.monotonic() + OUTPUT_PATIENCE
         while True:
             real = machine.screen('bash', '-euc', look.command, TERM='dumb')
@@ -108,7 +110,7 @@ class Reader(PageReader):
 
     def __init__(self, workspace, is_sole, is_strict=False):
         find_nspawn()
-        super().__init__(workspace, *PAGES)
+        super().__init__(workspace, lambda heading: heading not in pages.ONLY_FIRST_DAY)
         self.workspace, self.network, self.is_sole = workspace, Switch(workspace), is_sole
         nodeos = workspace.nodeos.resolve()
         self.package, self.shared = make_package(workspace)
@@ -225,15 +227,18 @@ class Reader(PageReader):
     def places(self, machine):
         first, others = self.machines[:1], self.machines[1:]
         return {
-            'In the folder above prodha-setup': [self.outside], 'On all machines of the new region': self.west,
+            'In the folder above prodha-setup': [self.outside], 'On one of them': self.west[:1],
+            **dict.fromkeys(['On all machines of the new region', 'On each machine of the new region that has a nodeos'], self.west),
             **dict.fromkeys(['On each machine', 'On each machine of the old region', 'On all machines'], self.machines),
             **dict.fromkeys(['On the new machine', 'On the old machine', 'On that machine'], (machine,)),
             **dict.fromkeys(
-                ['On one machine', 'On the old producer', 'On the surviving machine', 'On the machine that kept its data'], first),
+                ['On one machine', 'On the producer', 'On the old producer', 'On the surviving machine',
+                 'On the machine that kept its data'], first),
             **dict.fromkeys(
                 ['On each other machine', 'On each machine that returns', 'On each machine that lost its data',
                  'On all machines of the other group'], others),
-            'On one other machine, left running': others[:1]}
+            # With three nodeos, the third machine takes the witness's place.
+            'On the backup': others[:1], 'On the backup, left running': others[:1], 'On the witness': others[1:]}
 
     def has_finished(self, place, commands, machine):
         is_rolling = place in ('On each machine', 'On each machine of the old region')
