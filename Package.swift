@@ -54,7 +54,7 @@ let formats = folder(
         module("Antelope", uses: ["Vocabulary", "Crypto"]),
         module("Keys", uses: ["Antelope", "CSecp256k1", "POSIX", "Vocabulary", "Crypto"]),
         module("Configuration", uses: ["APITypes", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"]),
-        module("ChainFiles", uses: ["APITypes", "Antelope", "CZlib", "CZstd", "POSIX", "Crypto"]),
+        module("ChainFiles", uses: ["APITypes", "Antelope", "CZlib", "CZstd", "POSIX", "Vocabulary", "Crypto"]),
     ])
 
 // Decisions, without I/O: facts and the time go in, and actions come out.
@@ -70,16 +70,18 @@ let core = folder(
         module(
             "RegionRules",
             uses: ["APITypes", "Antelope", "Guard", "Raft", "ReplicatedState", "SwitchEngine", "Vocabulary"]),
-        module("Slots", uses: ["APITypes", "Antelope", "Guard", "Raft", "ReplicatedState"]),
+        module("Slots", uses: ["APITypes", "Antelope", "Guard", "Raft", "ReplicatedState", "Vocabulary"]),
         module(
             "Transactions",
-            uses: ["APITypes", "Antelope", "CZlib", "Raft", "ReplicatedState", "DequeModule", "HeapModule"]),
+            uses: [
+                "APITypes", "Antelope", "CZlib", "Raft", "ReplicatedState", "Vocabulary", "DequeModule", "HeapModule",
+            ]),
         module(
             "Queue",
             uses: [
                 "APITypes", "Antelope", "Keys", "Raft", "ReplicatedState", "Transactions", "Vocabulary", "DequeModule",
             ]),
-        module("Checks", uses: ["APITypes"]),
+        module("Checks", uses: ["APITypes", "Vocabulary"]),
     ])
 
 // Sockets and disks.
@@ -88,7 +90,7 @@ let io = folder(
     [
         module(
             "Networking", uses: ["POSIX", "Vocabulary", "DequeModule", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix"]),
-        module("Storage", uses: ["CSQLite", "POSIX", "Raft", "ReplicatedState", "NIOConcurrencyHelpers"]),
+        module("Storage", uses: ["Antelope", "CSQLite", "POSIX", "Raft", "ReplicatedState", "NIOConcurrencyHelpers"]),
         module(
             "Transport",
             uses: [
@@ -101,12 +103,12 @@ let io = folder(
                 "Networking", "POSIX", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
                 "NIOPosix", "NIOTLS",
             ]),
-        module("NodeosAPI", uses: ["Antelope", "Guard", "HTTP", "Keys", "Vocabulary", "NIOCore", "NIOHTTP1"]),
+        module("NodeosAPI", uses: ["Antelope", "HTTP", "Keys", "Vocabulary", "NIOCore", "NIOHTTP1"]),
         module(
             "Gate",
             uses: [
                 "APITypes", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Networking", "NodeosAPI", "Raft",
-                "Transactions", "Vocabulary", "DequeModule", "Logging", "NIOCore", "NIOPosix",
+                "Transactions", "Vocabulary", "DequeModule", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix",
             ]),
         module(
             "AMQP",
@@ -123,10 +125,10 @@ let daemon = folder(
         module(
             "PeerDaemon",
             uses: [
-                "AMQP", "APITypes", "Antelope", "ChainFiles", "Checks", "Configuration", "Gate", "HTTP", "Keys",
-                "Leadership", "Networking", "NodeosAPI", "POSIX", "Queue", "Raft", "RegionRules", "ReplicatedState",
-                "Slots", "Storage", "Transactions", "Transport", "Vocabulary", "DequeModule", "Logging",
-                "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOSSL",
+                "AMQP", "APITypes", "Antelope", "ChainFiles", "Checks", "Configuration", "Gate", "Guard", "HTTP",
+                "Keys", "Leadership", "Networking", "NodeosAPI", "POSIX", "Queue", "Raft", "RegionRules",
+                "ReplicatedState", "Slots", "Storage", "Transactions", "Transport", "Vocabulary", "DequeModule",
+                "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOSSL",
             ])
     ])
 
@@ -134,37 +136,44 @@ let daemon = folder(
 let tools = folder(
     "Sources/Tools",
     [
+        module("CommandKit", uses: ["APITypes", "CZlib", "Configuration", "POSIX", "Vocabulary"]),
         module(
             "Operations",
             uses: [
-                "APITypes", "Antelope", "CZlib", "ChainFiles", "Checks", "Configuration", "HTTP", "Networking", "POSIX",
-                "SwitchEngine", "Transport", "Vocabulary", "Crypto", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
-                "NIOPosix",
+                "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "HTTP", "Networking",
+                "POSIX", "SwitchEngine", "Transport", "Vocabulary", "Crypto", "NIOConcurrencyHelpers", "NIOCore",
+                "NIOHTTP1", "NIOPosix",
             ]),
         module(
             "Setup",
             uses: [
-                "APITypes", "Antelope", "ChainFiles", "Checks", "Configuration", "HTTP", "Keys", "NodeosAPI",
-                "Operations", "POSIX", "Vocabulary", "Crypto", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+                "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "HTTP", "Keys",
+                "Networking", "NodeosAPI", "Operations", "POSIX", "Vocabulary", "Crypto", "NIOCore", "NIOPosix",
                 "SwiftASN1", "X509",
             ], resources: [.embedInCode("../../../Config/alerts.yaml")]),
         module(
+            "Restore",
+            uses: [
+                "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "NodeosAPI",
+                "Operations", "POSIX", "Setup", "Vocabulary", "NIOConcurrencyHelpers",
+            ]),
+        module(
             "DemoAndBench",
             uses: [
-                "APITypes", "Antelope", "HTTP", "Keys", "NodeosAPI", "Operations", "POSIX", "Vocabulary",
-                "ArgumentParser", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+                "APITypes", "Antelope", "CommandKit", "HTTP", "Keys", "NodeosAPI", "Operations", "POSIX", "Vocabulary",
+                "ArgumentParser", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix",
             ], resources: [.embedInCode("Local/Nodeos/config.ini"), .embedInCode("Local/Nodeos/genesis.json")]),
         module(
             "Console",
             uses: [
-                "APITypes", "CLineEditor", "Checks", "Operations", "POSIX", "Vocabulary", "ArgumentParser",
-                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
+                "APITypes", "CLineEditor", "Checks", "CommandKit", "Operations", "POSIX", "Vocabulary",
+                "ArgumentParser", "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
             ]),
         program(
             "prodha",
             uses: [
-                "APITypes", "Checks", "Configuration", "Console", "DemoAndBench", "Operations", "POSIX", "PeerDaemon",
-                "Setup", "ArgumentParser",
+                "APITypes", "Checks", "CommandKit", "Configuration", "Console", "DemoAndBench", "Operations", "POSIX",
+                "PeerDaemon", "Restore", "Setup", "Vocabulary", "ArgumentParser",
             ], plugins: ["CommitStamp"]),
     ])
 
@@ -205,19 +214,24 @@ let coreTests = folder(
             ]),
         tests(
             "SlotsTests",
-            uses: ["APITypes", "Antelope", "Guard", "Raft", "ReplicaFixtures", "ReplicatedState", "Slots"]),
+            uses: [
+                "APITypes", "Antelope", "Guard", "Raft", "ReplicaFixtures", "ReplicatedState", "Slots", "Vocabulary",
+            ]),
         tests(
             "TransactionsTests",
             uses: [
                 "APITypes", "Antelope", "CZlib", "LongProofs", "NodeosFaults", "Raft", "ReplicatedState", "Repository",
-                "Transactions",
+                "Transactions", "Vocabulary", "HeapModule",
             ]),
         tests(
             "QueueTests",
             uses: [
-                "Antelope", "Keys", "NodeosFaults", "Queue", "Raft", "ReplicatedState", "Transactions", "Vocabulary",
+                "APITypes", "Antelope", "Keys", "NodeosFaults", "Queue", "Raft", "ReplicatedState", "Transactions",
+                "Vocabulary",
             ]),
-        tests("ChecksTests", uses: ["APITypes", "Checks", "Operations", "Repository", "StatusFixtures"]),
+        tests(
+            "ChecksTests",
+            uses: ["APITypes", "Checks", "CommandKit", "Operations", "Repository", "StatusFixtures", "Vocabulary"]),
     ])
 
 let ioTests = folder(
@@ -248,9 +262,9 @@ let ioTests = folder(
         tests(
             "GateTests",
             uses: [
-                "APITypes", "Antelope", "Configuration", "Gate", "Guard", "HTTP", "Harness", "KeyRecovery", "Keys",
-                "Networking", "Raft", "Repository", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore",
-                "NIOPosix",
+                "APITypes", "Antelope", "Configuration", "DemoAndBench", "Gate", "Guard", "HTTP", "Harness",
+                "KeyRecovery", "Keys", "Networking", "Raft", "Repository", "Vocabulary", "Logging",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix",
             ]),
     ])
 
@@ -263,7 +277,7 @@ let daemonTests = folder(
                 "APITypes", "Antelope", "Checks", "Configuration", "Gate", "Guard", "HTTP", "Keys", "Leadership",
                 "Networking", "NodeosAPI", "PeerDaemon", "Raft", "RegionRules", "ReplicaFixtures", "ReplicatedState",
                 "Repository", "Slots", "StatusFixtures", "Storage", "Transactions", "Transport", "Vocabulary",
-                "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded",
+                "DequeModule", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1",
             ])
     ])
 
@@ -271,25 +285,39 @@ let toolsTests = folder(
     "Tests/Unit/Tools",
     [
         tests(
+            "CommandKitTests",
+            uses: ["APITypes", "CommandKit", "Configuration", "Operations", "ScratchFiles", "Vocabulary"]),
+        tests(
             "OperationsTests",
             uses: [
-                "APITypes", "Checks", "Configuration", "HTTP", "LongProofs", "Operations", "StatusFixtures",
-                "SwitchEngine", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix",
+                "APITypes", "Checks", "CommandKit", "Configuration", "HTTP", "LongProofs", "Operations", "ScratchFiles",
+                "StatusFixtures", "SwitchEngine", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore",
+                "NIOHTTP1", "NIOPosix",
             ], exclude: ["Snapshots"]),
         tests(
             "SetupTests",
             uses: [
-                "APITypes", "Antelope", "ChainFiles", "Checks", "Configuration", "HTTP", "Keys", "NodeosAPI",
-                "Operations", "POSIX", "Raft", "Repository", "Setup", "Vocabulary", "Logging", "NIOConcurrencyHelpers",
-                "NIOCore", "NIOPosix", "SwiftASN1", "X509",
+                "APITypes", "Antelope", "Checks", "CommandKit", "Configuration", "Keys", "NodeosAPI", "Operations",
+                "POSIX", "Repository", "ScratchFiles", "Setup", "Vocabulary", "NIOConcurrencyHelpers", "SwiftASN1",
+                "X509",
+            ]),
+        tests(
+            "RestoreTests",
+            uses: [
+                "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "HTTP", "Operations", "Raft", "Restore",
+                "ScratchFiles", "Setup", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
+                "NIOPosix",
             ]),
         tests(
             "DemoAndBenchTests",
             uses: [
-                "APITypes", "Antelope", "DemoAndBench", "Guard", "HTTP", "Harness", "KeyRecovery", "Keys", "Operations",
-                "POSIX", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1", "NIOPosix",
+                "APITypes", "Antelope", "CommandKit", "DemoAndBench", "Guard", "HTTP", "Harness", "KeyRecovery", "Keys",
+                "Operations", "POSIX", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
+                "NIOPosix",
             ]),
-        tests("ConsoleTests", uses: ["APITypes", "Console", "Operations", "StatusFixtures"]),
+        tests(
+            "ConsoleTests",
+            uses: ["APITypes", "Checks", "CommandKit", "Console", "Operations", "StatusFixtures", "Vocabulary"]),
     ])
 
 // Of the sources as a whole.
@@ -300,9 +328,9 @@ let sourcesTests = folder(
         module(
             "FuzzTargets",
             uses: [
-                "APITypes", "Antelope", "ChainFiles", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI",
-                "Operations", "Queue", "Raft", "ReplicatedState", "Transactions", "Transport", "Vocabulary", "Logging",
-                "NIOCore", "NIOEmbedded", "NIOHTTP1",
+                "APITypes", "Antelope", "ChainFiles", "CommandKit", "Configuration", "Gate", "HTTP", "Keys",
+                "NodeosAPI", "Operations", "Queue", "Raft", "ReplicatedState", "Transactions", "Transport",
+                "Vocabulary", "Logging", "NIOCore", "NIOEmbedded", "NIOHTTP1",
             ], in: "Fuzz/Targets", exclude: ["Main.swift"]),
         tests("FuzzTests", uses: ["FuzzTargets", "Repository"]),
     ])
@@ -331,7 +359,8 @@ let simulation = [
 
 let systemTests = [
     tests(
-        "AcceptanceTests", uses: ["APITypes", "Antelope", "CHeldThread", "Harness", "Raft", "Repository"],
+        "AcceptanceTests",
+        uses: ["APITypes", "Antelope", "CHeldThread", "DemoAndBench", "Harness", "Raft", "Repository"],
         in: "Tests/System/Acceptance"),
     tests(
         "NodeosTests",
@@ -342,10 +371,10 @@ let systemTests = [
     tests(
         "AMQPTests",
         uses: [
-            "AMQP", "BrokerHarness", "Configuration", "Harness", "Queue", "Vocabulary", "Logging",
+            "AMQP", "BrokerHarness", "Configuration", "DemoAndBench", "Harness", "Queue", "Vocabulary", "Logging",
             "NIOConcurrencyHelpers", "NIOCore", "NIOPosix",
         ], in: "Tests/System/AMQPTests"),
-    tests("PackagingTests", uses: ["Harness", "Repository"], in: "Tests/System/PackagingTests"),
+    tests("PackagingTests", uses: ["DemoAndBench", "Harness", "Repository"], in: "Tests/System/PackagingTests"),
 ]
 
 let support = folder(
@@ -353,6 +382,7 @@ let support = folder(
     [
         module("Repository"),
         module("LongProofs"),
+        module("ScratchFiles", uses: ["Vocabulary"]),
         module("CSerialTests"),
         module("CHeldThread"),
         module("CSimulatedDisk", uses: ["CSQLite"]),
@@ -362,8 +392,8 @@ let support = folder(
         module("ReplicaFixtures", uses: ["Antelope", "Raft", "ReplicatedState", "Vocabulary"]),
         module("StatusFixtures", uses: ["APITypes", "Configuration", "Operations", "Vocabulary"]),
         module("Harness", uses: ["Antelope", "DemoAndBench", "Repository", "Vocabulary"]),
-        module("BrokerHarness", uses: ["CRabbitMQ", "Harness", "NIOConcurrencyHelpers"]),
-        tests("HarnessTests", uses: ["Harness"]),
+        module("BrokerHarness", uses: ["CRabbitMQ", "DemoAndBench", "Harness", "NIOConcurrencyHelpers"]),
+        tests("HarnessTests", uses: ["DemoAndBench", "Harness"]),
         // The daemon of a later version, for tests of how versions follow each other.
         program(
             "prodha-next", uses: ["Configuration", "PeerDaemon", "Storage", "Transport", "NIOCore"],
@@ -377,18 +407,23 @@ let testTargets = [
 let compiled = (layers + testTargets).filter { $0.type != .system && $0.type != .plugin }
 
 for target in compiled {
-    target.swiftSettings = (target.swiftSettings ?? []) + strict
+    // With this feature a file sees only the members of the modules that it imports itself.
+    target.swiftSettings = [.enableUpcomingFeature("MemberImportVisibility")] + strict
 }
 
 // No block waits for these layers, and their code is a large part of an idle peer's memory.
-let small: Set = ["APITypes", "ChainFiles", "Checks", "Configuration", "Console", "Operations", "Setup", "prodha"]
+let small: Set = [
+    "APITypes", "ChainFiles", "Checks", "CommandKit", "Configuration", "Console", "Operations", "Restore", "Setup",
+    "prodha",
+]
 for target in layers where small.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Osize"], .when(configuration: .release)))
 }
 
 if let library = prebuilt.first {
     // The simulator calls these a few times in a run, or only links them. Optimizing them would take longer than its seeds.
-    for target in layers where ["Checks", "Configuration", "HTTP", "Operations", "Transport"].contains(target.name) {
+    for target in layers
+    where ["Checks", "CommandKit", "Configuration", "HTTP", "Operations", "Transport"].contains(target.name) {
         target.swiftSettings?.append(.unsafeFlags(["-Onone"]))
     }
     for target in compiled {

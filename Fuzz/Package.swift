@@ -60,38 +60,42 @@ let package = Package(
         module("Antelope", uses: ["Vocabulary"], in: "Formats"),
         module("Keys", uses: ["Antelope", "CSecp256k1", "POSIX", "Vocabulary"], in: "Formats"),
         module("Configuration", uses: ["APITypes", "Antelope", "CYAML", "Keys", "POSIX", "Vocabulary"], in: "Formats"),
-        module("ChainFiles", uses: ["APITypes", "Antelope", "CZlib", "CZstd", "POSIX"], in: "Formats"),
+        module("ChainFiles", uses: ["APITypes", "Antelope", "CZlib", "CZstd", "POSIX", "Vocabulary"], in: "Formats"),
         module("Raft", in: "Core"),
         module("ReplicatedState", uses: ["Antelope", "Raft", "Vocabulary"], in: "Core"),
         module("Leadership", uses: ["Antelope", "Raft", "ReplicatedState", "Vocabulary"], in: "Core"),
         module("Guard", uses: ["Antelope", "Keys", "Leadership", "Raft", "ReplicatedState", "Vocabulary"], in: "Core"),
         module("SwitchEngine", uses: ["APITypes", "Vocabulary"], in: "Core"),
-        module("Transactions", uses: ["APITypes", "Antelope", "CZlib", "Raft", "ReplicatedState"], in: "Core"),
+        module(
+            "Transactions", uses: ["APITypes", "Antelope", "CZlib", "Raft", "ReplicatedState", "Vocabulary"], in: "Core"
+        ),
         module(
             "Queue", uses: ["APITypes", "Antelope", "Keys", "Raft", "ReplicatedState", "Transactions", "Vocabulary"],
             in: "Core"),
-        module("Checks", uses: ["APITypes"], in: "Core"),
+        module("Checks", uses: ["APITypes", "Vocabulary"], in: "Core"),
         module("Networking", uses: ["POSIX", "Vocabulary"], in: "IO"),
         module("Transport", uses: ["Configuration", "Networking", "POSIX", "Raft", "Vocabulary"], in: "IO"),
         module("HTTP", uses: ["Networking", "POSIX", "Vocabulary"], in: "IO"),
-        module("NodeosAPI", uses: ["Antelope", "Guard", "HTTP", "Keys", "Vocabulary"], in: "IO"),
+        module("NodeosAPI", uses: ["Antelope", "HTTP", "Keys", "Vocabulary"], in: "IO"),
         module(
             "Gate",
             uses: [
                 "APITypes", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Networking", "NodeosAPI", "Raft",
                 "Transactions", "Vocabulary",
             ], in: "IO"),
+        module("CommandKit", uses: ["APITypes", "CZlib", "Configuration", "POSIX", "Vocabulary"], in: "Tools"),
         module(
             "Operations",
             uses: [
-                "APITypes", "Antelope", "CZlib", "ChainFiles", "Checks", "Configuration", "HTTP", "Networking", "POSIX",
-                "SwitchEngine", "Transport", "Vocabulary",
+                "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "HTTP", "Networking",
+                "POSIX", "SwitchEngine", "Transport", "Vocabulary",
             ], in: "Tools"),
         program(
             "fuzz",
             uses: [
-                "APITypes", "Antelope", "ChainFiles", "Configuration", "Gate", "HTTP", "Keys", "NodeosAPI",
-                "Operations", "Queue", "Raft", "ReplicatedState", "Transactions", "Transport", "Vocabulary",
+                "APITypes", "Antelope", "ChainFiles", "CommandKit", "Configuration", "Gate", "HTTP", "Keys",
+                "NodeosAPI", "Operations", "Queue", "Raft", "ReplicatedState", "Transactions", "Transport",
+                "Vocabulary",
             ]),
     ],
     swiftLanguageModes: [.v6]

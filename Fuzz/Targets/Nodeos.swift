@@ -2,6 +2,7 @@
 
 import APITypes
 import NIOCore
+import Vocabulary
 
 @testable import Antelope
 @testable import Gate

@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 @testable import ReplicatedState
 

@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
 import NIOCore
 import NIOHTTP1
+import Vocabulary
 
 @testable import HTTP
 @testable import Operations

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 /// What the chain says about a region that cannot be asked: whether its blocks still reach this region's nodeos.
 ///

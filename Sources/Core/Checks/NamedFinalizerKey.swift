@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 // nodeos does not tell its finalizer keys, and votes only with one that the chain counts. So a wrong key in a spare's file shows only
 // beside the other peers' files and votes. Say peers 1 and 2 both name the key of peer 1's nodeos, and peer 1 dies. Peer 2 finds

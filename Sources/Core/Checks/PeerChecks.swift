@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 // The checks by which a peer proves that it could take over. Causes stand before their effects, because
 // `/health/ready` names only the first fault of a peer.

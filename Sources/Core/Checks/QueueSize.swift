@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 extension Check {
     /// A quorum queue appends returned messages to those that were returned before. Say peer 1 returns messages 1 to 10, and

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 // What a standby needs beyond blocks in order to replace the active region. A drill shows none of it, because the old region
 // still runs. `Survival.swift` gives the verdict.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 /// How far a standby region is behind the active one: what a forced switch would lose now, unless it can fetch the blocks from
 /// a node outside.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 // After a forced switch, two regions can have different branches of a sole producer's chain. The epochs say which region was
 // activated last, but not which one the clients have used. So no remedy discards a branch without saying so.

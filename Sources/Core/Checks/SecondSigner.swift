@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 /// The one alarm that a peer can raise by itself: the chain has a block of the producer that the group has not committed, or
 /// a silent region is on a fork of a sole producer's chain.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 // The checks that warn before nodeos stops itself for lack of room, or is killed for lack of time.
 

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 /// What would happen if some peers' machines, or another region, were lost now.
 public enum Survival: Hashable, Sendable {

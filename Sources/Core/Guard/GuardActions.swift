@@ -5,6 +5,7 @@ import Keys
 import Leadership
 import Raft
 import ReplicatedState
+import Vocabulary
 
 extension NodeosGuard {
     /// The part of the guard that waits for the result of a call.

@@ -5,6 +5,7 @@ import Keys
 import Leadership
 import Raft
 import ReplicatedState
+import Vocabulary
 
 extension NodeosGuard {
     package enum Event {

@@ -2,6 +2,7 @@
 
 import Raft
 import ReplicatedState
+import Vocabulary
 
 extension NodeosGuard {
     /// What others own and the guard decides on. Take it anew for each step and each question, and never keep it: the

@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Leadership
 import Raft
 import ReplicatedState
+import Vocabulary
 
 // What holds between two steps of the guard, whatever has happened. The simulator checks it after each step.
 

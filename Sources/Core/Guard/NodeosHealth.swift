@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Leadership
 import Raft
 import ReplicatedState
+import Vocabulary
 
 // Whether the local nodeos may produce, and whether another peer should lead instead.
 

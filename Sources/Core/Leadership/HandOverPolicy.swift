@@ -2,6 +2,7 @@
 
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// Decides when a leader gives up leadership of its own accord, and to whom, or why it stays. A value without clock or I/O.
 ///

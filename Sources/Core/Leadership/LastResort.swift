@@ -2,6 +2,7 @@
 
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// A leader that makes no blocks has nothing to lose, so it tries every peer whose nodeos answers, the best first.
 ///

@@ -2,6 +2,7 @@
 
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// What a leader asks of its successor.
 public enum SuccessionNeed: Hashable, Sendable {

@@ -4,6 +4,7 @@ import APITypes
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 // Converts between the replicated state of regions and the API's documents.
 

@@ -5,6 +5,7 @@ import Antelope
 import Guard
 import Raft
 import ReplicatedState
+import Vocabulary
 
 // The members of the status on which a command decides about a switch. The daemon and the simulator report the same.
 

@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 /// What a replica wants done, in this order.
 public enum Action: Sendable {

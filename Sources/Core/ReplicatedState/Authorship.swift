@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
+import Vocabulary
 
 /// Who has changed the region. `FileFlags` decides by it whether an edit of `is_active_raft_cluster` counts, so it must
 /// outlive the history's items.

@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 /// A value with a binary form, for log entries and snapshots. Released forms never change. Each value has exactly one
 /// encoding, and decoding rejects all other bytes.

@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 /// Whether nodeos may accept a block from other nodes.
 public enum BlockVerdict: Hashable, Sendable {

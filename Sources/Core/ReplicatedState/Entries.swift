@@ -6,7 +6,7 @@
 
 import Antelope
 import Raft
-@_exported import Vocabulary
+import Vocabulary
 
 extension EntryKind {
     /// A whole packed signed_block.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
+import Vocabulary
 
 // The key `is_active_raft_cluster` of the configuration files. A new group starts with its value. Later, the region
 // follows it if a quorum of files was edited to the same value since an operator or another region last changed it.

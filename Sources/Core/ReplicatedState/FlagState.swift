@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// What is known about `is_active_raft_cluster` in one peer's file. A `true` that was never edited has no state.
 /// `FileFlags.swift` has the rules by which each state counts.
 public enum FlagState: Hashable, Sendable {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
+import Vocabulary
 
 /// The members of a group as its log has them since their first change. Until then the configuration files name them.
 public struct GroupMembers: Hashable, Sendable {

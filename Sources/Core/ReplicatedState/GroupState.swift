@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 // The replicated state of a group, and how log entries change it. Records.swift applies `operation` entries.
 

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
+import Vocabulary
 
 /// The most recent operator actions and leaders of a group. It is part of the state, so it survives log compaction.
 public struct History: Hashable, Sendable {

@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 // When a committed block becomes provisional, and when it is released.
 //

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
+import Vocabulary
 
 // Changes of the members, one at a time. A leader proposes them only while it holds the lease: then no earlier leader's
 // lease runs any more, which a quorum two changes later might know nothing of.

@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 // What a leader proposes: blocks, changes, and the first entries of a new group. Each proposal is first applied to
 // `proposed`, so an entry that would be refused is never appended.

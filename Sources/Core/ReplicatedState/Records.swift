@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Raft
+import Vocabulary
 
 /// The payload of an `operation` entry. This file has each record's fields, its effect and its binary form. Times
 /// (`at`) are Unix milliseconds by the clock of the leader that wrote the entry.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Vocabulary
 
 /// A peer's report about its region, for the peers of other regions.
 public struct RegionReport: Hashable, Sendable {

@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 /// The part of the replicated state that decides whether this region may produce, and how it relates to other regions.
 public struct RegionState: Hashable, Sendable {

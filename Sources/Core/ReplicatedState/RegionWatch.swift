@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 /// Keeps the reports of the other regions, and decides from them whether this region may be activated or produce.
 public struct RegionWatch: Sendable {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
+import Vocabulary
 
 /// One peer: the consensus core, the replicated state, and the callers that wait for it. A value without I/O; the
 /// daemon and the simulator drive it alike.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
+import Vocabulary
 
 /// After a time without a quorum, one of the members that are still absent may have gone on alone. So the group does
 /// not produce until it has tried to reach each of them. Beside nodeos it also listens to the chain, even if all members are

@@ -3,6 +3,7 @@
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// Judges every slot of the group's producer: made, missed, or dropped by a fork. Status, metrics, history, events and the
 /// log all read the result. It has no clock and no I/O; `SlotWatch` feeds it.

@@ -4,6 +4,7 @@ import APITypes
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 // The ledger in status, metrics, history and events.
 

@@ -8,6 +8,7 @@ import Antelope
 import Guard
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// Feeds `SlotLedger` from the replica and the guard, and decides what to ask nodeos. Its driver calls `nextQuestion`
 /// after each tick, each change of nodeos's status and each answer.

@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import Vocabulary
 
 /// A turn of the group's producer that has ended.
 package struct SettledTurn: Hashable, Sendable {

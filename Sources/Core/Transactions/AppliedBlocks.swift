@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Raft
 import ReplicatedState
 
 /// Decides what the tracker and the queue hear of the group's log: which blocks count, and when the known ones stop counting.

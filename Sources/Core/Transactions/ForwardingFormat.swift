@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
+
 // How a transaction's call and its outcome travel between peers, inside `Transport.PeerCall`.
 
 extension TransactionCall {

@@ -3,6 +3,7 @@
 import APITypes
 import Antelope
 import ReplicatedState
+import Vocabulary
 
 // How a `LossRecord` is compared with the continued chain.
 //

@@ -4,6 +4,7 @@ import APITypes
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// The blocks that a region may have lost when another one took over, and what the continued chain says about them. A
 /// value without clock or I/O: `LossComparison.swift` has its rules. A peer stores it as JSON, so the names of its

@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import Vocabulary
 
 /// A response of nodeos, byte for byte.
 public struct NodeosReply: Hashable, Sendable {

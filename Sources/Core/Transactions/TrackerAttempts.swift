@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Raft
 
 /// Sends waiting transactions to the leader's nodeos, and decides from its responses whether to send them again.

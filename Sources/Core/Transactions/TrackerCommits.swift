@@ -3,6 +3,7 @@
 import APITypes
 import Antelope
 import Raft
+import Vocabulary
 
 /// Decides from committed blocks which waiting transactions are committed or expired.
 ///

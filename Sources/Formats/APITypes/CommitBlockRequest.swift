@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The JSON body of `commit_block`. The route also accepts the raw bytes.
 public struct CommitBlockRequest: Document {
     /// A packed signed_block.

@@ -8,7 +8,7 @@
 // The module imports only FoundationEssentials, because all of Foundation would add 44 MB to a static binary.
 
 import FoundationEssentials
-@_exported import Vocabulary
+import Vocabulary
 
 /// A JSON object that the HTTP API sends or receives. The property `uptimeMS` becomes the member `uptime_ms`. A new
 /// property must be optional, because older peers do not send it and decoding ignores default values.

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// An error's name, its HTTP status and its meaning.
 public struct ErrorKind: Hashable, Sendable {
     public let name: String

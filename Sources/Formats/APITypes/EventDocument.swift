@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// An event at one peer, as the `events` stream and the `on_change` hook receive it.
 public struct EventDocument: Document {
     public var schemaVersion = SchemaVersion.current

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 extension StatusDocument {
     /// What the checks need beyond the rest of the status. A member is null if the peer could not find it out.
     public struct Evidence: Codable, Hashable, Sendable {

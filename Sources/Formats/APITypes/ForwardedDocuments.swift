@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 // The messages with which one peer forwards an API call to another over the peer link.
 
 /// The head of a forwarded request. The body follows it.

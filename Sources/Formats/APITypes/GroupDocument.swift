@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The status of all peers of a group. Peers exchange statuses over their links, so one reachable API is enough.
 public struct GroupDocument: Document {
     public var schemaVersion = SchemaVersion.current

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The answer of `history`: the most recent operator actions and leaders, oldest first.
 public struct HistoryDocument: Document {
     public var schemaVersion = SchemaVersion.current

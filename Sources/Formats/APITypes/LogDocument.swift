@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The answer of `log`: a page of the peer's Raft log.
 public struct LogDocument: Document {
     public var schemaVersion = SchemaVersion.current

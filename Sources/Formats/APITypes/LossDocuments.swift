@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The answer of `/v1/prodha/loss`: committed blocks that were orphaned when another region took over. All members but
 /// `records` describe the latest loss.
 public struct LossDocument: Document {

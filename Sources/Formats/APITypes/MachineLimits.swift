@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// How full a disk may become before nodeos stops itself (`resource_monitor_plugin` of Leap and Spring).
 public enum DiskLimit: Hashable, Sendable {
     /// `resource-monitor-space-threshold`.

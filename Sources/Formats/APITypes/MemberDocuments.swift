@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The body of `member/add`.
 public struct MemberAddRequest: Codable, Hashable, Sendable {
     /// Higher than that of any peer the group ever had.

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 extension StatusDocument {
     /// The nodeos beside this peer, and the gates around it.
     public struct Nodeos: Codable, Hashable, Sendable {

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 // The requests with which operators change something, and their bodies and answers.
 
 extension Endpoints {

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 extension StatusDocument {
     /// Whether the local nodeos has shown that it would produce, by a test or by a real block.
     public struct ProductionTest: Codable, Hashable, Sendable {

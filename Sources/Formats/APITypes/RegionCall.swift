@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// A call that changes a region, with its body.
 public enum RegionCall: Hashable, Sendable {
     public enum Verb: CaseIterable, Sendable {

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The answer of `/v1/prodha/region`: the state that a region reports to other regions.
 public struct RegionReportDocument: Document {
     public var schemaVersion = SchemaVersion.current

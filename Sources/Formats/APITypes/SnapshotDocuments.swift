@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// A snapshot of nodeos that a peer keeps. The same document lies beside the snapshot's file.
 public struct KeptSnapshot: Document {
     public var blockNum: UInt32

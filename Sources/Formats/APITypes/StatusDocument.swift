@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// A peer's report about itself, its group and its region. Members that an older peer does not know are null.
 public struct StatusDocument: Document {
     public var schemaVersion = SchemaVersion.current

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The response of `transaction`: what one peer currently knows about a transaction.
 public struct TransactionDocument: Document {
     public var schemaVersion = SchemaVersion.current

@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Antelope
-
 // The calls to nodeos and their results.
 
 /// A block of the group that nodeos is to receive.

@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Antelope
-
 /// An entry of the chain's active schedule, or of one that will replace it.
 public struct ScheduledProducer: Hashable, Sendable {
     /// The raw value is the name in nodeos's answer and in the status document.

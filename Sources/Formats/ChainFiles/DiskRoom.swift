@@ -2,6 +2,7 @@
 
 import APITypes
 import Glibc
+import Vocabulary
 
 /// The file system that holds a path, or would hold it.
 public struct DiskRoom: Hashable, Sendable {

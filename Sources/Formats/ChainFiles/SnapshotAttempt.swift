@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 /// The last run of `prodha snapshot` on a machine. The next run continues from it, and the peer reports it.
 public struct SnapshotAttempt: Document {

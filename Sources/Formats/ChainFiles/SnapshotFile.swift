@@ -3,6 +3,7 @@
 import APITypes
 import Antelope
 import Crypto
+import Vocabulary
 
 /// What a binary snapshot of Leap or Spring says about itself.
 ///

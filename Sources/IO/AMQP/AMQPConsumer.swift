@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Configuration
 import Logging
 import NIOCore
 import Networking
 import POSIX
+import Queue
 import Vocabulary
 
 /// A session with an AMQP 0-9-1 broker: one connection with an exclusive consumer of one queue and, after the first

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Configuration
 import NIOCore
+import Vocabulary
 
 /// The settings of one session with the broker. The members of `QueueSettings` can be read as its own.
 @dynamicMemberLookup

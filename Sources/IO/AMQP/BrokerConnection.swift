@@ -1,9 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CRabbitMQ
+import Configuration
+import Glibc
 import NIOCore
 import Networking
 import POSIX
 import Queue
+import Vocabulary
 
 /// A connection to a broker through librabbitmq. Used by one thread.
 ///

@@ -6,6 +6,7 @@
 //
 // A server and its connections run on one loop. `RemoteHandler` passes requests to another.
 
+import Glibc
 import Logging
 import NIOCore
 import NIOHTTP1

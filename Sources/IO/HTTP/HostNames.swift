@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Glibc
+import NIOHTTP1
+import Networking
 
 /// The names by which clients may address a server. A web page can point a host name of its own at this server's
 /// address and then read its responses ("DNS rebinding"), but its requests contain that host name. Addresses are always
@@ -38,7 +40,7 @@ public struct HostNames: Sendable {
     }
 
     private static func isAddress(_ text: Substring) -> Bool {
-        var address = in6_addr()
+        var address = [UInt8](repeating: 0, count: 16)
         return inet_pton(AF_INET, String(text), &address) == 1 || inet_pton(AF_INET6, String(text), &address) == 1
     }
 }

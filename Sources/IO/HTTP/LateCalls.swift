@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import NIOCore
+import Vocabulary
 
 /// Keeps a stalled server from collecting connections. nodeos holds each one until its main thread gets to the call, also if the
 /// client has closed it. One new connection a second would be hundreds after a large snapshot.

@@ -2,6 +2,7 @@
 
 import NIOConcurrencyHelpers
 import NIOCore
+import NIOHTTP1
 import Networking
 
 /// A handler on another event loop than its server's. The server's loop does all that a client can cause without a

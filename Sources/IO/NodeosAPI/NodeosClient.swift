@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-@_exported import Guard
+import Antelope
 import HTTP
 import NIOCore
 import NIOHTTP1

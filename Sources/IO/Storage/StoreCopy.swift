@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Glibc
 import POSIX
 
 /// A temporary copy of one peer's files, because SQLite writes to a database even if it only reads it.

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Glibc
+import Logging
 import NIOCore
 import NIOPosix
 import Networking

@@ -3,6 +3,7 @@
 import NIOCore
 import NIOTLS
 import Networking
+import Raft
 import Vocabulary
 
 /// The last handler of an incoming connection while it is with the `Acceptor`. It waits for the end of the TLS handshake.

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 // This module wraps the system calls for which Swift offers only Foundation, which would add 44 MB to the program.
-@_exported import Glibc
+import Glibc
 
 /// The error number of a failed system call.
 public struct SystemError: Error, CustomStringConvertible {

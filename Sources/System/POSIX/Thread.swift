@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Glibc
+
 /// Runs blocking work on a detached thread.
 public func startThread(_ body: sending @escaping () -> Void) throws(SystemError) {
     final class Work {

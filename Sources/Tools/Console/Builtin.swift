@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
-import Operations
+import CommandKit
+import NIOConcurrencyHelpers
 
 /// The commands that exist only in the console.
 enum Builtin: String, CaseIterable {

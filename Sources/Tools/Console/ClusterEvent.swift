@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import CommandKit
 import Operations
+import Vocabulary
 
 /// A change between two observations of the group and its regions.
 struct ClusterEvent: Equatable, Sendable {

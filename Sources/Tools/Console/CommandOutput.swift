@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import CommandKit
+import Glibc
 import NIOConcurrencyHelpers
-import Operations
 import POSIX
 
 /// Sends one command's output to the terminal and the transcript, until the operator stops the command.

@@ -2,8 +2,8 @@
 
 import APITypes
 import ArgumentParser
+import CommandKit
 import FoundationEssentials
-import Operations
 
 /// Parses and describes the subcommands of `prodha` for a session.
 struct CommandTable: Sendable {

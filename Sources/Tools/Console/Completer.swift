@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import CommandKit
 import Operations
+import Vocabulary
 
 /// Computes TAB completions and the `?` help. It uses cached values only and never calls a peer.
 struct Completer {

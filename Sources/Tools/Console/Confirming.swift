@@ -1,7 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
+import NIOConcurrencyHelpers
 import Operations
+import Vocabulary
 
 // Guards against accidental changes: a session is read-only until `enable`, and asks before each change.
 

@@ -1,10 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import ArgumentParser
 import CLineEditor
+import CommandKit
+import Glibc
 import NIOConcurrencyHelpers
 import NIOCore
 import Operations
 import POSIX
+import Vocabulary
 
 /// The main loop of an interactive session. It handles keys, signals, observations of the group, and the thread that
 /// carries out a line. It never waits for a peer.

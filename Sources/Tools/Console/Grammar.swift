@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
-import Operations
+import CommandKit
+import Vocabulary
 
 /// The console's commands with their options and arguments, for completion and abbreviations.
 struct Grammar: Sendable {

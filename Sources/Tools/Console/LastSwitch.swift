@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import FoundationEssentials
+import Glibc
 import Operations
 import POSIX
 

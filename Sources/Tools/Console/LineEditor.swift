@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CLineEditor
+import CommandKit
 import Glibc
-import Operations
 import Vocabulary
 
 /// GNU readline, for one session per process. Only the thread that reads the keys may use it.

@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
 import FoundationEssentials
-import Operations
+import Glibc
 import POSIX
 
 /// The command history, in a file that only its owner can read. Only the latest of equal lines is kept.

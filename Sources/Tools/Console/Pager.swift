@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Operations
+import CommandKit
+import Glibc
 import POSIX
 
 /// The program that shows a result which is longer than the screen.

@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import CommandKit
 import Glibc
-import Operations
 
 /// A non-interactive session, with commands from standard input or `--command`.
 public enum Script {

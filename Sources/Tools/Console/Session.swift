@@ -1,9 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import Operations
+import Vocabulary
 
 /// The state of a console session, and the execution of its lines. Lines run one at a time on the caller's thread,
 /// while `poll` updates the state from the event loop.
@@ -345,12 +347,12 @@ final class Session: Sendable {
         }
         invocation.defaultFormat = state.withLockedValue { $0.format }
         invocation.defaultTimeout = options.timeout
-        invocation.defaultSource = source
+        invocation.peers.defaultSource = source
         invocation.sink = output
         // The session asks for confirmation before the command runs.
         invocation.ask = nil
         invocation.shouldStop = { output.isStopped }
-        invocation.cachedInspector = { (source, timeout, choice) throws(CommandError) in
+        invocation.peers.cachedInspector = { (source, timeout, choice) throws(CommandError) in
             try self.inspector(source, timeout: timeout, credentials: choice)
         }
         return invocation

@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
 import NIOConcurrencyHelpers
 import Operations
+import Vocabulary
 
 // The console commands `failover` and `attach`.
 
@@ -44,7 +46,7 @@ extension Session {
             let writer = folder.flatMap { LastSwitch.Writer(folder: $0, id: id) }
             record.withLockedValue { $0 = writer }
         }
-        invocation.keepOutcome = { outcome in record.withLockedValue { $0?.end(with: outcome) } }
+        invocation.peers.keepOutcome = { outcome in record.withLockedValue { $0?.end(with: outcome) } }
         invocation.shouldStop = {
             guard state.withLockedValue({ $0.isDetached }) else { return outer.isStopped }
             if outer.isStopped, !state.withLockedValue({ exchange(&$0.hasConcluded, with: true) }) {

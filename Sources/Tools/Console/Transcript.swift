@@ -1,8 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
+import Glibc
 import NIOConcurrencyHelpers
 import Operations
 import POSIX
+import Vocabulary
 
 /// A file with all that was typed and printed in a session, each line with its time.
 final class Transcript: Sendable {

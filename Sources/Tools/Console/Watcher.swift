@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import NIOConcurrencyHelpers
 import NIOCore
 import Operations
+import Vocabulary
 
 /// Derives events from successive rounds of status requests.
 struct Watcher {

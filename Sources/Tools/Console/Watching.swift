@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
 import NIOConcurrencyHelpers
 import Operations
 import POSIX
+import Vocabulary
 
 /// The arguments of the console command `watch [SECONDS] COMMAND [until CONDITION]`.
 struct WatchRequest: Equatable {

@@ -2,8 +2,10 @@
 
 import APITypes
 import ChainFiles
+import CommandKit
 import Glibc
 import Operations
+import Setup
 import Vocabulary
 
 /// `prodha reinit --if-dirty`, which a systemd timer runs as root. The daemon takes no part but to publish the result.

@@ -3,8 +3,10 @@
 import APITypes
 import Antelope
 import Checks
+import CommandKit
 import Configuration
 import Operations
+import Setup
 import Vocabulary
 
 /// All regions at one moment, as `prodha reinit` and `prodha snapshot` see them from this machine.

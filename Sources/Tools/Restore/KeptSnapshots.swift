@@ -3,9 +3,11 @@
 import APITypes
 import Antelope
 import ChainFiles
+import CommandKit
 import Configuration
 import Glibc
 import Operations
+import Setup
 import Vocabulary
 
 /// `prodha snapshot`: the snapshots of nodeos that the peers keep.

@@ -1,10 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Antelope
 import ChainFiles
 import Checks
-import Operations
+import CommandKit
+import Glibc
 import POSIX
+import Setup
 import Vocabulary
 
 /// The files of a nodeos that a restore may replace.

@@ -1,8 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import FoundationEssentials
-import Operations
-import POSIX
+import Glibc
+import Setup
 
 /// `reinit.pending` beside the peer's file: a restore that has begun to change nodeos. Version 0.4.0 wrote only `launch`
 /// and `isLoaded`.

@@ -4,10 +4,13 @@ import APITypes
 import Antelope
 import ChainFiles
 import Checks
+import CommandKit
 import Configuration
+import Glibc
 import NodeosAPI
 import Operations
 import POSIX
+import Setup
 import Vocabulary
 
 /// `prodha reinit`: restores this machine's nodeos from a snapshot.

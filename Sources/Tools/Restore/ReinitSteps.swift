@@ -3,8 +3,11 @@
 import APITypes
 import Antelope
 import ChainFiles
+import Checks
+import CommandKit
+import Configuration
 import Operations
-import POSIX
+import Setup
 import Vocabulary
 
 // The steps of `prodha reinit` that change nodeos. `PendingRestore` records each before it begins.

@@ -4,6 +4,7 @@ import APITypes
 import Antelope
 import ChainFiles
 import Operations
+import Vocabulary
 
 /// Everything from which `RestorePlan` is decided.
 struct RestoreFacts {

@@ -3,9 +3,10 @@
 import APITypes
 import Antelope
 import ChainFiles
+import CommandKit
 import FoundationEssentials
-import Operations
-import POSIX
+import Glibc
+import Setup
 import Vocabulary
 
 /// The folder `prodha-reinit`, which has the snapshot while a restore is under way. The snapshot stays until it is loaded,

@@ -3,7 +3,8 @@
 import APITypes
 import Antelope
 import ChainFiles
-import Operations
+import CommandKit
+import Setup
 import Vocabulary
 
 /// Where the snapshot comes from, and which of nodeos's files stay. It is refused if the restore could cost a block.

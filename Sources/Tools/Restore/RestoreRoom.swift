@@ -2,7 +2,8 @@
 
 import APITypes
 import ChainFiles
-import Operations
+import CommandKit
+import Setup
 import Vocabulary
 
 /// Whether the disks have room for a restore, and what must become of the old state for that.

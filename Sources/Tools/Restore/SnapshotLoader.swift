@@ -4,10 +4,12 @@ import APITypes
 import Antelope
 import ChainFiles
 import Checks
+import CommandKit
 import FoundationEssentials
+import Glibc
 import NodeosAPI
-import Operations
 import POSIX
+import Setup
 import Vocabulary
 
 /// Runs nodeos once with `--snapshot`, and ends it when it has a state. The operator's unit or script cannot do that: it
@@ -15,31 +17,17 @@ import Vocabulary
 ///
 /// This nodeos has no key, no producer and no link. So it neither signs nor votes, and never opens `safety.dat`.
 struct SnapshotLoader {
-    /// The beginnings of the options that it does not get.
-    private static let withheld = [
-        "allowed-connection", "enable-stale-production", "http", "p2p-", "peer-", "private-key", "producer-name",
-        "prometheus-", "read-only-threads", "signature-provider", "state-history-endpoint",
-        "state-history-unix-socket-path",
-        "unix-socket-path", "vote-threads",
-    ]
-    private static let withheldPlugins = ["net_", "producer_", "prometheus_", "test_control"]
-    /// The one option of the command line that no file can have, and that the state history needs.
-    private static let replayOption = "disable-replay-opts"
     private static let interval = Duration.milliseconds(200)
 
     let launch: NodeosLaunch
     let options: EffectiveOptions
     let folder: RestoreFolder
 
-    static func passes(_ name: String, _ value: String) -> Bool {
-        if name == "plugin" { return !withheldPlugins.contains { value.contains("::\($0)") } }
-        return name == replayOption
-            || !NodeosCommandLine.ownNames.contains(name) && !withheld.contains(where: name.hasPrefix)
-    }
-
     /// - Parameter data: nodeos's own data directory, below which it reads the trace API's ABIs.
     static func configuration(_ options: EffectiveOptions, data: String, socket: String) -> String {
-        let lines = options.all.filter { passes($0.name, $0.value) && $0.name != replayOption }.map { option in
+        let lines = options.all.filter {
+            NodeosLaunch.passes($0.name, $0.value) && $0.name != NodeosLaunch.replayOption
+        }.map { option in
             switch option.name {
             // Locking needs the limits of nodeos's unit.
             case "database-map-mode" where option.value == "locked": "\(option.name) = heap"
@@ -61,7 +49,7 @@ struct SnapshotLoader {
     static func trialArguments(_ options: EffectiveOptions) -> [String] {
         let folders = options.all.filter {
             $0.name.hasSuffix("-dir") && $0.name != "protocol-features-dir" && !$0.value.isEmpty
-                && passes($0.name, $0.value)
+                && NodeosLaunch.passes($0.name, $0.value)
         }
         return folders.map { "--\($0.name)=\($0.name)" }.uniqued() + [
             "--chain-state-db-size-mb=256", "--chain-state-db-guard-size-mb=8", "--database-map-mode=mapped",
@@ -146,7 +134,7 @@ struct SnapshotLoader {
         throws(CommandError)
         -> NodeosProcess
     {
-        let replay = options.value(Self.replayOption) == nil ? [] : ["--\(Self.replayOption)"]
+        let replay = options.value(NodeosLaunch.replayOption) == nil ? [] : ["--\(NodeosLaunch.replayOption)"]
         let command = [launch.program, "--config-dir", launch.configFolder, "--config", config, "--data-dir", data]
         var environment = Invocation.current.environment.filter { ["PATH", "LD_LIBRARY_PATH"].contains($0.key) }
         environment["HOME"] = launch.account.home

@@ -1,12 +1,16 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Antelope
 import ChainFiles
+import CommandKit
 import Configuration
+import Glibc
 import NIOConcurrencyHelpers
 import NodeosAPI
 import Operations
 import POSIX
+import Setup
 import Vocabulary
 
 /// Has this machine's nodeos write one snapshot, and moves it into the peer's store. The caller holds the store's claim.

@@ -3,7 +3,9 @@
 import APITypes
 import Antelope
 import ChainFiles
+import CommandKit
 import Operations
+import Setup
 import Vocabulary
 
 /// Finds, orders and copies snapshots for `prodha reinit`. It changes nothing of nodeos.

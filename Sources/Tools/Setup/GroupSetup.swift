@@ -1,9 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Checks
+import CommandKit
 import Configuration
 import Keys
-import Operations
+import Vocabulary
 
 /// The files that `prodha setup` will write, with the findings of `prodha validate`.
 public struct GroupSetup: Sendable {

@@ -1,15 +1,15 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
 import FoundationEssentials
-import Operations
-import POSIX
+import Glibc
 
 /// One of the operator's files. It is read once, because it may be a pipe.
 public struct InputFile: Hashable, Sendable {
     /// As the operator gave it. A relative path is taken for a copy.
-    var name: String
-    var text: String
+    package var name: String
+    package var text: String
 
     /// Its absolute path on this machine. Nil for a pipe.
     var path: String? {
@@ -37,23 +37,23 @@ extension InputFile {
 }
 
 /// Nil if the file cannot be read.
-func contents(ofFile path: String) -> [UInt8]? {
+package func contents(ofFile path: String) -> [UInt8]? {
     (try? Data(contentsOf: URL(filePath: path.literalPath))).map(Array.init)
 }
 
 /// Paths as text, because they are of another machine.
 extension String {
-    var lastPathPart: String { String(split(separator: "/").last ?? "") }
-    var parentFolder: String { "/" + split(separator: "/").dropLast().joined(separator: "/") }
+    package var lastPathPart: String { String(split(separator: "/").last ?? "") }
+    package var parentFolder: String { "/" + split(separator: "/").dropLast().joined(separator: "/") }
     /// `/home/NAME`, if the path is below that.
     var homeFolder: String? { hasPrefix("/home/") ? "/" + split(separator: "/").prefix(2).joined(separator: "/") : nil }
 
-    func isWithin(_ folder: String) -> Bool {
+    package func isWithin(_ folder: String) -> Bool {
         hasPrefix("/") && split(separator: "/").starts(with: folder.split(separator: "/"))
     }
 
     /// The absolute path, without `.` and `..`. Nil if it is relative to an unknown folder.
-    func resolved(in folder: String?) -> String? {
+    package func resolved(in folder: String?) -> String? {
         guard let whole = hasPrefix("/") ? self : folder.map({ "\($0)/\(self)" }) else { return nil }
         var parts: [Substring] = []
         for part in whole.split(separator: "/") where part != "." {

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
-import Operations
 import Vocabulary
 
 /// The message queue that `prodha setup` writes into the files. The password gets a file of its own, so that everybody may

@@ -2,6 +2,7 @@
 
 import APITypes
 import Configuration
+import Vocabulary
 
 /// Something that `prodha setup` does only if the operator agrees. The raw value is that of `--accept`.
 public enum SetupConsent: String, Hashable, Sendable, CaseIterable {

@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
-import Operations
+import Vocabulary
 
 /// The result of any form of `prodha setup`. It has no secret.
 public struct SetupReport: Sendable {

@@ -1,9 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Checks
 import Configuration
 import Crypto
 import FoundationEssentials
-import Operations
+import Vocabulary
 
 /// Everything that the operator gives `prodha setup` for a new group.
 public struct SetupRequest: Sendable {

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
-import Operations
+import CommandKit
 import Setup
 
 struct CertificateCommand: Command {

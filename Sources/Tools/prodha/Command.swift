@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
-import Operations
+import CommandKit
 
 /// A subcommand that may throw a `CommandError`, which is printed and sets the exit code.
 protocol Command: ParsableCommand {

@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import CommandKit
 import DemoAndBench
-import Operations
 
 struct DemoCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

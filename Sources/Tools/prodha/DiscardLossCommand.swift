@@ -2,8 +2,10 @@
 
 import APITypes
 import ArgumentParser
+import CommandKit
 import Console
 import Operations
+import Vocabulary
 
 struct DiscardLossCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(

@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import ArgumentParser
+import CommandKit
 import Console
 import Operations
+import Vocabulary
 
 struct FailoverCommand: ClientCommand, SessionCommand {
     static let configuration = CommandConfiguration(
@@ -132,7 +134,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
             })
         let outcome = runner.run(request)
         if countsSignals { Interruptions.release() }
-        Invocation.current.keepOutcome?(outcome)
+        Invocation.current.peers.keepOutcome?(outcome)
         try target.print(report.text(outcome, isVerbose: verbose))
         if outcome.kind.exitCode != 0, target.output == .table {
             sink.writeError(folded("prodha: \(outcome.message)", width: terminal.width))

@@ -2,6 +2,7 @@
 
 import APITypes
 import ArgumentParser
+import CommandKit
 import Console
 import Glibc
 import Operations

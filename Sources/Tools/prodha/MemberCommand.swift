@@ -2,10 +2,12 @@
 
 import APITypes
 import ArgumentParser
+import CommandKit
 import Configuration
 import Console
 import Operations
 import Setup
+import Vocabulary
 
 struct MemberCommand: SessionCommand {
     static let configuration = CommandConfiguration(

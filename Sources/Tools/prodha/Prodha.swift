@@ -4,8 +4,10 @@
 
 import APITypes
 import ArgumentParser
+import CommandKit
 import Console
 import Operations
+import Vocabulary
 
 @main
 struct Prodha: ParsableCommand {

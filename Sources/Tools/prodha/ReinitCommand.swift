@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
-import Operations
+import CommandKit
+import Restore
 import Setup
 
 struct ReinitCommand: ClientCommand {

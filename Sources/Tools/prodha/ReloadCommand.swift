@@ -2,8 +2,10 @@
 
 import APITypes
 import ArgumentParser
+import CommandKit
 import Console
 import FoundationEssentials
+import Glibc
 import Operations
 import POSIX
 import PeerDaemon
@@ -103,7 +105,7 @@ struct ReloadCommand: Command, SessionCommand {
     /// A peer without `--config` reads this machine's file, and not that of the console's session.
     private static func asPeer<Value>(_ body: () throws -> Value) rethrows -> Value {
         var invocation = Invocation.current
-        invocation.defaultSource = nil
+        invocation.peers.defaultSource = nil
         return try Invocation.$current.withValue(invocation, operation: body)
     }
 

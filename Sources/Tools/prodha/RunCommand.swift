@@ -2,9 +2,9 @@
 
 import APITypes
 import ArgumentParser
+import CommandKit
 import Configuration
 import Glibc
-import Operations
 import PeerDaemon
 import Setup
 

@@ -4,6 +4,7 @@ import APITypes
 import Configuration
 import Glibc
 import Setup
+import Vocabulary
 
 /// The user that a peer runs as. root can read every file, so `prodha validate` repeats its checks as this user.
 struct ServiceUser {

@@ -3,6 +3,7 @@
 import APITypes
 import ArgumentParser
 import Checks
+import CommandKit
 import Configuration
 import Operations
 import Setup

@@ -1,8 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import CommandKit
 import Console
-import Operations
+import Restore
 import Setup
 
 struct SnapshotCommand: ClientCommand, SessionCommand {

@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import CommandKit
 import Configuration
+import Glibc
 import Operations
 import POSIX
 
@@ -39,7 +41,7 @@ struct TargetOptions: ParsableArguments {
     func source() throws(CommandError) -> PeerSource {
         let (choice, invocation) = (choice, Invocation.current)
         let source: PeerSource
-        if config == nil, choice.peer == choice.peerName, let known = invocation.defaultSource {
+        if config == nil, choice.peer == choice.peerName, let known = invocation.peers.defaultSource {
             source = known
         } else {
             source = try choice.source(environment: invocation.environment)
@@ -81,7 +83,7 @@ extension Invocation {
 
 /// The default configuration file: that of the console's session, or else this machine's.
 func usualFile() throws -> String {
-    if let file = Invocation.current.defaultSource?.file { return file }
+    if let file = Invocation.current.peers.defaultSource?.file { return file }
     do throws(UsualFile.Ambiguous) {
         if let file = try UsualFile.find() { return file }
     } catch {

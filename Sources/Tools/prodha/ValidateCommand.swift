@@ -2,12 +2,14 @@
 
 import APITypes
 import ArgumentParser
+import CommandKit
 import Configuration
 import Console
 import FoundationEssentials
 import Operations
 import PeerDaemon
 import Setup
+import Vocabulary
 
 struct ValidateCommand: Command, SessionCommand {
     static let configuration = CommandConfiguration(

@@ -2,7 +2,9 @@
 
 import Antelope
 import Guard
+import ReplicatedState
 import Simulation
+import Vocabulary
 
 /// What must hold on a chain, besides all that `Checkers` demands of the group and `ChainAudience` of the guarantees. These
 /// checks look inside the peers, so they also see a mistake that had no effect outside.

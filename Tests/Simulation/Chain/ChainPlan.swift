@@ -12,6 +12,7 @@ import Antelope
 import Guard
 import Keys
 import Raft
+import ReplicatedState
 import Simulation
 
 /// Nanoseconds since the run began, or a length of time in them.

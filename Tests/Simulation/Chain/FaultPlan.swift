@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import ReplicatedState
 import Simulation
 
 /// A fault of the chain. It hits the group and the plain producer alike.

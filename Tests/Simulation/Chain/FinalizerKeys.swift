@@ -3,6 +3,7 @@
 import Antelope
 import Guard
 import Keys
+import ReplicatedState
 import Simulation
 
 // `actfinkey`, and the system contract's table. The chain counts the votes of one key of the producer, at first key 1.

@@ -2,7 +2,9 @@
 
 import Antelope
 import Guard
+import Leadership
 import Raft
+import ReplicatedState
 import Simulation
 
 // Injects the faults that hit only the group.

@@ -7,6 +7,7 @@ import Raft
 import ReplicatedState
 import Simulation
 import Transactions
+import Vocabulary
 
 // A sole producer's message queue: a model of the broker, what carries out the actions of `QueueFeed`, and the checker.
 

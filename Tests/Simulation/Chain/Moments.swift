@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import ReplicatedState
 import Simulation
 
 /// A situation on a chain that lasts milliseconds, so that only one seed in thousands meets it. Its plans move the faults

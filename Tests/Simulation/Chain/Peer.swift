@@ -3,6 +3,7 @@
 import Antelope
 import Guard
 import Leadership
+import Queue
 import Raft
 import ReplicatedState
 import Simulation

@@ -3,6 +3,7 @@
 import Antelope
 import Guard
 import Raft
+import Simulation
 
 // Stands in for the p2p gate's sockets: the messages that wait on each link for the guard's verdict.
 

@@ -2,6 +2,7 @@
 
 import Antelope
 import Guard
+import Queue
 import Raft
 import ReplicatedState
 import Simulation

@@ -5,6 +5,7 @@ import Guard
 import Raft
 import ReplicatedState
 import Simulation
+import Vocabulary
 
 /// A time in which a nodeos outside the group makes a sole producer's blocks. The group must neither compete with it, nor
 /// continue anywhere but at its last block.

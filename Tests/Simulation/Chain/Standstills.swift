@@ -6,6 +6,7 @@ import Leadership
 import Raft
 import ReplicatedState
 import Simulation
+import Vocabulary
 
 // Runs with faults that nobody repairs. They demand that no fault outlives its cause: if a restart of a peer would bring blocks,
 // they come without it.

@@ -37,7 +37,8 @@ TESTED_IN = {"Raft": ["Raft", "ReplicatedState"], "Guard": ["Guard", "Gate", "Pe
              "ReplicatedState": ["ReplicatedState", "RegionRules", "Leadership"],
              "RegionRules": ["RegionRules", "ReplicatedState", "PeerDaemon"],
              "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks"],
-             "Vocabulary": ["Operations", "SwitchEngine"], "ChainFiles": ["Setup"]}
+             "Vocabulary": ["CommandKit", "Operations", "SwitchEngine"], "ChainFiles": ["Restore"],
+             "CommandKit": ["CommandKit", "Operations", "Console"], "Setup": ["Setup", "Restore"]}
 # Those that need a real nodeos.
 NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.

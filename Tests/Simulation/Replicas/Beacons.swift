@@ -4,6 +4,7 @@ import APITypes
 import Raft
 import RegionRules
 import ReplicatedState
+import Vocabulary
 
 // The exchange of reports between regions, as `RegionBeacon` and the peer reports do it in the daemon.
 

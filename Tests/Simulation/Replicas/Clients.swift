@@ -3,6 +3,7 @@
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 // The clients: producers that submit valid and invalid blocks, and operators.
 

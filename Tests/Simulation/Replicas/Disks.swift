@@ -2,6 +2,7 @@
 
 import Raft
 import ReplicatedState
+import SimulatedDisk
 import Storage
 
 // How the simulated disks handle writes.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
+import ReplicatedState
 
 // Fault injection. A run alternates between phases of continuous faults and calm phases, in which everything is healed
 // and the group must commit a block within a bound.

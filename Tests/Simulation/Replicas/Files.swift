@@ -2,6 +2,7 @@
 
 import Raft
 import ReplicatedState
+import Vocabulary
 
 // The region flag in the configuration files, and its exchange between peers, as `FlagFollowing` does it in the daemon.
 

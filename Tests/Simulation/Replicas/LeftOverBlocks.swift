@@ -3,6 +3,7 @@
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// Checks when a region first shows a block that it had on its way when all its peers went down. If that block is older
 /// than the return gate, an operator or the other region must have answered before, and the other region must not have

@@ -2,6 +2,7 @@
 
 import Raft
 import ReplicatedState
+import Vocabulary
 
 // Operators who add and remove members, and what becomes of the machines.
 

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
+import ReplicatedState
+import SimulatedDisk
 
 // Faults that would seldom meet by chance, each plot aimed at one promise.
 

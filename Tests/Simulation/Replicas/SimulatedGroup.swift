@@ -2,6 +2,7 @@
 
 import Raft
 import ReplicatedState
+import SimulatedDisk
 import SwitchEngine
 
 /// What runs in a peer's process around its replica. The methods must not call the group at once, only from the

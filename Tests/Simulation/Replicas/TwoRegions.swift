@@ -5,6 +5,7 @@ import Antelope
 import Raft
 import ReplicatedState
 import SwitchEngine
+import Vocabulary
 
 // Two groups in one simulated time, each a `World` with faults of its own; between them the beacon, above them operators
 // with the engine that `prodha failover` runs. Read in this order: TwoRegions (the plan, the loop), RegionFaults, Beacons,

@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import ReplicatedState
 import Transactions
 import Vocabulary
 

@@ -3,6 +3,7 @@
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// Names a caller that waits for an answer.
 typealias Ticket = UInt64

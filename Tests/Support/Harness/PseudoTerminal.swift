@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import DemoAndBench
 import Foundation
 
 /// Runs a process on its own pseudo-terminal. Tests type into it and inspect the emulated screen.

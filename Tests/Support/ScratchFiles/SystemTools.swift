@@ -2,13 +2,13 @@
 
 import Foundation
 
-struct ProcessResult: Sendable {
-    var code: Int32
-    var output: Data
-    var text: String { String(decoding: output, as: UTF8.self) }
+package struct ProcessResult: Sendable {
+    package var code: Int32
+    package var output: Data
+    package var text: String { String(decoding: output, as: UTF8.self) }
 }
 
-func run(_ command: String..., in folder: URL) async throws -> ProcessResult {
+package func run(_ command: String..., in folder: URL) async throws -> ProcessResult {
     try await offloaded {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
@@ -24,13 +24,13 @@ func run(_ command: String..., in folder: URL) async throws -> ProcessResult {
 }
 
 /// Runs blocking work on its own thread.
-func offloaded<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
+package func offloaded<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
     try await withCheckedThrowingContinuation { continuation in
         Thread.detachNewThread { continuation.resume(with: Result { try body() }) }
     }
 }
 
-func temporaryFolder() throws -> URL {
+package func temporaryFolder() throws -> URL {
     let folder = FileManager.default.temporaryDirectory.appending(path: "prodha-bundle-\(UUID())")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     return folder

@@ -4,6 +4,7 @@ import AMQP
 import Foundation
 import NIOConcurrencyHelpers
 import NIOPosix
+import Queue
 import Testing
 import Vocabulary
 

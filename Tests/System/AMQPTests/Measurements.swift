@@ -2,6 +2,7 @@
 
 import AMQP
 import Foundation
+import Queue
 import Testing
 
 @testable import BrokerHarness

@@ -3,6 +3,7 @@
 import AMQP
 import Foundation
 import NIOCore
+import Queue
 import Testing
 
 @testable import BrokerHarness

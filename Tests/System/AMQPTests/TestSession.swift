@@ -7,6 +7,7 @@ import NIOCore
 import NIOPosix
 import Queue
 import Testing
+import Vocabulary
 
 @testable import AMQP
 @testable import BrokerHarness

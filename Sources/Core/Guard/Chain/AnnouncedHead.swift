@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Raft
+import ReplicatedState
 
 /// The head that a listed node has named in a p2p handshake, or has sent. It proves no block, but a sole producer that starts below it
 /// would sign published heights again. So it can keep the group from starting, and never lets it start.

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import ReplicatedState
+import Vocabulary
 
 /// A client's read of nodeos's chain or state, which must show no uncommitted block. Its driver gets it from
 /// `beginChainRead`, reads only if `mayShowChain`, and passes the answer on if `mayAnswer`.

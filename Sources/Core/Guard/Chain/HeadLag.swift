@@ -3,6 +3,7 @@
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// The height and the slot of a nodeos's head.
 package struct ChainHead: Hashable, Sendable {

@@ -3,6 +3,7 @@
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// Finds blocks of a guarded producer that the chain has built on although the group did not commit them. They show
 /// that a nodeos outside the group has the key.

@@ -2,6 +2,7 @@
 
 import Antelope
 import ReplicatedState
+import Vocabulary
 
 /// Finds other producers on a chain of which the group expects to make all blocks. The gates would keep their blocks
 /// out, and the group's next block would fork the chain.

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Raft
 
 /// `NodeosControl`'s part of a production test. nodeos is resumed and paused again at once. It then finishes the one block

@@ -3,6 +3,7 @@
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// A region that becomes active once the chain's head is known.
 package struct Activation {

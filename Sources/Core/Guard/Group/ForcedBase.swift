@@ -4,6 +4,7 @@ import Antelope
 import Leadership
 import Raft
 import ReplicatedState
+import Vocabulary
 
 // A forced switch starts from the highest block that any usable nodeos of the region has, or can fetch. One nodeos is enough:
 // the quorum that protects the block is that of the log, in which the activation commits it.

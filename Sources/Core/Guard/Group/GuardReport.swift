@@ -4,6 +4,7 @@ import Antelope
 import Keys
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// What a peer tells the others about its nodeos and its region, once a second.
 package struct GuardReport: Hashable, Sendable {

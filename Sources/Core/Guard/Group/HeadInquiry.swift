@@ -3,6 +3,7 @@
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// Before a group starts where others may have continued the chain, each of its gates asks the listed nodes for their heads.
 ///

@@ -3,6 +3,7 @@
 import Antelope
 import DequeModule
 import ReplicatedState
+import Vocabulary
 
 /// Collects the proofs that other nodes have a block which the log lacks, and knows which of nodeos's headers would
 /// complete one. `ProofQueue` asks for those.

@@ -2,6 +2,7 @@
 
 import Antelope
 import ReplicatedState
+import Vocabulary
 
 /// Whether the blocks that the local nodeos has made irreversible can be taken for the chain's.
 ///

@@ -2,6 +2,7 @@
 
 import Antelope
 import ReplicatedState
+import Vocabulary
 
 // Computes the `Provenance` of a block. The callers differ only in how much they know of the block besides its id.
 

@@ -2,6 +2,7 @@
 
 import Antelope
 import ReplicatedState
+import Vocabulary
 
 /// A block of a lost region that the continued chain has, too, although it may lie above the reported fork.
 ///

@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Leadership
 import Raft
 import ReplicatedState
+import Vocabulary
 
 // Decides when this peer tests its nodeos, and passes the result to its record.
 

@@ -4,6 +4,9 @@ import APITypes
 import Configuration
 import HTTP
 import NIOCore
+import NIOHTTP1
+import Networking
+import Vocabulary
 
 /// Authenticates and authorizes requests to the API.
 struct Access {

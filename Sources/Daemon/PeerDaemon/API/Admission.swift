@@ -2,7 +2,10 @@
 
 import APITypes
 import HTTP
+import Logging
 import NIOCore
+import NIOHTTP1
+import Vocabulary
 
 /// What the API has seen since the process started.
 final class APITraffic {

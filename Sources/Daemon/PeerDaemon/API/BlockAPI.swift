@@ -2,11 +2,14 @@
 
 import APITypes
 import Antelope
+import Guard
 import HTTP
 import NIOCore
+import NIOHTTP1
 import Raft
 import RegionRules
 import ReplicatedState
+import Vocabulary
 
 /// The routes that commit, check, read and wait for blocks.
 struct BlockAPI: APISection {

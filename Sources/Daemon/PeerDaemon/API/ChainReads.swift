@@ -3,10 +3,14 @@
 import APITypes
 import Antelope
 import Gate
+import Guard
 import HTTP
 import NIOCore
+import NIOHTTP1
+import NodeosAPI
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// Proxies nodeos's read-only API, so that a wallet or client library needs one address for reads and transactions.
 ///

@@ -3,6 +3,7 @@
 import APITypes
 import DequeModule
 import Raft
+import Vocabulary
 
 /// The latest events of this process, so that a reader can catch up after it reconnects.
 struct EventLog {

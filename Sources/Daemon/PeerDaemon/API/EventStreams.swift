@@ -3,6 +3,7 @@
 import APITypes
 import HTTP
 import NIOCore
+import NIOHTTP1
 import Raft
 
 /// Publishes events to the readers of `/v1/prodha/events` (server-sent events) and to the `on_change` command.

@@ -7,6 +7,7 @@ import NIOCore
 import NIOHTTP1
 import Raft
 import Transport
+import Vocabulary
 
 /// A path with the prefix `/v1/prodha/peer/REGION/ID`, which addresses a request to that peer. Operators therefore need
 /// to reach only one peer, and can leave all APIs on loopback.

@@ -2,6 +2,7 @@
 
 import APITypes
 import Raft
+import Vocabulary
 
 /// Caches the status of the other peers. Each is polled over its link once a second.
 struct GroupStatus {

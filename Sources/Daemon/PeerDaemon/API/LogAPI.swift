@@ -3,6 +3,7 @@
 import APITypes
 import HTTP
 import NIOCore
+import NIOHTTP1
 import Raft
 import ReplicatedState
 import Storage

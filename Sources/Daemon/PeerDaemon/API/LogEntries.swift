@@ -6,6 +6,7 @@ import Raft
 import RegionRules
 import ReplicatedState
 import Storage
+import Vocabulary
 
 // How log entries appear in the API's log, in the history and in the event stream.
 

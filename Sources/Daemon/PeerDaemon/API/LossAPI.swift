@@ -8,6 +8,7 @@ import NIOCore
 import RegionRules
 import ReplicatedState
 import Transactions
+import Vocabulary
 
 /// The routes that show and discard the records of losses, and the one with which other regions compare theirs.
 struct LossAPI: APISection {

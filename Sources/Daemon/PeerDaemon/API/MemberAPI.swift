@@ -3,9 +3,11 @@
 import APITypes
 import Configuration
 import HTTP
+import NIOCore
 import Raft
 import ReplicatedState
 import Transport
+import Vocabulary
 
 /// The routes that list, add and remove the members of the group.
 struct MemberAPI: APISection {

@@ -1,11 +1,15 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Configuration
 import Glibc
 import HTTP
+import Logging
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import Networking
+import Raft
 import Storage
 import Transactions
 

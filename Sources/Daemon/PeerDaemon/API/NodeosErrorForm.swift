@@ -3,6 +3,7 @@
 import APITypes
 import HTTP
 import NIOCore
+import NIOHTTP1
 
 /// Rewrites prodha's errors for clients of nodeos (`api.chain_errors: nodeos`). cleos reads `error.details` as a list. For an
 /// object it prints only "Bad Cast", also if the outcome is unknown, and its user then signs the transaction anew.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Configuration
 import HTTP
 import Leadership
 import NIOCore
@@ -8,6 +9,7 @@ import NIOHTTP1
 import Raft
 import RegionRules
 import ReplicatedState
+import Vocabulary
 
 /// The routes for maintenance, leadership transfer and the history.
 struct OperatorAPI: APISection {

@@ -5,6 +5,7 @@ import HTTP
 import NIOCore
 import RegionRules
 import ReplicatedState
+import Vocabulary
 
 // What all routes that change the replicated state have in common: they parse the body, record who is asking, and
 // translate a refusal into an error document.

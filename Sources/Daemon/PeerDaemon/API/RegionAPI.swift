@@ -8,6 +8,7 @@ import NIOCore
 import Raft
 import RegionRules
 import ReplicatedState
+import Vocabulary
 
 /// The routes below /v1/prodha/region: what other regions read, and the changes that operators and switches request.
 struct RegionAPI: APISection {

@@ -8,6 +8,7 @@ import NIOHTTP1
 import Raft
 import ReplicatedState
 import Transactions
+import Vocabulary
 
 /// Takes each client's transaction to the region that `TransactionRoute` names. Runs on the node's event loop.
 ///

@@ -2,11 +2,14 @@
 
 import APITypes
 import Checks
+import Configuration
 import HTTP
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// The routes that describe this peer and its group: health checks, status, metrics and configuration.
 struct StatusAPI: APISection {

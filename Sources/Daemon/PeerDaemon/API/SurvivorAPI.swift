@@ -1,9 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Antelope
+import Guard
 import HTTP
+import NIOCore
 import Raft
 import ReplicatedState
+import Transport
+import Vocabulary
 
 /// The routes with which one peer goes on without a quorum, and with which the others join it again.
 struct SurvivorAPI: APISection {

@@ -9,6 +9,7 @@ import NIOHTTP1
 import Raft
 import ReplicatedState
 import Transactions
+import Vocabulary
 
 /// The routes for transactions and the message queue. Responses have nodeos's format, so that existing clients work.
 struct TransactionAPI: APISection {

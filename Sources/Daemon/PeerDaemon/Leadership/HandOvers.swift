@@ -3,7 +3,9 @@
 import APITypes
 import Configuration
 import Gate
+import Guard
 import Leadership
+import Logging
 import Raft
 import ReplicatedState
 import Vocabulary

@@ -1,10 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Guard
 import Leadership
 import NIOCore
 import Raft
 import ReplicatedState
 import Transport
+import Vocabulary
 
 /// The result of this peer's request to become the leader.
 enum LeadershipOutcome: Equatable {

@@ -3,6 +3,7 @@
 import APITypes
 import NIOCore
 import Raft
+import ReplicatedState
 import Storage
 
 // How the parts of a peer read a range of its stored log.

@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Configuration
 import Gate
 import Glibc
+import Guard
 import Logging
 import NIOCore
 import Raft

@@ -4,6 +4,7 @@ import APITypes
 import Antelope
 import ReplicatedState
 import Transactions
+import Vocabulary
 
 /// The regions that can show the chain which continued after a loss.
 struct ChainSources {

@@ -2,11 +2,14 @@
 
 import APITypes
 import Antelope
+import Logging
 import NIOCore
 import Raft
 import RegionRules
 import ReplicatedState
+import Storage
 import Transactions
+import Vocabulary
 
 /// One record of a loss at this peer: reads its blocks from the log, and keeps it on the disk. Runs on the node's event
 /// loop, and parses and writes on `Workers.lossLoop`.

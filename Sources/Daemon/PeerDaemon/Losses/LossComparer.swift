@@ -4,11 +4,14 @@ import APITypes
 import Antelope
 import Configuration
 import HTTP
+import Logging
 import NIOCore
+import NIOHTTP1
 import NodeosAPI
 import Raft
 import ReplicatedState
 import Transactions
+import Vocabulary
 
 /// Fetches the blocks of the continued chain that one record asks for, one at a time and only by calls that need no
 /// token. Runs on the node's event loop.

@@ -2,12 +2,16 @@
 
 import APITypes
 import Antelope
+import Configuration
 import Gate
+import Guard
+import Logging
 import NIOCore
 import Raft
 import RegionRules
 import ReplicatedState
 import Transactions
+import Vocabulary
 
 /// Makes a record whenever another region supersedes this one, has it compared with the continued chain, and keeps it
 /// until an operator discards it. Each peer does this by itself: the replicated state forgets a loss at the next

@@ -3,10 +3,13 @@
 import Configuration
 import Gate
 import Glibc
+import Guard
 import Leadership
+import Logging
 import NIOCore
 import Raft
 import ReplicatedState
+import Transport
 import Vocabulary
 
 /// Looks after the members of a running group: gives newcomers their vote, and lets the p2p gate follow them.

@@ -2,8 +2,12 @@
 
 import APITypes
 import Checks
+import Configuration
+import Logging
 import Raft
+import ReplicatedState
 import Slots
+import Transport
 
 /// Logs the root causes that this peer sees, and carries out what `GroupMessages` decides.
 final class MessageService {

@@ -3,6 +3,7 @@
 import Antelope
 import Configuration
 import Gate
+import Guard
 import Keys
 import Vocabulary
 

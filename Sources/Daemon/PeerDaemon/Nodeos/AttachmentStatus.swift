@@ -1,8 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Antelope
 import Gate
+import Guard
 import RegionRules
+import ReplicatedState
+import Vocabulary
 
 // The local nodeos in status, log and metrics.
 

@@ -1,8 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Antelope
+import Guard
 import Raft
 import RegionRules
+import Vocabulary
 
 // What the status says about nodeos's place on the chain.
 

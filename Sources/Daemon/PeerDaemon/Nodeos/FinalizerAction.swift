@@ -3,6 +3,7 @@
 import APITypes
 import Antelope
 import Gate
+import Guard
 import Keys
 import NIOCore
 import Raft

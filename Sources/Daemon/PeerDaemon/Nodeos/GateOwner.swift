@@ -2,6 +2,7 @@
 
 import Antelope
 import Gate
+import Guard
 import NIOCore
 
 // Passes the p2p gate's questions to the guard.

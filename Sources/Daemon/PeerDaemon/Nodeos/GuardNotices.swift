@@ -3,7 +3,9 @@
 import APITypes
 import Antelope
 import Gate
+import Guard
 import Logging
+import Queue
 
 // Passes the guard's notices to the log and to the other parts of the peer.
 

@@ -2,8 +2,10 @@
 
 import Antelope
 import Gate
+import Guard
 import Raft
 import ReplicatedState
+import Transport
 
 // The guard's facts, and what several parts of the peer ask the guard.
 

@@ -2,10 +2,14 @@
 
 import Antelope
 import Gate
+import Guard
 import HTTP
 import Leadership
+import Logging
 import NIOCore
 import NIOPosix
+import Networking
+import Queue
 import Raft
 import ReplicatedState
 

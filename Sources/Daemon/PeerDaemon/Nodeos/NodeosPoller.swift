@@ -2,9 +2,11 @@
 
 import Antelope
 import Gate
+import Guard
 import HTTP
 import Keys
 import NIOCore
+import Networking
 import NodeosAPI
 import Raft
 import Vocabulary

@@ -2,6 +2,8 @@
 
 import APITypes
 import Gate
+import Guard
+import Vocabulary
 
 // What the production test needs from the daemon, and what the status shows of it.
 

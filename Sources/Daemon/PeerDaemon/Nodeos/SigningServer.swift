@@ -3,7 +3,9 @@
 import Gate
 import HTTP
 import Keys
+import Logging
 import NIOCore
+import NIOHTTP1
 import NIOPosix
 import Networking
 import Raft

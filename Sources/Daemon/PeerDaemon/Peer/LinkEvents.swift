@@ -2,6 +2,7 @@
 
 import APITypes
 import Gate
+import Guard
 import NIOCore
 import Raft
 import ReplicatedState

@@ -2,6 +2,8 @@
 
 import APITypes
 import Antelope
+import Guard
+import Logging
 import NIOCore
 import Raft
 import ReplicatedState

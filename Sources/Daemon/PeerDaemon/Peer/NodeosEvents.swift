@@ -2,10 +2,14 @@
 
 import Antelope
 import Gate
+import Guard
+import Logging
 import NIOCore
+import Networking
 import Raft
 import ReplicatedState
 import Transactions
+import Vocabulary
 
 // Passes what nodeos and its gates report to the parts of the peer.
 

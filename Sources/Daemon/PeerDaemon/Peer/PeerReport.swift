@@ -2,10 +2,12 @@
 
 import Antelope
 import Gate
+import Guard
 import Keys
 import NIOCore
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// What each peer reports to the others once a second, outside the Raft protocol.
 struct PeerReport {

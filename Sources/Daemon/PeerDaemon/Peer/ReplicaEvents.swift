@@ -2,6 +2,8 @@
 
 import APITypes
 import Antelope
+import Guard
+import Logging
 import Raft
 import ReplicatedState
 

@@ -1,11 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Glibc
 import Logging
 import NIOConcurrencyHelpers
 import NIOPosix
 import POSIX
 import Raft
+import Vocabulary
 
 /// Runs the operator's command once for each event, with the event on its standard input, for example to notify a pager
 /// or a load balancer.

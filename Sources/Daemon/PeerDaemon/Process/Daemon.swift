@@ -8,6 +8,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import Raft
+import ReplicatedState
 import Storage
 import Transport
 import Vocabulary

@@ -5,6 +5,7 @@ import DequeModule
 import Glibc
 import Logging
 import NIOConcurrencyHelpers
+import Vocabulary
 
 /// Writes log lines for people and journald to standard error: time in UTC, level, message, then the values. Keeps the
 /// latest lines in memory, without secrets.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import FoundationEssentials
+import Glibc
 import POSIX
 
 /// The file to which standard error is redirected, for programs that rotate logs and send SIGUSR1.

@@ -6,6 +6,7 @@ import Glibc
 import HTTP
 import NIOSSL
 import Transport
+import Vocabulary
 
 /// The tokens and certificates that the configuration names. Reading their files may block, so it is done outside the
 /// event loop, at the start and after SIGHUP.

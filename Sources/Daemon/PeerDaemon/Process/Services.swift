@@ -1,13 +1,18 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Configuration
 import Gate
 import Glibc
 import HTTP
+import Keys
+import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOSSL
+import ReplicatedState
 import Transport
+import Vocabulary
 
 /// Starts and stops a peer with its listeners, and gives it the files that a reload has read.
 final class Services {

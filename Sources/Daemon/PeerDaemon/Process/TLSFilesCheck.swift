@@ -6,6 +6,7 @@ import HTTP
 import NIOCore
 import NIOSSL
 import Transport
+import Vocabulary
 
 /// Decides by a handshake whether other programs will accept this peer's certificates. The fields of a certificate
 /// serve only to name the cause.

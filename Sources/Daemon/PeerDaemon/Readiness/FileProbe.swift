@@ -8,6 +8,7 @@ import FoundationEssentials
 import Glibc
 import NIOSSL
 import Transport
+import Vocabulary
 
 /// Compares a peer's files with what it runs with, and measures its disk. It blocks, so it runs on the thread of
 /// `Readiness`. Files are read again only when `stat` shows a change.

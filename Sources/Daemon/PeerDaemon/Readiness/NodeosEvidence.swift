@@ -3,8 +3,10 @@
 import APITypes
 import Antelope
 import Gate
+import Guard
 import Keys
 import NodeosAPI
+import Vocabulary
 
 // What the checks conclude from nodeos's answers.
 

@@ -1,14 +1,19 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Antelope
 import Checks
+import Configuration
 import Gate
+import Guard
 import HTTP
 import Logging
 import NIOCore
 import NIOPosix
 import Networking
 import Raft
+import ReplicatedState
+import Vocabulary
 
 /// Gathers the facts of the checks that take time: files, the disk, a test signature, nodeos's tables, and the other
 /// peers' statuses. All of that happens on a thread of its own, and the event loop only copies the results. Nothing here

@@ -2,6 +2,7 @@
 
 import Antelope
 import ReplicatedState
+import Vocabulary
 
 /// The last block of each other region, fetched from its peers. A block is valid only while it fits that region's
 /// latest report: the region may have been superseded since, and have returned without its last blocks.

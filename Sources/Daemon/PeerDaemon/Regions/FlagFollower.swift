@@ -1,8 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Logging
+import Raft
 import RegionRules
 import ReplicatedState
+import Vocabulary
 
 /// Lets the region follow `is_active_raft_cluster` in the configuration files. `FileFlags` has the rules.
 final class FlagFollower {

@@ -2,6 +2,7 @@
 
 import Configuration
 import Raft
+import Vocabulary
 
 // How a sole producer's region learns that another one signs, although it cannot hear it. Say west was cut off at block 50 and is
 // forced, and then only the p2p links heal. Both regions have irreversible blocks 51, so their nodeos end every link at the

@@ -4,12 +4,15 @@ import APITypes
 import Antelope
 import Configuration
 import HTTP
+import Logging
 import NIOCore
+import NIOHTTP1
 import NIOSSL
 import Raft
 import RegionRules
 import ReplicatedState
 import Transport
+import Vocabulary
 
 /// Polls the peers of the other regions for their state, once a second. Runs on the node's event loop.
 final class RegionBeacon {

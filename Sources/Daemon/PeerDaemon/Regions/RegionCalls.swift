@@ -1,10 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Logging
 import NIOCore
 import Raft
 import RegionRules
 import ReplicatedState
+import Vocabulary
 
 /// Carries out the calls that change the region: an operator's, and those with which this peer finishes a switch.
 final class RegionCalls {

@@ -3,6 +3,9 @@
 import APITypes
 import Configuration
 import Gate
+import Guard
+import Leadership
+import Logging
 import NIOCore
 import Raft
 import RegionRules

@@ -5,6 +5,7 @@ import Antelope
 import Checks
 import Configuration
 import Gate
+import Guard
 import Raft
 import ReplicatedState
 import Transport

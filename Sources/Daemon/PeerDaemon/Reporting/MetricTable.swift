@@ -1,7 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
+import Antelope
 import Checks
+import Guard
+import Raft
 import ReplicatedState
+import Slots
+import Storage
+import Vocabulary
 
 /// What one request for the metrics reads.
 struct Scrape {

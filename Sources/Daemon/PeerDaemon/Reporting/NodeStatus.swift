@@ -2,10 +2,12 @@
 
 import APITypes
 import Configuration
+import Guard
 import Raft
 import RegionRules
 import ReplicatedState
 import Slots
+import Transport
 import Vocabulary
 
 // Builds the documents that describe this peer's state. The small ones need no snapshot, because programs that control

@@ -3,10 +3,12 @@
 import APITypes
 import Configuration
 import Gate
+import Guard
 import Raft
 import ReplicatedState
 import Slots
 import Storage
+import Transactions
 import Transport
 import Vocabulary
 

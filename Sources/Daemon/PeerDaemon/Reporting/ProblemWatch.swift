@@ -1,9 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
 import Gate
+import Guard
+import Logging
 import Raft
+import RegionRules
 import ReplicatedState
+import Transport
 import Vocabulary
 
 /// Looks for the problems that belong to no other part of the peer.

@@ -1,6 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Antelope
+import Gate
+import Guard
 import NIOCore
 import NodeosAPI
 import Raft

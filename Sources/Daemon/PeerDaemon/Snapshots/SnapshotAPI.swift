@@ -3,11 +3,16 @@
 import APITypes
 import Antelope
 import ChainFiles
+import Configuration
+import Gate
 import Glibc
+import Guard
 import HTTP
+import Logging
 import NIOCore
 import NodeosAPI
 import ReplicatedState
+import Vocabulary
 
 /// The routes that `prodha reinit` and `prodha snapshot` use. A caller names a snapshot by its block's id, never by a path.
 struct SnapshotAPI: APISection {

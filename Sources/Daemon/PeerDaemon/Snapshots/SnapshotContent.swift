@@ -5,6 +5,7 @@ import Antelope
 import ChainFiles
 import HTTP
 import NIOCore
+import NIOHTTP1
 
 /// A request for one part of a kept snapshot.
 struct SnapshotContent: Sendable {

@@ -2,9 +2,13 @@
 
 import APITypes
 import ChainFiles
+import Configuration
 import Glibc
+import Logging
 import NIOCore
 import POSIX
+import Raft
+import Vocabulary
 
 /// Has `prodha snapshot` make a snapshot for another machine. Callers poll for the result, because it takes longer than a
 /// call may. Runs on the node's loop.

@@ -1,7 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
+import Configuration
 import Gate
 import Glibc
+import Guard
+import Logging
 import NIOCore
 import Raft
 import ReplicatedState

@@ -2,6 +2,8 @@
 
 import Antelope
 import Gate
+import Guard
+import Logging
 import NIOCore
 import Networking
 import Raft

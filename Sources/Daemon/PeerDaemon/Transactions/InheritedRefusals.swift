@@ -4,9 +4,12 @@ import APITypes
 import Antelope
 import Configuration
 import HTTP
+import Logging
 import NIOCore
+import NIOHTTP1
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// The `RefusedMessages` of the other regions, whose logs this one does not have. Say east refuses message 7 just before a
 /// switchover, and the broker drops the acknowledgement. West then gets that message, and must not execute it.

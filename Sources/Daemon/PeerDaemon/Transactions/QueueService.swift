@@ -5,11 +5,14 @@ import APITypes
 import Antelope
 import Configuration
 import Gate
+import Guard
+import Logging
 import NIOCore
 import Queue
 import Raft
 import ReplicatedState
 import Transactions
+import Vocabulary
 
 /// Consumes the message queue while this peer may produce, with one broker session after the other. `QueueFeed`
 /// decides what happens to the messages. Runs on the node's event loop.

@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import Logging
 import NIOCore
 import Raft
 import ReplicatedState

@@ -1,11 +1,17 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Antelope
 import Configuration
 import Gate
+import Guard
 import HTTP
+import Logging
 import NIOCore
+import NIOHTTP1
 import Networking
+import NodeosAPI
+import Queue
 import Raft
 import ReplicatedState
 import Transactions

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Glibc
+
 /// Checks a nodeos's `config.ini` for settings that do not work behind prodha's gates.
 ///
 /// The options and their defaults are those of Spring 1.2. Options on nodeos's command line are not seen.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 /// Checks that the files of several peers are consistent. Timings, ports and nodeos settings may differ.
 public enum CrossCheck {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 /// A key that has different values in some configurations, each in the form of `Configuration.shown`.
 public struct SettingDifference: Hashable, Sendable {

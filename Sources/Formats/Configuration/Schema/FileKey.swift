@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 /// An object of the configuration file, whose keys fill the properties of a value.
 protocol FileObject: Hashable, Sendable {

@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import Vocabulary
 
 /// The type of a key's value: how it is parsed and displayed.
 struct Kind<Value: Sendable>: Sendable {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 /// The validated settings of a peer. The table `keys` describes each of them.
 public struct Configuration: FileObject, Hashable, Sendable {

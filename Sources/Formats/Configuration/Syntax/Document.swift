@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CYAML
+
 // The syntax tree of a JSON or YAML file, and the entry point for parsing one.
 
 /// A position in the file: line and column from 1, the column counted in Unicode scalars.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
+import Vocabulary
 
 /// The nodes whose links have ended because their irreversible blocks differ from the local nodeos's.
 struct P2PForkedNodes {

@@ -3,12 +3,14 @@
 import APITypes
 import Antelope
 import Configuration
+import Guard
 import Keys
 import Logging
 import NIOCore
 import NIOPosix
 import Networking
 import Raft
+import Vocabulary
 
 /// The gate between the local nodeos and other nodes: listeners, links and the release of blocks. Confined to an event
 /// loop of its own; the owner uses `P2PGateHandle`.

@@ -3,10 +3,12 @@ import APITypes
 import Configuration
 import Guard
 import HTTP
+import Logging
 import NIOCore
 import NIOPosix
 import Networking
 import Raft
+import Vocabulary
 
 // The p2p gate's outgoing connections, to the configured peers and to the local nodeos, and their retries.
 

@@ -13,6 +13,7 @@
 // Other nodes can still learn number and id of a held block, because nodeos's handshakes name its head. They cannot get
 // the block's content before it is released.
 import Antelope
+import Guard
 import NIOCore
 
 /// Decides what may pass. Everything is called on the owner's event loop, and may call `P2PGateHandle.release`.

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
+import NIOCore
+import Vocabulary
 
 // Changes of the nodes that a running gate connects to.
 

@@ -4,7 +4,9 @@ import APITypes
 import Antelope
 import Configuration
 import DequeModule
+import Guard
 import NIOCore
+import Vocabulary
 
 /// A pair of connections, one to the local nodeos and one to another node. Neither side is read while the other side
 /// accepts nothing. Confined to the gate's event loop. Continued in P2PLinkReading.swift and P2PLinkDelivery.swift.

@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Antelope
 import Configuration
+import Guard
 import NIOCore
 
 // Carries out the owner's verdicts and releases on a link, in the order of its backlogs.

@@ -2,6 +2,7 @@
 
 import Antelope
 import Configuration
+import Guard
 import NIOCore
 
 /// A message from outside, with all work done whose amount depends on its length.

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Guard
+import NIOCore
 
 /// The blocks that votes and notices of the local nodeos have named. nodeos sends each over every link, and the gate
 /// asks its owner once.

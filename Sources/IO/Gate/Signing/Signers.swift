@@ -4,6 +4,7 @@ import Antelope
 import HTTP
 import Keys
 import NIOCore
+import NIOHTTP1
 import Vocabulary
 
 /// A key that signs blocks, and where its private part is.

@@ -2,10 +2,12 @@
 
 import APITypes
 import Antelope
-@_exported import Guard
+import Guard
 import HTTP
 import Keys
 import NIOCore
+import NIOHTTP1
+import Vocabulary
 
 /// Makes signatures with one key, from a key file or through a keosd.
 public protocol BlockSigner {

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Glibc
 import NIOCore
-import POSIX
 
 // What the system says about names and addresses.
 

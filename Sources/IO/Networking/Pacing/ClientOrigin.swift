@@ -13,10 +13,10 @@ public enum ClientOrigin: Hashable, Sendable {
     case unknown
 
     public init(_ address: SocketAddress?) {
+        let bytes = address?.ipBytes ?? []
         switch address {
-        case .v4(let address): self = Self.of(v4: withUnsafeBytes(of: address.address.sin_addr) { Array($0) })
-        case .v6(let address):
-            let bytes = withUnsafeBytes(of: address.address.sin6_addr) { Array($0) }
+        case .v4: self = Self.of(v4: bytes)
+        case .v6:
             if bytes.starts(with: Self.mappedPrefix) {
                 self = Self.of(v4: Array(bytes[Self.mappedPrefix.count...]))
             } else if bytes.dropLast().allSatisfy({ $0 == 0 }), bytes.last == 1 {

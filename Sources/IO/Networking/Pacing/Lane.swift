@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import NIOConcurrencyHelpers
 import NIOCore
 
 /// Whose job it is. In a lane, the sender whose jobs have cost least goes first, and the jobs of one sender keep their

@@ -1,4 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Glibc
 import POSIX
 
 /// Writes a new file, completely or not at all, that only its owner can read. It never replaces a file.

@@ -123,7 +123,7 @@ package enum Tar {
 }
 
 extension NewFile {
-    static func write(_ path: String, gzipping bytes: [UInt8]) throws(CommandError) {
+    package static func write(_ path: String, gzipping bytes: [UInt8]) throws(CommandError) {
         try create(path) { descriptor throws(CommandError) in
             // zlib closes the descriptor that it is given.
             guard let file = gzdopen(dup(descriptor), "wb") else { throw .cannotWrite(path, number: ENOMEM) }

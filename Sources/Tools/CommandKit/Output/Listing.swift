@@ -50,19 +50,19 @@ public struct Listing {
         overflow = columns.dropFirst(fit).map(\.index)
     }
 
-    func shows(_ title: String) -> Bool { (visible.map(\.index) + overflow).contains { titles[$0] == title } }
+    package func shows(_ title: String) -> Bool { (visible.map(\.index) + overflow).contains { titles[$0] == title } }
 
-    func header(_ style: Style) -> String { style.dim(aligned(titles)[0]) }
+    package func header(_ style: Style) -> String { style.dim(aligned(titles)[0]) }
 
     public func lines(_ style: Style) -> [String] { [header(style)] + rows.flatMap(lines(of:)) }
 
-    func lines(of row: [String]) -> [String] {
+    package func lines(of row: [String]) -> [String] {
         let extras = overflow.filter { !row[$0].isEmpty }.map { "\(titles[$0]): \(row[$0])" }
         return aligned(row) + (extras.isEmpty ? [] : wrap(extras.joined(separator: "; "), after: spaces(Self.indent)))
     }
 
     /// Formats a row whose trailing empty cells are replaced by `text`.
-    func lines(of row: [String], endingIn text: String) -> [String] {
+    package func lines(of row: [String], endingIn text: String) -> [String] {
         let end = row.lastIndex { !$0.isEmpty } ?? 0
         return wrap(text, after: visible.prefix { $0.index <= end }.map { cell(row, $0) + spaces(gap) }.joined())
     }

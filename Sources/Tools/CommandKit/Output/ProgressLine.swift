@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Vocabulary
 
 /// A progress message on standard error, if that is a terminal. Each message overwrites the previous one. A terminal
 /// without escape sequences gets one line per message.

@@ -16,7 +16,9 @@ public enum OutputFormat: String, CaseIterable, Sendable {
     }
 
     /// Formats one result of a stream that may never end. JSON has one document per line.
-    func streamed(table: @autoclosure () -> String, document: @autoclosure () -> Tree, tsv: @autoclosure () -> String)
+    package func streamed(
+        table: @autoclosure () -> String, document: @autoclosure () -> Tree, tsv: @autoclosure () -> String
+    )
         -> String
     {
         switch self {
@@ -40,21 +42,7 @@ public struct Report<Subject>: Sendable {
         self.width = width
     }
 
-    func warningLines(_ text: String) -> [String] { wrapped("! " + text, width: width, indent: 2).map(style.yellow) }
-}
-
-extension Report<ClusterView> {
-    /// - Parameter height: the rows that the table should fit.
-    public func text(_ view: ClusterView, height: Int? = nil) -> String {
-        format.text(table: table(view, height: height), document: view.document, tsv: view.tsv)
-    }
-
-    /// One round of `status --watch`.
-    public func streamedText(_ view: ClusterView) -> String {
-        format.streamed(table: table(view) + "\n", document: view.document, tsv: view.tsv + "\n")
-    }
-
-    private func table(_ view: ClusterView, height: Int? = nil) -> String {
-        StatusScreen(width: width, height: height, style: style).lines(view).printedLines
+    package func warningLines(_ text: String) -> [String] {
+        wrapped("! " + text, width: width, indent: 2).map(style.yellow)
     }
 }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 // Helpers that format numbers, lists and paragraphs for command output.
 
@@ -8,20 +9,20 @@ import APITypes
 package typealias TSVRow = [(any CustomStringConvertible)?]
 
 /// Tabs and line breaks within a field are replaced, because they would end it.
-func tsvRow(_ fields: TSVRow) -> String {
+package func tsvRow(_ fields: TSVRow) -> String {
     fields.map { printable($0?.description ?? "", limit: .max) }.joined(separator: "\t") + "\n"
 }
 
 package func tsvTable(_ header: [String], _ rows: [TSVRow]) -> String { tsvRow(header) + rows.map(tsvRow).joined() }
 
 /// "0.8 s": a production gap.
-func tenths(_ milliseconds: Double) -> String {
+package func tenths(_ milliseconds: Double) -> String {
     let tenths = Int((max(0, min(milliseconds, 1e12)) / 100).rounded())
     return "\(tenths / 10).\(tenths % 10) s"
 }
 
 /// A number of blocks: "1,200".
-func grouped(_ number: Int64) -> String {
+package func grouped(_ number: Int64) -> String {
     var text = ""
     for (place, digit) in String(number.magnitude).reversed().enumerated() {
         if place > 0, place % 3 == 0 { text = "," + text }
@@ -31,7 +32,7 @@ func grouped(_ number: Int64) -> String {
 }
 
 /// Removes the full stop, so that a sentence can become part of another.
-func clause(_ sentence: String) -> String { sentence.hasSuffix(".") ? String(sentence.dropLast()) : sentence }
+package func clause(_ sentence: String) -> String { sentence.hasSuffix(".") ? String(sentence.dropLast()) : sentence }
 
 /// Splits text at its spaces, except within the quotes of a `ShellCommand`. An apostrophe begins no quotes. Like a shell,
 /// this sees a quote also where it forms one character with its neighbour.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import FoundationEssentials
+import Vocabulary
 
 /// A JSON or YAML document whose members keep their order. `TreeValue.swift` shows how to build one.
 public indirect enum Tree: Hashable, Sendable {
@@ -15,6 +16,8 @@ public indirect enum Tree: Hashable, Sendable {
     public struct Field: Hashable, Sendable {
         public var key: String
         public var value: Tree
+
+        package init(key: String, value: Tree) { (self.key, self.value) = (key, value) }
     }
 
     public enum JSONLayout: Sendable { case lines, oneLine }
@@ -23,15 +26,15 @@ public indirect enum Tree: Hashable, Sendable {
     public func yaml() -> String { (yamlBlock ?? [yamlInline]).joinedLines }
 
     /// The members of an object.
-    var fields: [Field] { if case .map(let fields) = self { fields } else { [] } }
+    package var fields: [Field] { if case .map(let fields) = self { fields } else { [] } }
 
     /// Appends the members of `other` to this object, replacing those with the same key.
-    func updated(with other: Tree) -> Tree {
+    package func updated(with other: Tree) -> Tree {
         .map(fields.filter { field in !other.fields.contains { $0.key == field.key } } + other.fields)
     }
 
     /// Converts an API document, or a part of one, to its wire form, with the members in alphabetical order.
-    init(encoding part: some Encodable) {
+    package init(encoding part: some Encodable) {
         do {
             self.init(try JSONDecoder().decode(JSONValue.self, from: try JSONEncoder.ofDocuments().encode(part)))
         } catch {

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Vocabulary
 
 /// A value that can appear in a command's JSON or YAML output. Durations are milliseconds, instants RFC 3339 in UTC.
 public protocol TreeValue {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Configuration
+import Vocabulary
 
 /// An error that ends a command.
 public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -22,7 +23,7 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     package static func unreachable(_ message: String) -> Self { Self(message, name: "unreachable", exitCode: 69) }
     package static func cannotWrite(_ message: String) -> Self { Self(message, name: "cannot_write", exitCode: 74) }
     package static func denied(_ message: String) -> Self { Self(message, name: "unauthorized", exitCode: 77) }
-    static func credentials(_ message: String) -> Self { Self(message, name: "credentials", exitCode: 78) }
+    package static func credentials(_ message: String) -> Self { Self(message, name: "credentials", exitCode: 78) }
 
     package static func badConfiguration(_ message: String, findings: [Diagnostic]? = nil) -> Self {
         Self(message, name: "bad_configuration", exitCode: 78, findings: findings)
@@ -34,7 +35,7 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
         return .usage("there is no command \(printable(Scrubber.quotable(word), limit: 80)); \(remedy)")
     }
 
-    static func unknownRegion(_ name: String, known: [String]) -> Self {
+    package static func unknownRegion(_ name: String, known: [String]) -> Self {
         let hint = known.isEmpty ? "" : "; there is \(enumeration(known.map { printable($0) }))"
         return Self("there is no region \(printable(name))\(hint)", name: "unknown_region", exitCode: 64)
     }

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import FoundationEssentials
-import NIOPosix
+import Glibc
 import POSIX
 
 /// Receives a command's output.
@@ -38,23 +38,24 @@ public struct Invocation: Sendable {
     public var defaultTimeout = Duration.seconds(2)
     /// False in the console, which handles signals itself.
     public var ownsProcess = true
-    /// The peers to call if neither `--config` nor `--peer` is given.
-    public var defaultSource: PeerSource?
     public var sink: any OutputSink = StandardStreams()
     /// Prompts the operator and returns the answer. Nil if the command is not interactive.
     public var ask: (@Sendable (String) -> String?)?
     public var shouldStop: @Sendable () -> Bool = { Interruptions.isStop }
     /// Lets the command run to its end: afterwards, ^C only ends its output. Nil unless an interactive console offers that.
     public var detach: (@Sendable (_ switchID: String?) -> Void)?
-    /// Takes the outcome of a switch, which the console's `attach` repeats if the switch was detached.
-    public var keepOutcome: (@Sendable (FailoverOutcome) -> Void)?
-    /// Supplies the console's API clients, whose connections stay open between commands.
-    public var cachedInspector: (@Sendable (PeerSource, Duration, CredentialChoice) throws(CommandError) -> Inspector)?
+    private var additions: [ObjectIdentifier: any Sendable] = [:]
 
     private init() {
         terminal = .of(STDOUT_FILENO, environment: environment)
         errorTerminal = .of(STDERR_FILENO, environment: environment)
         if isatty(STDIN_FILENO) == 1, errorTerminal.kind != .none { ask = Self.askOnTerminal }
+    }
+
+    /// A part of the context that a module above this one declares, by its type.
+    package subscript<Addition: Sendable>(_ type: Addition.Type) -> Addition? {
+        get { additions[ObjectIdentifier(type)] as? Addition }
+        set { additions[ObjectIdentifier(type)] = newValue }
     }
 
     package static var hostName: String {
@@ -67,16 +68,6 @@ public struct Invocation: Sendable {
     public var isStopped: Bool { shouldStop() }
     /// A console whose format is JSON prints one document per line.
     public var jsonLayout: Tree.JSONLayout { defaultFormat == .json ? .oneLine : .lines }
-
-    public func inspector(
-        _ source: PeerSource, timeout: Duration, _ choice: CredentialChoice
-    ) throws(CommandError) -> Inspector {
-        if let cachedInspector { return try cachedInspector(source, timeout, choice) }
-        return Inspector(
-            source: source, timeout: timeout,
-            credentials: try choice.credentials(for: source, environment: environment),
-            eventLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next())
-    }
 
     /// Makes ^C set `isStopped`, as it always does in the console.
     public func stopsOnInterrupt() {

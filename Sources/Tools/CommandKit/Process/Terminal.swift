@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Glibc
 import POSIX
 
 /// Colours text with ANSI escape sequences, or leaves it plain.
@@ -9,21 +10,13 @@ public struct Style: Hashable, Sendable {
 
     private let isColoured: Bool
 
-    func bold(_ text: String) -> String { painted(text, "1") }
-    func dim(_ text: String) -> String { painted(text, "2") }
-    func red(_ text: String) -> String { painted(text, "31") }
-    func yellow(_ text: String) -> String { painted(text, "33") }
-    func alarm(_ text: String) -> String { painted(text, "1;31") }
+    package func bold(_ text: String) -> String { painted(text, "1") }
+    package func dim(_ text: String) -> String { painted(text, "2") }
+    package func red(_ text: String) -> String { painted(text, "31") }
+    package func yellow(_ text: String) -> String { painted(text, "33") }
+    package func alarm(_ text: String) -> String { painted(text, "1;31") }
 
-    func verdict(_ verdict: ClusterView.Verdict, _ text: String) -> String {
-        switch verdict {
-        case .well: painted(text, "1;32")
-        case .degraded: painted(text, "1;33")
-        case .unreachable: painted(text, "1;31")
-        }
-    }
-
-    private func painted(_ text: String, _ code: String) -> String {
+    package func painted(_ text: String, _ code: String) -> String {
         isColoured && !text.isEmpty ? TerminalText.own("\u{1b}[\(code)m") + text + TerminalText.own("\u{1b}[0m") : text
     }
 }
@@ -33,7 +26,7 @@ public struct Terminal: Hashable, Sendable {
     /// The width of a terminal that does not report one.
     public static let defaultWidth = 100
     /// The width of files and pipes: lines are not wrapped, because programs read them.
-    static let unlimited = 1 << 20
+    package static let unlimited = 1 << 20
 
     public enum Kind: Hashable, Sendable {
         /// Not a terminal.

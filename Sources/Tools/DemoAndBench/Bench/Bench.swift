@@ -1,9 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
 import FoundationEssentials
 import Glibc
-import Operations
+import Vocabulary
 
 /// `prodha bench`: measures groups of real processes on this machine. The groups take turns, so that other work on the
 /// machine affects all of them alike.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Glibc
 import POSIX
 
 /// The processes of one measured program, the requests that are sent to them, and the results.

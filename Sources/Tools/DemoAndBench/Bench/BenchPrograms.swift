@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Antelope
+import Vocabulary
 
 /// A replicated log that `prodha bench` can measure: how to start it and how to talk to it.
 protocol BenchProgram {

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Glibc
-import Operations
 
 /// A closed-loop load on one group: each client sends its next commit when the last one is answered. The results of all
 /// runs add up.

@@ -3,6 +3,8 @@ import APITypes
 import Antelope
 import HTTP
 import NIOCore
+import NIOHTTP1
+import Vocabulary
 
 /// A block that `BlockProducer` has built.
 struct MadeBlock: Hashable, Sendable {

@@ -11,12 +11,13 @@
 // producer, that node also makes the blocks of two other producers, which ProducerElection puts into the schedule.
 import APITypes
 import Antelope
+import Glibc
 import HTTP
 import NIOCore
 import NIOPosix
 import NodeosAPI
-import Operations
 import POSIX
+import Vocabulary
 
 public actor Demo {
     private static let pollInterval = Duration.milliseconds(20)

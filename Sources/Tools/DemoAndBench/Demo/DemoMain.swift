@@ -1,8 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Glibc
+import NIOCore
 import NIOPosix
-import Operations
 
 /// The entry point of `prodha demo`: sets up signal handling and blocks until the actor has finished.
 extension Demo {

@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
-import Operations
+import Vocabulary
 
 /// Renders one frame for a terminal of 80 by 24 characters. The last column and row stay empty.
 struct DemoScreen: Sendable {

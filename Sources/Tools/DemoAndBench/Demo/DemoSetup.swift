@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import FoundationEssentials
+import Glibc
 import POSIX
 
 /// A Raft group of the demonstration. Peer ids are unique across regions.

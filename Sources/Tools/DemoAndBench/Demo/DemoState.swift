@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Glibc
-import Operations
+import Vocabulary
 
 /// The observed state of the demonstration. Events update it; the script, the screen and the summary read it. All times
 /// are relative to the start.

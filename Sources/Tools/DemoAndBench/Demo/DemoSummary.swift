@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
-import Operations
+import Vocabulary
 
 /// The lines that remain on the screen when the demonstration is over.
 struct DemoSummary: Sendable {

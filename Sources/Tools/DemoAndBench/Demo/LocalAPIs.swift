@@ -3,7 +3,9 @@ import APITypes
 import Antelope
 import HTTP
 import NIOCore
+import NIOHTTP1
 import NodeosAPI
+import Vocabulary
 
 /// Calls to the HTTP API of one peer.
 struct PeerAPI: Sendable {

@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Antelope
+import NIOCore
 import NodeosAPI
 import POSIX
+import Vocabulary
 
 /// Observes the outside nodeos, which sees only what the gates release. Reports forks, and which peer made each block.
 actor OutsideNode {

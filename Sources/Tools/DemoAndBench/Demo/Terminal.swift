@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import CommandKit
 import Glibc
-import Operations
 
 /// The style of a text on a colour terminal.
 enum TextStyle: Hashable, Sendable {

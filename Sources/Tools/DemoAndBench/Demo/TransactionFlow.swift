@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Antelope
+import HTTP
 import Keys
 import NIOCore
+import NIOHTTP1
 import NodeosAPI
 
 /// Sends transactions to the peers in turn. Each creates an account, so that no two blocks are alike: an empty block

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
+import Vocabulary
 
 /// A change that an operator requests from the leader of one group. `ActRunner` carries it out, and asks the act at each
 /// step in the order of these requirements. Each act is one file in `Acts`.

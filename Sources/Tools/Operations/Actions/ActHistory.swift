@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
+import Vocabulary
 
 // Finds the outcome of an act in the history, if the leader's answer was lost.
 

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
+import Vocabulary
 
 public struct ActOutcome: Hashable, Sendable {
     public var kind: OutcomeKind

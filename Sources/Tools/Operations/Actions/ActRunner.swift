@@ -1,6 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
 import HTTP
+import NIOCore
+import NIOHTTP1
+import Vocabulary
 
 /// Finds the leader of a group and sends it an act. It blocks the calling thread.
 ///

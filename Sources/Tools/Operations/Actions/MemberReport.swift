@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
+import Vocabulary
 
 /// The members of one region, as `prodha member list` prints them.
 public struct RegionMembers: Sendable {

@@ -1,7 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
 import HTTP
+import NIOCore
+import NIOHTTP1
+import Vocabulary
 
 // What `survive`, `rejoin` and `discard-loss` have in common. They concern single peers, and need no leader.
 

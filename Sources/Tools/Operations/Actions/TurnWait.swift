@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
+import Vocabulary
 
 /// On a chain with several producers, a planned change waits until the region's producer has finished its turn.
 struct TurnWait {

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
 import NIOCore
+import Vocabulary
 
 /// Collects the files of `prodha bundle`. It asks all peers for their status, and then those that answered for
 /// everything else at once, so a silent peer delays it by only one timeout.

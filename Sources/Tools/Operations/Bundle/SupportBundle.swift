@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
 import Crypto
+import Vocabulary
 
 /// The files of a support archive, and a list of what is missing. It contains no secrets.
 public struct SupportBundle: Sendable {

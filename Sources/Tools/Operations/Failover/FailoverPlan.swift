@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import SwitchEngine
+import Vocabulary
 
 /// The description of a switch that the operator sees before it begins.
 public struct FailoverPlan: Hashable, Sendable {

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// The result of `prodha failover`. This file also renders it, and the plan, as text, JSON and TSV.
 public struct FailoverOutcome: Hashable, Sendable {

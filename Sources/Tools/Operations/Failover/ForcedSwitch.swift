@@ -1,6 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Checks
+import CommandKit
 import SwitchEngine
+import Vocabulary
 
 // A switch without the old region, which cannot be reached.
 

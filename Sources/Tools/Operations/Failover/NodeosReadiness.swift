@@ -2,6 +2,8 @@
 
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// Which nodeos of a standby region could continue the chain. The checks before a switch and the switch itself ask for the
 /// same, so a switch that has passed them does not wait for another nodeos.

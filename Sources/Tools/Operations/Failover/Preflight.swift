@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// Checks, from one round of statuses, whether a region could take over now. `prodha failover` uses it before it
 /// begins, and `prodha status` to show whether a standby region is ready.

@@ -2,6 +2,7 @@
 
 import APITypes
 import Checks
+import Vocabulary
 
 // What a switch needs to know about a region, derived from the statuses of its own peers and of other regions.
 

@@ -1,9 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Antelope
+import Checks
 import HTTP
 import NIOCore
+import NIOHTTP1
 import SwitchEngine
+import Vocabulary
 
 /// The client with which a switch talks to one region's peers. It finds the leader again in every round, and does not
 /// wait for silent peers once a quorum has answered. It blocks the calling thread.

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Vocabulary
 
 // `prodha failover --region` with the name of a site. This is a leadership transfer within one group, which loses
 // nothing.

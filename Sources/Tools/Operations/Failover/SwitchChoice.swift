@@ -2,6 +2,7 @@
 
 import APITypes
 import Checks
+import Vocabulary
 
 // Which kind of switch a command line means in the regions' present state, and which refusals are worth a wait.
 

@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
 import SwitchEngine
+import Vocabulary
 
 /// Reads the state of both regions for the engine of a switch. It also collects the old region's last block and the
 /// new region's first one, which prove that the switch worked.

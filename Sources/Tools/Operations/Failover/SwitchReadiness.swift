@@ -2,6 +2,8 @@
 
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// Whether a standby region could take over now.
 public struct SwitchReadiness: Hashable, Sendable {

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// The state of all regions, derived from one round of status requests. Every output format and the exit code come from
 /// this one value, so they cannot contradict each other.

@@ -1,9 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
 import FoundationEssentials
 import HTTP
 import NIOConcurrencyHelpers
+import NIOCore
 import Transport
 
 // The fuzzers build this module without TLS; they make no calls.

@@ -2,6 +2,7 @@
 
 import APITypes
 import Checks
+import Vocabulary
 
 // What the console's prompt shows of all regions.
 

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// The sentence above the status table: the state, and the root causes. To fit two lines of 80 columns it drops lesser
 /// parts. It never cuts one short, so the last form may be longer.

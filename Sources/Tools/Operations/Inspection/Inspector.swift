@@ -5,11 +5,14 @@
 // answers, and `Report` formats the result.
 
 import APITypes
+import CommandKit
+import Configuration
 import FoundationEssentials
 import HTTP
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
+import Vocabulary
 
 /// The commands' client for the peers' APIs. It asks all peers for their status concurrently.
 ///

@@ -2,6 +2,7 @@
 
 import APITypes
 import Checks
+import Vocabulary
 
 /// Names the situations in which the guarantees of Documentation/reference/concepts.md do not hold.
 extension RegionView {

@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import CommandKit
 import Configuration
+import Vocabulary
 
 /// `prodha validate --live`: compares the running peers with a configuration file and with each other.
 public struct LiveCheck: Hashable, Sendable {

@@ -7,6 +7,7 @@ import NIOCore
 import NIOPosix
 import Networking
 import Transport
+import Vocabulary
 
 /// What a configuration file says about the peers' own ports. A command uses them when no API answers.
 struct PeerPorts: Hashable, Sendable {

@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Configuration
 import HTTP
 import NIOCore
 import NIOHTTP1
+import Vocabulary
 
 /// Sends a request to a peer, either directly or through a relay: another peer that forwards it over its links.
 /// Most APIs listen on loopback only, so often just one can be called directly. Confined to the event loop.

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Configuration
+import Vocabulary
 
 /// One peer's answer or failure, together with what the other peers report about it.
 public struct PeerView: Hashable, Sendable {

@@ -2,6 +2,7 @@
 
 import APITypes
 import Checks
+import Vocabulary
 
 /// The table of checks, applied to a region's answers.
 extension RegionView {

@@ -2,6 +2,7 @@
 
 import APITypes
 import Checks
+import Vocabulary
 
 /// The facts of the checks that show only when the peers' answers are put side by side.
 extension RegionView {

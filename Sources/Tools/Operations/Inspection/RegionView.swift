@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import Vocabulary
 
 /// The state of one region, derived from its peers' answers. `RegionChecks.swift` finds the problems in it.
 public struct RegionView: Hashable, Sendable {

@@ -3,6 +3,7 @@
 import APITypes
 import Checks
 import Configuration
+import Vocabulary
 
 /// Compares the settings of a region's running peers with each other, and with files.
 struct RunningSettings {

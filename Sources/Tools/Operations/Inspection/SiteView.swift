@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import Vocabulary
 
 /// The peers of a group that are at one site, and whether the group would survive their loss.
 public struct SiteView: Hashable, Sendable {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import HTTP
+import Vocabulary
 
 /// The result of one status request.
 public struct StatusReply: Hashable, Sendable {

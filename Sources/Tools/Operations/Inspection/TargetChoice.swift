@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
 import Configuration
 import Glibc
 import NIOCore
+import Vocabulary
 
 /// The options `--config` and `--peer`, which select the peers that a command calls.
 public struct TargetChoice: Hashable, Sendable {

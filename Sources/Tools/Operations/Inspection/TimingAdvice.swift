@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
+import Vocabulary
 
 /// Recommended timings for the round trip that the leader measures.
 public struct TimingAdvice: Hashable, Sendable {

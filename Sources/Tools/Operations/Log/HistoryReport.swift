@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
+import Vocabulary
 
 /// `prodha history`: one region's history, from its most up-to-date peer.
 public struct RegionHistory: TreeValue, Hashable, Sendable {

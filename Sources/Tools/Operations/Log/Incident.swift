@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
+import Vocabulary
 
 /// `prodha log --incident`: one timeline of a region, merged from every peer's events and the replicated log.
 ///

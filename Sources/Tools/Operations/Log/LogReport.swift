@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
+import Vocabulary
 
 /// Formats the output of `prodha log`, one page at a time. Columns have fixed widths, because later pages are unknown.
 public struct LogReport: Sendable {

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// `prodha history --loss`: the blocks that only one region has, because another region continued without it.
 public struct RegionLoss: Hashable, Sendable {

@@ -2,6 +2,10 @@
 
 import APITypes
 import Antelope
+import CommandKit
+import HTTP
+import NIOHTTP1
+import Vocabulary
 
 /// What `prodha find` looks for.
 public enum SearchTerm: Hashable, Sendable {

@@ -2,6 +2,8 @@
 
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 // What `status` and `doctor` say about the chain, before anything about the group.
 

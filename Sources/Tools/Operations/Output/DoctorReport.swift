@@ -2,6 +2,8 @@
 
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// The result of `prodha doctor`: every check for every peer, and what the loss of each machine, site and region would mean.
 public struct Examination: TreeValue, Sendable {

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// The columns of `prodha status`: those of `StatusDocument`, and those that need more than one peer's own answer.
 extension StatusColumn where Row == (peer: PeerView, region: RegionView) {

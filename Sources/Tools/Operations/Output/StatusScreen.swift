@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// The human-readable output of `prodha status`: the headline and the chain, then each region with its peers and its problems.
 public struct StatusScreen: Sendable {

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// The peers' rows in `prodha status`. All regions share one `Listing`, so that their columns line up.
 struct StatusTable {

@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
 import Configuration
 import Glibc
+import Vocabulary
 
 /// A candidate for shell completion.
 public struct Suggestion: Hashable, Sendable {

@@ -2,8 +2,11 @@
 
 import APITypes
 import Antelope
+import CommandKit
 import HTTP
 import NIOCore
+import NIOHTTP1
+import Vocabulary
 
 /// The calls with which `prodha reinit` and `prodha snapshot` reach the peers. They block like `wait(for:)`.
 extension Inspector {

@@ -3,8 +3,10 @@
 import APITypes
 import Antelope
 import ChainFiles
+import CommandKit
 import HTTP
 import NIOCore
+import NIOHTTP1
 
 extension Inspector {
     /// Parts that are on their way at once, each on a connection of its own. A lost packet slows only one of them.

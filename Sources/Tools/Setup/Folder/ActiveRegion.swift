@@ -2,7 +2,8 @@
 
 import APITypes
 import Checks
-import Operations
+import CommandKit
+import Vocabulary
 
 /// The region that produces, as far as some peers know.
 struct ActiveRegion {

@@ -1,10 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Crypto
 import FoundationEssentials
-import Operations
-import POSIX
+import Glibc
 import SwiftASN1
+import Vocabulary
 import X509
 
 /// A group's own certificate authority, kept in a folder: `ca.pem`, its key `ca.key`, and a `CertificateProfile` for

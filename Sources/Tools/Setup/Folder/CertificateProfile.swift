@@ -1,8 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import FoundationEssentials
 import NIOCore
-import Operations
+import Networking
 import SwiftASN1
 import Vocabulary
 import X509
@@ -170,17 +171,12 @@ struct CertificateProfile {
         case "URI": return .uniformResourceIdentifier(value)
         case "email": return .rfc822Name(value)
         case "IP":
-            switch try? SocketAddress(ipAddress: value, port: 0) {
-            case .v4(let address): return withUnsafeBytes(of: address.address.sin_addr, ipAddress)
-            case .v6(let address): return withUnsafeBytes(of: address.address.sin6_addr, ipAddress)
-            case .unixDomainSocket, nil: throw Invalid(line: line, reason: "\(printable(value)) is not an IP address")
+            guard let address = try? SocketAddress(ipAddress: value, port: 0) else {
+                throw Invalid(line: line, reason: "\(printable(value)) is not an IP address")
             }
+            return .ipAddress(ASN1OctetString(contentBytes: address.ipBytes[...]))
         default: throw Invalid(line: line, reason: "the kinds of names are DNS, IP, URI and email")
         }
-    }
-
-    private static func ipAddress(_ bytes: UnsafeRawBufferPointer) -> GeneralName {
-        .ipAddress(ASN1OctetString(contentBytes: ArraySlice(bytes)))
     }
 
     private static func list(_ text: String) -> [String] { text.split(separator: ",").map(\.trimmed) }

@@ -1,10 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
 import Configuration
 import FoundationEssentials
+import Glibc
 import Operations
-import POSIX
 import Vocabulary
 
 /// Changes the folder of a group that runs: its machines, its regions, its queue, or who may call its API. A new machine gets

@@ -1,8 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Checks
+import CommandKit
 import Configuration
-import Operations
 
 /// Checks the files of a group before they are written, as `prodha validate` would: each machine's pair, and all against each other.
 struct GroupValidation {

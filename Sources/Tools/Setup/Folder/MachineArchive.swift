@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
 import Keys
-import Operations
 import Vocabulary
 
 /// One machine's archive from `prodha setup`. The archives are the folder's only record of the group.

@@ -1,8 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
 import FoundationEssentials
-import Operations
+import Glibc
 import POSIX
 import Vocabulary
 

@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import FoundationEssentials
-import Operations
-import POSIX
+import Glibc
 
 /// `setup.json` in the setup folder: what the folder was made from, and what its archives do not tell.
 struct SetupRecord: Codable {
@@ -30,7 +30,7 @@ struct SetupRecord: Codable {
 }
 
 /// The same record always gives the same bytes.
-func recordJSON(_ record: some Encodable) -> [UInt8] {
+package func recordJSON(_ record: some Encodable) -> [UInt8] {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
     guard let json = try? encoder.encode(record) else { preconditionFailure("a record has only texts and flags") }

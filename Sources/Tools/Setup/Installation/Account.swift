@@ -1,13 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Glibc
-import Operations
 
 /// A user of this machine. root writes in another user's folder only as that user, so that a symbolic link there cannot
 /// lead it to a file that the user could not change.
 public struct Account: Hashable, Sendable, Codable {
     public let user: uid_t
-    let group: gid_t
+    package let group: gid_t
 
     /// Nil if there is no such user.
     /// - Parameter name: or a number.
@@ -17,23 +17,23 @@ public struct Account: Hashable, Sendable, Codable {
     }
 
     /// Nil if the file does not exist.
-    init?(owning path: String) {
+    package init?(owning path: String) {
         var status = stat()
         guard stat(path, &status) == 0 else { return nil }
         (user, group) = (status.st_uid, status.st_gid)
     }
 
     /// Of the link itself, if the file is one.
-    init?(owningLink path: String) {
+    package init?(owningLink path: String) {
         var status = stat()
         guard lstat(path, &status) == 0 else { return nil }
         (user, group) = (status.st_uid, status.st_gid)
     }
 
-    init(user: uid_t) { (self.user, group) = (user, getpwuid(user)?.pointee.pw_gid ?? user) }
+    package init(user: uid_t) { (self.user, group) = (user, getpwuid(user)?.pointee.pw_gid ?? user) }
 
-    var name: String { getpwuid(user).map { String(cString: $0.pointee.pw_name) } ?? "\(user)" }
-    var home: String? { getpwuid(user).map { String(cString: $0.pointee.pw_dir) } }
+    package var name: String { getpwuid(user).map { String(cString: $0.pointee.pw_name) } ?? "\(user)" }
+    package var home: String? { getpwuid(user).map { String(cString: $0.pointee.pw_dir) } }
 
     /// Runs `body` with the user's real and effective ids and groups. The saved id stays root's, for the way back. A
     /// process that `body` starts has only the user's ids. Nil unless this process is root's.
@@ -55,7 +55,7 @@ public struct Account: Hashable, Sendable, Codable {
     }
 
     /// Like `acting`, for a command that this user may run, too. Any other error than a command's is one of writing.
-    func perform<Value>(_ body: () throws -> Value) throws(CommandError) -> Value {
+    package func perform<Value>(_ body: () throws -> Value) throws(CommandError) -> Value {
         do {
             if geteuid() == user { return try body() }
             if let value = try acting(body) { return value }

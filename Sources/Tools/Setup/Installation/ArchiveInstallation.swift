@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
-import Operations
+import Glibc
 import POSIX
 import Vocabulary
 
@@ -142,7 +143,7 @@ extension NewFile {
     }
 
     /// Like `replace`, but leaves a file alone that has this content.
-    static func update(_ path: String, _ bytes: [UInt8]) throws(CommandError) {
+    package static func update(_ path: String, _ bytes: [UInt8]) throws(CommandError) {
         if !holds(path, bytes) { try replace(path, bytes) }
     }
 }

@@ -2,9 +2,9 @@
 
 import APITypes
 import Checks
+import CommandKit
 import Configuration
-import Operations
-import POSIX
+import Glibc
 import Vocabulary
 
 /// A `group.yaml` as text, so that single keys can be replaced while all other lines stay as they are.

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import Operations
 import Vocabulary
 
 /// A paragraph for the operator, with its commands.

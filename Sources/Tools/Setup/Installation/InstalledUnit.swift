@@ -2,8 +2,10 @@
 
 import APITypes
 import ChainFiles
+import CommandKit
 import Glibc
 import Operations
+import Vocabulary
 
 // What the units of this machine say. The files are read, because a peer may not be able to ask systemd.
 

@@ -1,11 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Operations
+import CommandKit
+import Glibc
 import POSIX
 import Vocabulary
 
 /// Runs the commands that setup would otherwise print for the operator.
-enum MachineShell {
+package enum MachineShell {
     /// A child process that is not waited for.
     struct Job {
         let id: pid_t
@@ -24,7 +25,7 @@ enum MachineShell {
     private static let longestOutput = 64 << 10
 
     /// Shows each command and its output on standard error, and stops at the first that fails.
-    static func run(_ commands: [ShellCommand]) throws(CommandError) {
+    package static func run(_ commands: [ShellCommand]) throws(CommandError) {
         for command in commands {
             guard try wait(for: begin(command), command, atMost: nil) else { throw failure("`\(command)` has failed") }
         }
@@ -41,7 +42,7 @@ enum MachineShell {
     }
 
     /// Nil if the command fails.
-    static func output(of command: ShellCommand) -> String? {
+    package static func output(of command: ShellCommand) -> String? {
         var ends: [Int32] = [-1, -1]
         guard pipe(&ends) == 0 else { return nil }
         defer { for end in ends { close(end) } }

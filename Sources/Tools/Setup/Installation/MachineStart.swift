@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
-import Operations
 import Vocabulary
 
 /// `prodha setup --install --start`: unpacks a machine's archive, puts its nodeos behind the gates, and starts its peer.

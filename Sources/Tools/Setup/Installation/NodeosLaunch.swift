@@ -1,26 +1,44 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
+import CommandKit
 import FoundationEssentials
-import Operations
-import POSIX
+import Glibc
 import Vocabulary
 
 /// How the operator's nodeos is run: enough to find its data, and to run it once with a snapshot.
-struct NodeosLaunch: Hashable, Codable {
-    var program: String
-    var configFolder: String
-    var dataFolder: String
-    var account: Account
-    /// Those of the command line that `SnapshotLoader` passes on. None of them has a key.
-    var options: [NodeosOption]
+package struct NodeosLaunch: Hashable, Codable {
+    package var program: String
+    package var configFolder: String
+    package var dataFolder: String
+    package var account: Account
+    /// Those of the command line that the run with a snapshot gets. None of them has a key.
+    package var options: [NodeosOption]
 
+    /// The beginnings of the options that the run with a snapshot does not get.
+    private static let withheld = [
+        "allowed-connection", "enable-stale-production", "http", "p2p-", "peer-", "private-key", "producer-name",
+        "prometheus-", "read-only-threads", "signature-provider", "state-history-endpoint",
+        "state-history-unix-socket-path",
+        "unix-socket-path", "vote-threads",
+    ]
+    private static let withheldPlugins = ["net_", "producer_", "prometheus_", "test_control"]
+    /// The one option of the command line that no file can have, and that the state history needs.
+    package static let replayOption = "disable-replay-opts"
     private static let remedy = "give --nodeos-command the program and its arguments, as `ps -o args=` shows them"
+
+    /// Whether the run with a snapshot gets this option.
+    package static func passes(_ name: String, _ value: String) -> Bool {
+        if name == "plugin" { return !withheldPlugins.contains { value.contains("::\($0)") } }
+        return name == replayOption
+            || !NodeosCommandLine.ownNames.contains(name) && !withheld.contains(where: name.hasPrefix)
+    }
 
     /// Asks the running nodeos, or else reads its unit or script as they are now.
     /// - Parameters:
     ///   - command: the operator's word, which comes first.
     ///   - earlier: what an interrupted run has found, before it stopped nodeos.
-    static func find(_ files: PeerFiles, command: String?, earlier: Self?) throws(CommandError) -> Self {
+    package static func find(_ files: PeerFiles, command: String?, earlier: Self?) throws(CommandError) -> Self {
         let process = try NodeosProcess.all(reading: files.nodeos.name).first { !$0.hasOwnRoot }
         let user = process.flatMap { Account(owning: "/proc/\($0.id)") }
         if let command {
@@ -71,7 +89,7 @@ struct NodeosLaunch: Hashable, Codable {
         throws(CommandError)
     {
         let usual = account?.home.map { "\($0)/.local/share/eosio/nodeos" }
-        let passed = line.options.filter { SnapshotLoader.passes($0.name, $0.value) }
+        let passed = line.options.filter { Self.passes($0.name, $0.value) }
         guard let program = program.contains("/") ? program.resolved(in: folder) : program,
             let data = line.value(of: "data-dir", missing: usual.map { "\($0)/data" })?.resolved(in: folder),
             let config = line.value(of: "config-dir", missing: usual.map { "\($0)/config" })?.resolved(in: folder),

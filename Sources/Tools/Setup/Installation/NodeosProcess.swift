@@ -1,8 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ChainFiles
+import CommandKit
 import FoundationEssentials
-import Operations
+import Glibc
 import POSIX
 import Vocabulary
 
@@ -11,6 +12,8 @@ public struct NodeosProcess {
     private static let interval = Duration.milliseconds(20)
 
     public let id: pid_t
+
+    package init(id: pid_t) { self.id = id }
 
     /// Every process of the machine. Only a nodeos has a `configFile`.
     static var all: [Self] {
@@ -43,7 +46,7 @@ public struct NodeosProcess {
     }
 
     /// A zombie has released its files and ports, once its other threads have ended.
-    var isRunning: Bool {
+    package var isRunning: Bool {
         // The state comes first, and the number of threads is the 18th field (proc_pid_stat(5)).
         let fields = statistics
         return fields.count > 17 && (fields[0] != "Z" || fields[17] != "1")
@@ -131,7 +134,7 @@ public struct NodeosProcess {
         return String(decoding: bytes.prefix(count), as: UTF8.self)
     }
 
-    static func identity(of path: String) -> [UInt]? {
+    package static func identity(of path: String) -> [UInt]? {
         var status = stat()
         return stat(path, &status) == 0 ? [status.st_dev, status.st_ino] : nil
     }

@@ -1,15 +1,15 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
-import Operations
-import POSIX
+import Glibc
 import Vocabulary
 
 /// Restarts this machine's nodeos for `setup --start`, `key add` and `reinit`, and judges by the nodeos that runs afterwards.
 ///
 /// The exit code of a start script says nothing: most put nodeos in the background, some start nothing while a pid file
 /// exists, some end with a tool that fails, and some put an old `config.ini` back.
-struct NodeosRestart {
+package struct NodeosRestart {
     /// What can be seen of nodeos at one moment.
     struct Sighting {
         /// Those that read the file. A nodeos that has another name or runs elsewhere is not among them.
@@ -67,7 +67,7 @@ struct NodeosRestart {
     }
 
     /// - Parameter commands: the last one starts nodeos, and may even stay. Each other one must succeed.
-    func run(_ commands: [ShellCommand]) throws(CommandError) {
+    package func run(_ commands: [ShellCommand]) throws(CommandError) {
         guard let last = commands.last else { return }
         let before = look()
         try MachineShell.run(Array(commands.dropLast()))
@@ -75,7 +75,7 @@ struct NodeosRestart {
     }
 
     /// Waits for the nodeos that an interrupted command has started.
-    func resume() throws(CommandError) { try watch(nil, of: "the earlier start", before: Sighting()) }
+    package func resume() throws(CommandError) { try watch(nil, of: "the earlier start", before: Sighting()) }
 
     private func watch(_ job: MachineShell.Job?, of cause: String, before: Sighting) throws(CommandError) {
         let waiting = Waiting()
@@ -127,7 +127,7 @@ struct NodeosRestart {
 
 extension NodeosRestart {
     /// - Parameter isGuarded: the group may produce, so a nodeos that has started past the gates is stopped at once.
-    init(configFile: String, settings: NodeosSettings, isGuarded: Bool, wait: Duration? = nil) {
+    package init(configFile: String, settings: NodeosSettings, isGuarded: Bool, wait: Duration? = nil) {
         func processes() -> [NodeosProcess] { (try? NodeosProcess.all(reading: configFile)) ?? [] }
         self.init(wait: wait) {
             let found = processes()

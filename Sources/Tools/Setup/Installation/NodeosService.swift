@@ -1,11 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Operations
+import CommandKit
 import Vocabulary
 
 /// Where a machine's nodeos has its file, who runs it, and how it is restarted. What is nil is not known: the commands
 /// then ask the machine, or use a variable that the operator must set.
-struct NodeosService: Hashable, Sendable, Codable {
+package struct NodeosService: Hashable, Sendable, Codable {
     struct Script: Hashable, Sendable, Codable {
         var path: String
         var argument: String?
@@ -61,7 +61,7 @@ struct NodeosService: Hashable, Sendable, Codable {
     var isCertain: Bool { !isAssumed && configFile != nil && stop != nil && script?.detaches != false }
 
     /// Restarts a nodeos whose command line stays as it is.
-    var laterRestart: [ShellCommand] {
+    package var laterRestart: [ShellCommand] {
         var service = self
         service.movedOptions = nil
         if case .container(let engine, let name, _) = manager {
@@ -71,7 +71,7 @@ struct NodeosService: Hashable, Sendable, Codable {
     }
 
     /// Stops nodeos so that its manager does not start it again. Empty if a signal does that.
-    var halt: [ShellCommand] {
+    package var halt: [ShellCommand] {
         switch manager {
         case .unit(let name?, let owner):
             // After a series of failed starts, systemd would refuse the next one.
@@ -123,7 +123,7 @@ struct NodeosService: Hashable, Sendable, Codable {
     }
 
     /// Fails before anything has changed, if nodeos could not be started again.
-    var precondition: [ShellCommand] { script.map { ["ls \($0.path) > /dev/null"] } ?? [] }
+    package var precondition: [ShellCommand] { script.map { ["ls \($0.path) > /dev/null"] } ?? [] }
 
     /// An unchanged file is left alone, and gets no further backup.
     func install(_ file: String) -> ShellCommand { "install -C --backup=numbered -m 600 -o \(owner) \(file) \(target)" }

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
 import Operations
 import Vocabulary
@@ -31,7 +32,7 @@ extension OwnMachine {
 
 extension Configuration {
     /// "peer 2 of east, on bp2 (10.0.0.2)", for the plan of a command that changes this machine.
-    var machineText: String {
+    package var machineText: String {
         "peer \(selfID) of \(regionName), on \(Invocation.hostName)" + (selfPeer.map { " (\($0.address.host))" } ?? "")
     }
 }

@@ -1,23 +1,24 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
 import FoundationEssentials
-import Operations
+import Glibc
 import POSIX
 import Vocabulary
 
 /// The configuration of this machine's peer, and what its folder says about nodeos.
-struct PeerFiles {
-    let configuration: Configuration
-    let folder: String
+package struct PeerFiles {
+    package let configuration: Configuration
+    package let folder: String
     /// The `config.ini` of nodeos.
-    let nodeos: InputFile
+    package let nodeos: InputFile
     /// Nil if the operator has named another nodeos than the recorded or usual one.
-    let service: NodeosService?
+    package let service: NodeosService?
 }
 
 extension PeerFiles {
-    init(group path: String, selfID: Int?, nodeos nodeosPath: String?) throws(CommandError) {
+    package init(group path: String, selfID: Int?, nodeos nodeosPath: String?) throws(CommandError) {
         (configuration, folder) = try Self.load(path, selfID: selfID)
         try configuration.requireNodeos()
         let known = try ServiceRecord.read(in: folder)?.nodeos ?? NodeosService()
@@ -40,7 +41,7 @@ extension PeerFiles {
     }
 
     /// Fails for another machine's peer.
-    static func load(_ path: String, selfID: Int?) throws(CommandError) -> (Configuration, folder: String) {
+    package static func load(_ path: String, selfID: Int?) throws(CommandError) -> (Configuration, folder: String) {
         let (configuration, folder) = try read(path, selfID: selfID)
         let named = selfID == nil ? configuration.selfID : (try? read(path, selfID: nil))?.0.selfID
         if let own = OwnMachine(configuration, named: named).peer(insteadOf: configuration.selfID) {
@@ -52,7 +53,7 @@ extension PeerFiles {
     }
 
     /// For a command that the peer itself has started.
-    static func read(_ path: String, selfID: Int?) throws(CommandError) -> (Configuration, folder: String) {
+    package static func read(_ path: String, selfID: Int?) throws(CommandError) -> (Configuration, folder: String) {
         let result = ConfigurationLoader.load(
             file: path, overrides: .init(selfID: selfID), environment: [:], purpose: .tool)
         guard let configuration = result.configuration, let folder = InputFile(name: path, text: "").path?.parentFolder
@@ -65,7 +66,7 @@ extension PeerFiles {
     }
 
     /// Keeps two commands from restarting one nodeos. The caller closes the descriptor.
-    static func lock(_ folder: String) throws(CommandError) -> Int32 {
+    package static func lock(_ folder: String) throws(CommandError) -> Int32 {
         let descriptor = access(folder, W_OK) == 0 ? open(folder, O_RDONLY | O_CLOEXEC) : -1
         guard descriptor >= 0 else { throw .cannotWrite("cannot write \(folder): \(errorText()); run this as root") }
         guard lockFile(descriptor) else {
@@ -77,7 +78,7 @@ extension PeerFiles {
 }
 
 extension Configuration {
-    func requireNodeos() throws(CommandError) {
+    package func requireNodeos() throws(CommandError) {
         if nodeos.http == nil { throw .usage("\(file) has no nodeos.http; run this on a machine that has a nodeos") }
     }
 }

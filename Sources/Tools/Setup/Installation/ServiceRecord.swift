@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import FoundationEssentials
-import Operations
-import POSIX
+import Glibc
 
 /// `nodeos-service.json` in a machine's archive, and then beside its `group.yaml`: how its nodeos is restarted. Only a
 /// machine whose script or unit showed all of that has one.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Operations
+import Antelope
+import CommandKit
 import Vocabulary
 
 /// Finds the moment just after a producer's turn, from the producers of a nodeos's head as they are seen one by one.

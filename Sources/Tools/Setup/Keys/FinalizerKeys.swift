@@ -1,8 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Checks
+import CommandKit
 import Configuration
 import Keys
-import Operations
 import Vocabulary
 
 /// Gives each nodeos on a chain with Savanna a finalizer key of its own, and has the commands that tell the chain.

@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
+import CommandKit
 import Configuration
-import Operations
 import Vocabulary
 
 /// The finalizer policy that `prodha setup` proposes to a group that makes all blocks.

@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Configuration
 import Keys
-import Operations
 import Vocabulary
 
 /// The keys with which the chain lets a producer sign, in a schedule or by its registration.

@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
+import Glibc
 import Keys
-import Operations
 import POSIX
 import Vocabulary
 

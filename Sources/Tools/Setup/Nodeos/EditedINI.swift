@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
-import Operations
 import Vocabulary
 
 /// A `config.ini` that is being rewritten. It remembers where each line came from, and what was changed and why.

@@ -3,18 +3,18 @@
 import ChainFiles
 import Configuration
 
-struct NodeosOption: Hashable, Codable {
-    var name: String
+package struct NodeosOption: Hashable, Codable {
+    package var name: String
     /// As nodeos gets it, with any quotes.
-    var value: String
+    package var value: String
 }
 
 /// All options of a nodeos. They include its keys, so no message may quote them.
-struct EffectiveOptions {
-    let all: [NodeosOption]
+package struct EffectiveOptions {
+    package let all: [NodeosOption]
 
     /// As in nodeos, the command line overrides the file, and adds to its lists. A line may name several plug-ins.
-    init(file: String, commandLine: [NodeosOption]) {
+    package init(file: String, commandLine: [NodeosOption]) {
         let written = NodeosConfigFile.options(in: file).entries.map { NodeosOption(name: $0.name, value: $0.verbatim) }
         let effective = written.filter { entry in
             NodeosOptions.known[entry.name]?.isList == true || !commandLine.contains { $0.name == entry.name }
@@ -26,9 +26,9 @@ struct EffectiveOptions {
         }
     }
 
-    func value(_ name: String) -> String? { all.last { $0.name == name }?.value }
+    package func value(_ name: String) -> String? { all.last { $0.name == name }?.value }
 
-    func layout(data: String) -> NodeosLayout {
+    package func layout(data: String) -> NodeosLayout {
         let plugins = all.filter { $0.name == "plugin" }.map { String($0.value.trimmingPrefix("eosio::")) }
         return NodeosLayout(data: data, plugins: Set(plugins), option: value)
     }

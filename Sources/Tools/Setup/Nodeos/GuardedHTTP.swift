@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import Operations
 import Vocabulary
 
 // Gives prodha the APIs that it needs on loopback, without serving anything new to the network.

@@ -2,7 +2,6 @@
 
 import Configuration
 import Keys
-import Operations
 import Vocabulary
 
 // Moves nodeos's listeners, peers and limits to the p2p gate, so that the same nodes link with it as before.

@@ -4,9 +4,9 @@ import APITypes
 import Antelope
 import ChainFiles
 import Checks
+import CommandKit
 import Configuration
 import Keys
-import Operations
 import Vocabulary
 
 /// Rewrites one machine's `config.ini` to work behind the gates, and derives the `nodeos` section of prodha's file from

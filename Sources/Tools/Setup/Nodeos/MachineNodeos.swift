@@ -1,11 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import ChainFiles
 import Configuration
 
 /// The files of a nodeos that runs on this machine.
-struct MachineNodeos {
-    let layout: NodeosLayout
+package struct MachineNodeos {
+    package let layout: NodeosLayout
     /// Nil if it cannot be seen.
     private let process: NodeosProcess?
     /// Leads from this machine's paths to those of a container.
@@ -26,7 +27,7 @@ struct MachineNodeos {
     }
 
     /// Asks the process that serves `nodeos.http`, or else relies on the peer's file. Nil if neither shows the folders.
-    init?(_ settings: NodeosSettings) {
+    package init?(_ settings: NodeosSettings) {
         if let found = settings.http.flatMap(NodeosProcess.serving).flatMap(Self.init) {
             self = found
             return
@@ -36,10 +37,10 @@ struct MachineNodeos {
     }
 
     /// A path that nodeos has named, as a path of this machine.
-    func path(_ own: String) -> String { root + own }
+    package func path(_ own: String) -> String { root + own }
 
     /// An upper bound. In the modes that keep the state in memory, the file is as old as nodeos's last end.
-    var stateBytes: UInt64 {
+    package var stateBytes: UInt64 {
         max(layout.measuredStateFile?.bytes ?? 0, layout.writesStateAtEnd ? process?.memoryBytes ?? 0 : 0)
     }
 }

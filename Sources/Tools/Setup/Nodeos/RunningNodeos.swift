@@ -3,6 +3,7 @@
 import APITypes
 import Antelope
 import Checks
+import CommandKit
 import Configuration
 import HTTP
 import Keys
@@ -99,7 +100,7 @@ public struct RunningNodeos: Hashable, Sendable {
         return try info(at: url)
     }
 
-    static func info(at url: ServiceURL) throws(CommandError) -> NodeosInfo {
+    package static func info(at url: ServiceURL) throws(CommandError) -> NodeosInfo {
         do {
             return try send(.info, to: url)
         } catch {
@@ -119,19 +120,19 @@ public struct RunningNodeos: Hashable, Sendable {
     }
 
     /// Nil unless nodeos has an irreversible block of that height.
-    static func irreversibleBlock(_ number: UInt32, at url: ServiceURL) -> BlockID? {
+    package static func irreversibleBlock(_ number: UInt32, at url: ServiceURL) -> BlockID? {
         guard let info = try? info(at: url), number <= info.irreversible.blockNumber else { return nil }
         return try? send(.blockInfo(at: number), to: url).id
     }
 
     /// What the state takes of its database. Nil without `db_size_api_plugin`.
-    static func usedState(_ settings: NodeosSettings) -> UInt64? {
+    package static func usedState(_ settings: NodeosSettings) -> UInt64? {
         [settings.http, settings.producerHTTP].compactMap(\.self).lazy.compactMap { try? send(.databaseSize(), to: $0) }
             .first.map { $0.totalBytes - $0.freeBytes }
     }
 
     /// Returns the path of the new file.
-    static func createSnapshot(_ settings: NodeosSettings) throws(CommandError) -> String {
+    package static func createSnapshot(_ settings: NodeosSettings) throws(CommandError) -> String {
         guard let url = settings.producerHTTP ?? settings.http else { throw .usage("there is no nodeos.http") }
         do {
             return try send(.createSnapshot, to: url, within: nil)

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Operations
 
 /// Lets the group do without this machine while `key add` or `restart` works on it, and waits for its peer.

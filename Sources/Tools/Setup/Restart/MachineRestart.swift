@@ -1,8 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
+import Glibc
 import Operations
-import POSIX
 import Vocabulary
 
 /// `prodha restart`: restarts this machine's peer, its nodeos or both, while the rest of the group produces.

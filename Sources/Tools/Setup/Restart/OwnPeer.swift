@@ -2,6 +2,7 @@
 
 import APITypes
 import Checks
+import CommandKit
 import Configuration
 import Keys
 import Operations

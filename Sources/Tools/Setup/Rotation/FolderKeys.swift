@@ -1,9 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
+import CommandKit
 import Configuration
+import Glibc
 import Keys
-import Operations
-import POSIX
 import Vocabulary
 
 /// Makes a setup folder follow a rotation of the signing key: its archives, and its files from before prodha.

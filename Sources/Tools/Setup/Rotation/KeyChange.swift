@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
 import Configuration
 import Keys
-import Operations
 import Vocabulary
 
 /// A signing key that the operator adds.
@@ -107,16 +107,4 @@ extension NodeosSettings.Signer.Key {
 
 extension [PublicKey] {
     var listed: String { enumeration(map(\.description)) }
-}
-
-extension CommandError {
-    static let unchanged = "nothing was changed: "
-
-    static func refused(_ reason: String) -> Self {
-        Self(unchanged + reason, name: "refused", exitCode: OutcomeKind.refused.exitCode)
-    }
-
-    static func halfway(_ text: String) -> Self {
-        Self(text, name: OutcomeKind.halfway.rawValue, exitCode: OutcomeKind.halfway.exitCode)
-    }
 }

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Keys
-import Operations
 
 /// The result of `prodha key`. It has no secret.
 public struct KeyReport: Sendable {

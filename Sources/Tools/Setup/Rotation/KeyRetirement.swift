@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
+import CommandKit
 import Keys
-import Operations
 import Vocabulary
 
 /// Decides when keys may be removed. nodeos asks for a signature with every key of the authority that it has a provider

@@ -1,10 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
 import FoundationEssentials
+import Glibc
 import Keys
-import Operations
-import POSIX
 import Vocabulary
 
 /// The files on one machine that name its signing keys, as they were when a command began.

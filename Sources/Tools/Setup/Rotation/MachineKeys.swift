@@ -1,10 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
+import CommandKit
 import Configuration
 import FoundationEssentials
+import Glibc
 import Keys
 import Operations
-import POSIX
 import Vocabulary
 
 /// Changes the signing keys of the peer and the nodeos on this machine, while the group produces.

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
-import Operations
 
 /// The lines of a `group.yaml` that give the signature gate its keys.
 enum SignerLines {

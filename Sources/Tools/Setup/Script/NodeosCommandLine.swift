@@ -2,11 +2,11 @@
 
 import APITypes
 import Configuration
-import Operations
+import Vocabulary
 
 /// The options on nodeos's command line, read as boost::program_options reads them. They override those of the
 /// `config.ini`, so the ones that a file can have move into it.
-struct NodeosCommandLine: Sendable {
+package struct NodeosCommandLine: Sendable {
     struct Option: Sendable {
         var name: String
         var value: String

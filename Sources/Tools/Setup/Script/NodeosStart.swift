@@ -1,7 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
+import CommandKit
 import Configuration
-import Operations
 
 /// What a machine's start script or unit, and the arguments of its nodeos, tell about that nodeos.
 struct NodeosStart {

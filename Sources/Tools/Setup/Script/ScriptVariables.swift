@@ -1,6 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Operations
+import APITypes
 
 /// Every value that each variable may have at one point of a script, whichever way the script has taken.
 struct ScriptVariables {

@@ -6,6 +6,7 @@ import Operations
 import ReplicatedState
 import Simulation
 import SwitchEngine
+import Vocabulary
 
 // The operator's commands. The product's `Preflight` decides whether a switch begins, and of which kind it is.
 

@@ -5,6 +5,7 @@ import Checks
 import Operations
 import ReplicatedState
 import Simulation
+import Vocabulary
 
 // The episodes in which a command is killed, only some links fail, or the operator is wrong.
 

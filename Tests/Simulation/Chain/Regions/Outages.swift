@@ -6,6 +6,8 @@ import Operations
 import Raft
 import ReplicatedState
 import Simulation
+import SwitchEngine
+import Vocabulary
 
 // The episodes in which a region is lost: the standby, the active one for a time, and the active one in a disaster.
 

@@ -5,6 +5,7 @@ import Guard
 import Raft
 import ReplicatedState
 import Simulation
+import Vocabulary
 
 /// One of two regions: its machines, how they fail together, and what must hold of a region that was lost.
 final class Region {

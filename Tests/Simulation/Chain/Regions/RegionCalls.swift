@@ -2,10 +2,12 @@
 
 import APITypes
 import Guard
+import Leadership
 import Raft
 import RegionRules
 import ReplicatedState
 import Simulation
+import Vocabulary
 
 // Stands in for `RegionCalls`, `RegionService` and `ActivationWaiters`: carries out what the product's `RegionRules` decide.
 

@@ -8,6 +8,7 @@ import Raft
 import RegionRules
 import ReplicatedState
 import Simulation
+import Vocabulary
 
 // Stands in for the route `status`, so that the product's checks, its `Preflight` and its screen judge the simulated regions.
 // What the model lacks, such as disks, files and the addresses of p2p links, is left out as by an older peer.

@@ -8,6 +8,7 @@ import Raft
 import ReplicatedState
 import Simulation
 import SwitchEngine
+import Vocabulary
 
 /// Stands in for `prodha failover` after its checks: reads both regions, asks the product's `RegionSwitch`, and sends its
 /// requests. It runs on a machine of the new region.

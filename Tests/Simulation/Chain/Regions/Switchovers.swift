@@ -5,6 +5,7 @@ import Antelope
 import Guard
 import Operations
 import Raft
+import ReplicatedState
 import Simulation
 
 // The episodes in which both regions are healthy: switchovers and drills.

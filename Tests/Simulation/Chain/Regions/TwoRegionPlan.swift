@@ -9,6 +9,7 @@
 
 import Antelope
 import Raft
+import ReplicatedState
 import Simulation
 
 /// Everything that one run of two regions on a chain starts from.

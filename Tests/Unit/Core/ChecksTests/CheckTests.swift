@@ -2,8 +2,10 @@
 
 import APITypes
 import Checks
+import CommandKit
 import Foundation
 import Testing
+import Vocabulary
 
 @testable import Operations
 @testable import StatusFixtures

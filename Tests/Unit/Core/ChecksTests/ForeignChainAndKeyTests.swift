@@ -3,6 +3,7 @@
 import APITypes
 import Checks
 import Testing
+import Vocabulary
 
 @Suite struct JoinedChainTests {
     /// A region that hears west, which is on the chain `aa`.

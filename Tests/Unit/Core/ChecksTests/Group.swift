@@ -2,7 +2,9 @@
 
 import APITypes
 import Checks
+import CommandKit
 import Operations
+import Vocabulary
 
 @testable import StatusFixtures
 

@@ -2,7 +2,9 @@
 
 import APITypes
 import Checks
+import CommandKit
 import Testing
+import Vocabulary
 
 @testable import Operations
 

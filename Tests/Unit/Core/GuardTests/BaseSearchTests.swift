@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Leadership
 import Testing
+import Vocabulary
 
 @testable import Guard
 @testable import Raft

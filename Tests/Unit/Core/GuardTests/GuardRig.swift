@@ -3,6 +3,7 @@
 import Antelope
 import Keys
 import Testing
+import Vocabulary
 
 @testable import Guard
 @testable import Raft

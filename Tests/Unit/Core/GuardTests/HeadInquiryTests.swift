@@ -2,6 +2,7 @@
 
 import Antelope
 import Testing
+import Vocabulary
 
 @testable import Guard
 @testable import Raft

@@ -1,8 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Antelope
 import Raft
 
+@testable import Antelope
 @testable import Guard
 
 /// A nodeos, a group and a signature gate on virtual time, around a `NodeosControl`. nodeos behaves as measured: it drops

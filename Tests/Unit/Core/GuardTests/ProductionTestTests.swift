@@ -4,6 +4,7 @@ import Antelope
 import Keys
 import Raft
 import Testing
+import Vocabulary
 
 @testable import Guard
 @testable import ReplicatedState

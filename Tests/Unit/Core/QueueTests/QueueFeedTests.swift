@@ -4,6 +4,7 @@ import Antelope
 import Queue
 import Raft
 import Testing
+import Vocabulary
 
 @Suite struct QueueFeedTests {
     @Test(arguments: [false, true]) func doubtfulMessagesAreExecutedInThreeSessionsAndThenExpire(isProved: Bool) throws

@@ -3,6 +3,7 @@
 import Antelope
 import Raft
 import Testing
+import Vocabulary
 
 @testable import ReplicaFixtures
 @testable import ReplicatedState

@@ -4,6 +4,7 @@ import Antelope
 import Raft
 import ReplicatedState
 import Testing
+import Vocabulary
 
 @testable import ReplicaFixtures
 

@@ -2,6 +2,7 @@
 
 import ReplicatedState
 import Testing
+import Vocabulary
 
 @Suite struct FlagStateTests {
     private let edits: [(FlagState, FlagState.Encoded)] = [

@@ -2,6 +2,7 @@
 
 import Raft
 import Testing
+import Vocabulary
 
 @testable import ReplicaFixtures
 @testable import ReplicatedState

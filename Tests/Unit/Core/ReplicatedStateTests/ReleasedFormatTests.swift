@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Raft
 import ReplicatedState
 import Testing
+import Vocabulary
 
 /// Spells out the released bytes of entries and snapshots. A round trip alone would miss a change to both directions.
 @Suite struct ReleasedFormatTests {

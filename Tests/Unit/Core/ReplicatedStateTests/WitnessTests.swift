@@ -3,6 +3,7 @@
 import Raft
 import ReplicatedState
 import Testing
+import Vocabulary
 
 @testable import ReplicaFixtures
 

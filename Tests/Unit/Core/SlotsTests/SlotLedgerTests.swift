@@ -4,6 +4,7 @@ import APITypes
 import Antelope
 import Raft
 import Testing
+import Vocabulary
 
 @testable import ReplicaFixtures
 @testable import ReplicatedState

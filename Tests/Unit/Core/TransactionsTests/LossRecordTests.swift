@@ -4,6 +4,7 @@ import APITypes
 import Antelope
 import ReplicatedState
 import Testing
+import Vocabulary
 
 @testable import Transactions
 

@@ -2,8 +2,10 @@
 
 import APITypes
 import Antelope
+import HeapModule
 import Raft
 import Testing
+import Vocabulary
 
 @testable import Transactions
 

@@ -4,9 +4,11 @@ import HTTP
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Logging
 import NIOCore
+import NIOHTTP1
 import Networking
 import Raft
 import Testing
+import Vocabulary
 
 @testable import PeerDaemon
 @testable import Transport

@@ -5,6 +5,7 @@ import Configuration
 import Foundation
 import Gate
 import HTTP
+import Keys
 import Raft
 import ReplicatedState
 import Storage

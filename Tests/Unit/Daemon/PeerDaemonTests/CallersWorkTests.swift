@@ -6,6 +6,7 @@ import HTTP
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOEmbedded
+import NIOHTTP1
 import Networking
 import Testing
 import Transactions

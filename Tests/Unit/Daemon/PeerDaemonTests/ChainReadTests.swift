@@ -5,6 +5,7 @@ import Antelope
 import HTTP
 import NIOCore
 import NIOEmbedded
+import NIOHTTP1
 import Raft
 import ReplicatedState
 import Testing

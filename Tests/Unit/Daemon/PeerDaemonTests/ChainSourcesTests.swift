@@ -2,8 +2,10 @@
 
 import APITypes
 import Antelope
+import RegionRules
 import ReplicatedState
 import Testing
+import Vocabulary
 
 @testable import PeerDaemon
 

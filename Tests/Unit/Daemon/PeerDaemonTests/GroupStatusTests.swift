@@ -2,6 +2,7 @@
 import APITypes
 import Raft
 import Testing
+import Vocabulary
 
 @testable import PeerDaemon
 

@@ -4,6 +4,8 @@ import APITypes
 import Antelope
 import HTTP
 import NIOCore
+import NIOEmbedded
+import NIOHTTP1
 import Raft
 import Testing
 import Vocabulary

@@ -5,6 +5,8 @@ import Antelope
 import Foundation
 import HTTP
 import NIOCore
+import NIOEmbedded
+import NIOHTTP1
 import Testing
 import Vocabulary
 

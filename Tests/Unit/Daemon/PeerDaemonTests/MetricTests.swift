@@ -5,6 +5,7 @@ import Checks
 import Foundation
 import Repository
 import Testing
+import Vocabulary
 
 @testable import PeerDaemon
 @testable import StatusFixtures

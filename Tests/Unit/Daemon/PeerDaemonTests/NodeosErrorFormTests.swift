@@ -4,6 +4,7 @@ import APITypes
 import Foundation
 import HTTP
 import NIOCore
+import NIOHTTP1
 import Testing
 
 @testable import PeerDaemon

@@ -5,6 +5,7 @@ import Guard
 import Raft
 import ReplicatedState
 import Testing
+import Vocabulary
 
 @testable import PeerDaemon
 

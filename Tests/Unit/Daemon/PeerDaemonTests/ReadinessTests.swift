@@ -3,6 +3,7 @@
 import APITypes
 import Antelope
 import Configuration
+import Guard
 import Keys
 import NIOCore
 import Raft

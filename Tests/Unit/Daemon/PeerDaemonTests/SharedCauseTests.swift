@@ -4,6 +4,7 @@ import APITypes
 import Checks
 import Raft
 import Testing
+import Vocabulary
 
 @testable import PeerDaemon
 @testable import StatusFixtures

@@ -2,6 +2,7 @@
 
 import HTTP
 import Keys
+import NIOHTTP1
 import Testing
 
 @testable import PeerDaemon

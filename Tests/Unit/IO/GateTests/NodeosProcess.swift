@@ -1,12 +1,15 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import DemoAndBench
 import Foundation
+import Guard
 import HTTP
 import Harness
 import Keys
 import Logging
 import NIOCore
+import NIOHTTP1
 import NIOPosix
 import Raft
 import Testing

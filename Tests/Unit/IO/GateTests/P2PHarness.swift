@@ -3,6 +3,7 @@
 import APITypes
 import Antelope
 import Foundation
+import Guard
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
@@ -10,6 +11,7 @@ import NIOPosix
 import Networking
 import Raft
 import Testing
+import Vocabulary
 
 @testable import Configuration
 @testable import Gate

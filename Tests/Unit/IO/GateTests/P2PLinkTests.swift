@@ -1,5 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import APITypes
 import Antelope
+import Guard
+import NIOConcurrencyHelpers
 import NIOCore
 import Testing
 

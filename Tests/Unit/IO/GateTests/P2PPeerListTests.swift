@@ -1,7 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Antelope
 import Configuration
+import Guard
+import NIOConcurrencyHelpers
 import Testing
 import Vocabulary
 

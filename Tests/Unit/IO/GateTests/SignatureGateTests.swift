@@ -1,9 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Antelope
 import KeyRecovery
 import Keys
 import NIOCore
+import NIOHTTP1
 import NIOPosix
 import Raft
 import Testing

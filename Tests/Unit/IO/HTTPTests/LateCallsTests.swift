@@ -3,6 +3,7 @@
 import HTTP
 import NIOConcurrencyHelpers
 import NIOCore
+import NIOHTTP1
 import NIOPosix
 import Testing
 

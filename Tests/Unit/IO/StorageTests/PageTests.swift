@@ -5,6 +5,7 @@ import Foundation
 import Raft
 import ReplicatedState
 import Testing
+import Vocabulary
 
 @testable import Storage
 

@@ -2,6 +2,7 @@
 
 import Foundation
 import ReplicatedState
+import Vocabulary
 
 @testable import Raft
 @testable import Storage

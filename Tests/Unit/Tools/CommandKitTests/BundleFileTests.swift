@@ -2,9 +2,10 @@
 
 import APITypes
 import Foundation
+import ScratchFiles
 import Testing
 
-@testable import Operations
+@testable import CommandKit
 
 @Suite struct NewFileTests {
     private func names(_ folder: URL) throws -> [String] {

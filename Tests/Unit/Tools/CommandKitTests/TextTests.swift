@@ -3,21 +3,14 @@
 import APITypes
 import Configuration
 import Foundation
+import Operations
+import ScratchFiles
 import Testing
+import Vocabulary
 
-@testable import Operations
+@testable import CommandKit
 
 /// What bash prints for a script, as if it were pasted: a failure does not end the shell.
-private func bash(_ script: String) throws -> String {
-    let (process, output) = (Process(), Pipe())
-    process.executableURL = URL(filePath: "/bin/bash")
-    process.arguments = ["-c", script]
-    (process.standardOutput, process.standardError) = (output, output)
-    try process.run()
-    defer { process.waitUntilExit() }
-    return String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-}
-
 @Suite struct ShellCommandTests {
     @Test(arguments: [
         "", "main net", "a;echo${IFS}ran;", "it's", "a\\'; echo ran", "$(echo ran)", "`echo ran`", "*", "~", "#a",

@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Checks
 import Operations
 import Testing
+import Vocabulary
 
 @testable import Console
 @testable import StatusFixtures

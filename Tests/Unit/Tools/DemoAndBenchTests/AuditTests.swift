@@ -2,6 +2,7 @@
 import APITypes
 import Antelope
 import Testing
+import Vocabulary
 
 @testable import DemoAndBench
 

@@ -4,6 +4,7 @@ import Antelope
 import Foundation
 import POSIX
 import Testing
+import Vocabulary
 
 @testable import DemoAndBench
 

@@ -4,7 +4,10 @@ import APITypes
 import Foundation
 import HTTP
 import NIOConcurrencyHelpers
+import NIOCore
+import NIOHTTP1
 import Testing
+import Vocabulary
 
 @testable import Operations
 @testable import StatusFixtures

@@ -1,10 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import CommandKit
 import Configuration
 import Foundation
 import HTTP
 import NIOConcurrencyHelpers
 import NIOCore
+import NIOHTTP1
+import ScratchFiles
 import Testing
 import Vocabulary
 

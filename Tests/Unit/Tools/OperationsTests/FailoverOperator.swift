@@ -5,6 +5,7 @@ import Foundation
 import NIOConcurrencyHelpers
 import SwitchEngine
 import Testing
+import Vocabulary
 
 @testable import Operations
 

@@ -3,6 +3,7 @@
 import APITypes
 import Checks
 import Testing
+import Vocabulary
 
 @testable import Operations
 @testable import StatusFixtures

@@ -6,6 +6,7 @@ import LongProofs
 import NIOConcurrencyHelpers
 import SwitchEngine
 import Testing
+import Vocabulary
 
 @testable import Operations
 

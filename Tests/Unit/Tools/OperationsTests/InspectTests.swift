@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
 import Foundation
 import Glibc
 import HTTP
@@ -10,6 +11,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import Testing
+import Vocabulary
 
 @testable import Configuration
 @testable import Operations

@@ -2,6 +2,7 @@
 
 import APITypes
 import Testing
+import Vocabulary
 
 @testable import Operations
 @testable import StatusFixtures

@@ -1,12 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
 import Foundation
 import HTTP
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import Testing
+import Vocabulary
 
 @testable import Operations
 @testable import StatusFixtures

@@ -3,7 +3,9 @@
 import APITypes
 import Foundation
 import Testing
+import Vocabulary
 
+@testable import CommandKit
 @testable import Operations
 @testable import StatusFixtures
 

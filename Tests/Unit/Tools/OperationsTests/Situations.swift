@@ -3,6 +3,7 @@
 import APITypes
 import Configuration
 import Testing
+import Vocabulary
 
 @testable import Operations
 @testable import StatusFixtures

@@ -2,10 +2,14 @@
 
 import APITypes
 import ChainFiles
+import CommandKit
 import Glibc
 import Operations
+import ScratchFiles
 import Testing
+import Vocabulary
 
+@testable import Restore
 @testable import Setup
 
 private let gibibyte: UInt64 = 1 << 30

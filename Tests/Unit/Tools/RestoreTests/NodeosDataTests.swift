@@ -6,8 +6,11 @@ import ChainFiles
 import Checks
 import Foundation
 import Operations
+import ScratchFiles
 import Testing
+import Vocabulary
 
+@testable import Restore
 @testable import Setup
 
 private func packed(_ value: some FixedWidthInteger) -> [UInt8] { withUnsafeBytes(of: value.littleEndian, Array.init) }

@@ -3,6 +3,7 @@
 import Antelope
 import Foundation
 import Raft
+import ScratchFiles
 import Testing
 
 @testable import ChainFiles

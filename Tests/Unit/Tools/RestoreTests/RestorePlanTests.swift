@@ -3,9 +3,12 @@
 import APITypes
 import Antelope
 import ChainFiles
+import CommandKit
 import Operations
 import Testing
+import Vocabulary
 
+@testable import Restore
 @testable import Setup
 
 /// The block of that height on the chain, or on a branch that leaves it after block 500.

@@ -2,17 +2,21 @@
 
 import APITypes
 import Antelope
+import CommandKit
 import Foundation
 import HTTP
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
+import NIOHTTP1
 import NIOPosix
 import Operations
+import ScratchFiles
 import Testing
 import Vocabulary
 
 @testable import ChainFiles
+@testable import Restore
 @testable import Setup
 
 private let step = SnapshotsDocument.partBytes

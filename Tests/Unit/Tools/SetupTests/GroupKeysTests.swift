@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Configuration
 import Keys
 import Operations
+import ScratchFiles
 import Testing
 
 @testable import Setup

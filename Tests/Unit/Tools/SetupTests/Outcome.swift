@@ -3,6 +3,7 @@
 import Configuration
 import Foundation
 import Keys
+import ScratchFiles
 import Testing
 import Vocabulary
 
@@ -94,36 +95,4 @@ extension SpringUtil {
             """
         return SpringUtil(program: try scratch.write("spring-util", script))
     }
-}
-
-/// A folder that is removed with this object.
-final class Scratch: Sendable {
-    let path = FileManager.default.temporaryDirectory.appending(path: "prodha-setup-\(UUID())").path
-
-    init() throws { try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true) }
-    deinit { try? FileManager.default.removeItem(atPath: path) }
-
-    @discardableResult func write(_ name: String, _ text: String) throws -> String {
-        let file = "\(path)/\(name)"
-        try FileManager.default.createDirectory(atPath: file.parentFolder, withIntermediateDirectories: true)
-        try text.write(toFile: file, atomically: true, encoding: .utf8)
-        chmod(file, 0o700)
-        return file
-    }
-
-    func read(_ name: String) throws -> String { try String(contentsOfFile: "\(path)/\(name)", encoding: .utf8) }
-
-    /// Changes when a file is written, even with the same content.
-    func state() throws -> String { try bash(shell("find \(path) -type f -printf '%p %i %m %C@\\n' | sort")) }
-}
-
-/// What bash prints for a script, as if it were pasted: a failure does not end the shell.
-func bash(_ script: String) throws -> String {
-    let (process, output) = (Process(), Pipe())
-    process.executableURL = URL(filePath: "/bin/bash")
-    process.arguments = ["-c", script]
-    (process.standardOutput, process.standardError) = (output, output)
-    try process.run()
-    defer { process.waitUntilExit() }
-    return String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
 }

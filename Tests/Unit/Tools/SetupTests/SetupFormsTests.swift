@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Antelope
 import Checks
 import Foundation
+import Keys
 import NodeosAPI
 import Operations
 import Testing

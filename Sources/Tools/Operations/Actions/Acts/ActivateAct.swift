@@ -2,6 +2,8 @@
 
 import APITypes
 import Checks
+import CommandKit
+import Vocabulary
 
 /// `prodha activate`.
 public struct ActivateAct: Act {

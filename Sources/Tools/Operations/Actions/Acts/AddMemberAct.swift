@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
+import Vocabulary
 
 /// `prodha member add` and `replace`. A new member gets its vote only after it has caught up, so these commands wait longer
 /// than others. They can be repeated, and then skip what is already done.

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
+import Vocabulary
 
 // `prodha rejoin`. It is no `Act`, because it goes to single peers.
 

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import CommandKit
+import Vocabulary
 
 // `prodha survive`. It is no `Act`, because the group has no leader to ask.
 

@@ -1,0 +1,17 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import NIOCore
+
+extension SocketAddress {
+    /// The 4 or 16 bytes of the IP address. None for a Unix socket.
+    ///
+    /// They are read by their offsets in `sockaddr_in` and `sockaddr_in6`, because the compiler attributes the fields to a C
+    /// module inside NIO, which only NIO may import.
+    public var ipBytes: [UInt8] {
+        switch self {
+        case .v4(let address): withUnsafeBytes(of: address.address) { Array($0[4..<8]) }
+        case .v6(let address): withUnsafeBytes(of: address.address) { Array($0[8..<24]) }
+        case .unixDomainSocket: []
+        }
+    }
+}

@@ -1,0 +1,18 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import CommandKit
+import Operations
+
+// How a command ends that changes the files or the nodeos of this machine.
+
+extension CommandError {
+    package static let unchanged = "nothing was changed: "
+
+    package static func refused(_ reason: String) -> Self {
+        Self(unchanged + reason, name: "refused", exitCode: OutcomeKind.refused.exitCode)
+    }
+
+    package static func halfway(_ text: String) -> Self {
+        Self(text, name: OutcomeKind.halfway.rawValue, exitCode: OutcomeKind.halfway.exitCode)
+    }
+}
