@@ -3,8 +3,8 @@
 import Antelope
 import Guard
 import Keys
-import ReplicatedState
 import Simulation
+import Transactions
 
 // `actfinkey`, and the system contract's table. The chain counts the votes of one key of the producer, at first key 1.
 
