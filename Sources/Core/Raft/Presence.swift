@@ -2,13 +2,14 @@
 
 /// When another peer was certainly still on its link, by this peer's clock.
 ///
-/// A message may have waited for any time, in the network or for a frozen receiver, so its arrival proves nothing. But a
-/// link keeps the order: whatever follows an answer was sent after the question. Between two answers, a leader's own
-/// time stamps show how much later.
+/// Rule "dated message": a message counts as sent when the last answered question on its link was asked, plus the time
+/// by which the leader's stamps have advanced since. It may have waited for any time, in the network or for a frozen
+/// receiver, so its arrival proves nothing. But a link keeps the order: whatever follows an answer was sent after the
+/// question.
 ///
-/// Say peers 2 and 3 are frozen for an hour, with heartbeats of leader 1 in their sockets. Meanwhile an operator lets peer 1
-/// survive alone. When they thaw, the heartbeats arrive. If those showed that peer 1 was just there, the two would elect a leader
-/// without looking for a survivor, and sign its heights again.
+/// Say peers 2 and 3 are frozen for an hour, with heartbeats of leader 1 in their sockets. Meanwhile an operator lets
+/// peer 1 survive alone. When they thaw, the heartbeats arrive. If those showed that peer 1 was just there, the two
+/// would elect a leader without looking for a survivor, and sign its heights again.
 struct Presence {
     private(set) var provedAt: Instant?
     /// The leader's last time stamp, and the earliest moment that it can stand for.

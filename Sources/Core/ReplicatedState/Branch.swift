@@ -20,8 +20,14 @@ public struct Branch: Sendable {
         head = max(head ?? 0, number)
     }
 
-    /// Applies an entry that concerns earlier blocks. Blocks that another region went on without stay in the index
-    /// until this region continues from the other one's blocks.
+    /// Applies an entry that concerns earlier blocks. Orphaned blocks stay in the index until this region continues
+    /// from the other one's blocks.
+    ///
+    /// Rule "blind base": a forced activation or a rebase whose base does not link to the log's blocks takes all those
+    /// blocks out of the indexes, or only those of a recorded loss. A planned switch after a forced one does the same,
+    /// if the region has recorded no loss (`RegionChange.branchChange`). Say east's log ends at 52e, west was forced
+    /// from 50 and is lost at block 90, and east is forced from 90 without having heard of west. If east's indexes kept
+    /// 51e and 52e, it would serve them as the chain's.
     /// - Parameter id: finds the id of the log's block at a height.
     /// - Returns: from this height on, earlier blocks have left the chain, or may have; nil if none have.
     public mutating func follow<Failure: Error>(

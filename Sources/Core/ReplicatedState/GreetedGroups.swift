@@ -2,8 +2,12 @@
 
 import Raft
 
-/// Decides with whom a peer may link, so that a survivor's group and the old one never mix. Groups are compared in the
-/// greetings, where a peer that starts without data has none.
+/// Decides with whom a peer may link, so that a survivor's group and the old one never mix.
+///
+/// Rule "one group": a peer that starts without data follows one group only, and ends its links to any other. Groups
+/// are compared in the greetings, where such a peer has none, so both groups accept it. Say peer 1 has survived alone,
+/// peer 2 returns with the old log, and peer 3 starts with an empty disk. With links to both, peer 3 could take entries
+/// of two different logs.
 struct GreetedGroups {
     /// The peers that were linked to this one when it went on alone.
     var takenAlong: Set<PeerID> = []

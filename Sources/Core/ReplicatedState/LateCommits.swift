@@ -7,16 +7,19 @@ import Vocabulary
 // When a committed block becomes provisional, and when it is released.
 //
 // A region that regains its quorum commits the entries that were left in its log, before it has asked anybody. After a
-// forced switch, such a block is a rival of the new region's first one. So a block is provisional if a region that was
-// activated later lacks it, or if it is older than the return gate and may be from before the region was away. It is
-// released on the same evidence that lets a leader produce.
+// forced switch, such a block is a rival of the new region's first one.
 //
-// Say east loses its power while block 51e is on the disks of peers 1 and 2, but not known to be committed. West is forced from 50
-// and makes 51w. An hour later east starts, peer 1 is elected, and Raft commits 51e with the first entry of the new term. If the
-// gate sent it then, nodes would get a second block 51, and waiting clients would be told that their transactions are in it.
+// Rule "late block": a block is provisional if a region that was activated later lacks it, or if it is older than the
+// return gate and may be from before the region was away. It is released on the same evidence that lets a leader
+// produce (`Replica.releaseLateBlocksOnProof`). Without that evidence it is never shown, and after a take-over it
+// counts as orphaned (`Replica.mayHaveLost`).
 //
-// Each peer decides this by itself, and keeps the result in its `GroupState`. The snapshot of that state is stored in
-// the same transaction as the commit index (`Replica.keepSnapshotIfDue`), so no restart replays the block as committed.
+// Say east loses its power while block 51e is on the disks of peers 1 and 2, but not known to be committed. West is
+// forced from 50 and makes 51w. An hour later east starts, peer 1 is elected, and Raft commits 51e with the first entry
+// of the new term. If the gate sent it then, nodes would get a second block 51, and waiting clients would be told that
+// their transactions are in it.
+//
+// Each peer decides this by itself, and keeps the result in its `GroupState`, which `Replica.keepSnapshotIfDue` stores.
 
 /// The late blocks that are still to be reported to the gate and the tracker, in the order of the log. It decides
 /// nothing about what is shown: a snapshot has only the last block, and the others are then a gap for the tracker.

@@ -7,9 +7,13 @@ import Raft
 // not get a rival either. `GroupState.head` never holds it, which keeps it from everything that shows or sends blocks.
 // Only the choice of a base and the limits of signing read `lastBlock`. Snapshots keep it apart from the head, too.
 //
-// Say peer 3 survives alone, with block 41 as an uncommitted entry. Either leader 1 counted peer 3's copy and published 41, or peers
-// 1 and 2 went on with another 41. If peer 3 showed its block, it could publish a rival. If it dropped the block and continued from
-// 40, it could sign a rival. So it keeps the block to itself until the chain shows which one it has.
+// Rule "survivor's block": a survivor's uncommitted last block stays provisional until an activation chooses the base,
+// also across a restart and on the peers that rejoin.
+//
+// Say peer 3 survives alone, with block 41 as an uncommitted entry. Either leader 1 counted peer 3's copy and published
+// 41, or peers 1 and 2 continued with another 41. If peer 3 showed its block, it could publish a rival. If it dropped
+// the block and continued from 40, it could sign a rival. So it keeps the block to itself until the chain shows which
+// one it has.
 
 /// A provisional block, and why it is one. Blocks between it and the head are provisional with it.
 struct ProvisionalBlock: Hashable, Sendable {
@@ -42,6 +46,10 @@ extension GroupState {
     public var lastBlock: Head? { provisional ?? head }
 
     /// The last entry that may be shown as committed. A survivor's log does not have its provisional block.
+    ///
+    /// Rule "readers stop": whatever reads blocks from the log stops here, or asks `Replica.hasCommitted`. Say east has
+    /// committed 51e late. The entry is below Raft's commit index, so a reader that stopped only there would show the
+    /// block, or confirm its transactions.
     public var lastShownIndex: LogIndex {
         if case .lateCommit(let first) = doubt?.origin { first - 1 } else { index }
     }

@@ -113,14 +113,14 @@ public struct RegionWatch: Sendable {
         activatedLast { $0.activatedEpoch > state.region.activatedEpoch || Self.hasGoneFurther($0, than: state) }
     }
 
-    /// Two activations of which neither knew the other can have one epoch: two groups start active, or two regions are
-    /// forced. While both are active, neither produces. Afterwards a region gives way if the other has got further with
-    /// blocks of its own, or as far with a lower id. One that is not producing also gives way to any higher block
-    /// at which the other has stopped.
+    /// Rule "tie": two activations of which neither knew the other can have one epoch: two groups start active, or two
+    /// regions are forced. Both stop producing when they hear that both are active. Once one has stopped, a region
+    /// yields if the other has got further with blocks of its own. At equal heights, the lower block id wins. A region
+    /// that is not producing also yields to any higher block at which the other has stopped.
     ///
-    /// Say both start from block 50 at epoch 2. East makes 51e to 53e and west 51w before they hear each other. The epochs cannot
-    /// decide, and if each trusted its own log, the next activation could continue either branch. Both compute that east has got
-    /// further, so west records 51w as lost.
+    /// Say both start from block 50 at epoch 2. East makes 51e to 53e and west 51w before they hear each other. The
+    /// epochs cannot decide, and if each trusted its own log, the next activation could continue either branch. Both
+    /// compute that east has got further, so west records 51w as orphaned.
     private static func hasGoneFurther(_ report: RegionReport, than state: GroupState) -> Bool {
         let isTie = report.activatedEpoch == state.region.activatedEpoch
         let (isActive, isOtherActive) = (state.region.activity == .active, report.activity == .active)
@@ -222,6 +222,10 @@ public struct RegionWatch: Sendable {
             }
             if heard.report.activity == .active { return .isActive(region: name, epoch: heard.report.epoch) }
         }
+        // Rule "activation waits": an activation by hand or by the files waits until a late block is released or known
+        // to be orphaned, because any base would end the doubt about it. Say east has committed 51e late, while west
+        // was forced from 50 and has stopped at 90. If east were activated from 90 before it had compared the two, 51e
+        // would become a committed block of its log.
         return state.hasLateBlock ? .hasLateBlock : nil
     }
 
@@ -359,7 +363,14 @@ public struct RegionWatch: Sendable {
         return heard.values.contains { $0.survivedAt ?? .min > last }
     }
 
-    /// Each of two regions asks only after it has committed its activation, so at least one of them hears of the other.
+    /// Rule "ask first": after an activation without a switch, the first block waits until the leader of every other
+    /// region has said that it is not active. Only the answer to a question from after the activation's commit counts.
+    /// If a region with the same epoch has stopped above the base, this one becomes standby (`hasGoneFurther`).
+    ///
+    /// Say two operators activate east and west at block 50 in the same second. Each region has just heard that the
+    /// other is standby, so both would sign block 51. But each asks again after it has committed its activation, so at
+    /// least one of them hears of the other. A follower's answer does not count, because it may not know yet that its
+    /// own region has become active.
     private func haveAllStopped(since: Instant) -> Bool {
         others.allSatisfy { heard[$0]?.stoppedAt.map { $0 >= since } ?? false }
     }

@@ -184,6 +184,10 @@ public struct Replica: Sendable {
         return raft.isInSyncWithLeader(at: now) ? recentPresence(of: leader, at: now) : nil
     }
 
+    /// Rule "fresh presence": a message shows its sender's presence only if its date is at most `presenceLasts` ago,
+    /// which is about 1 s. A follower counts its own absence from that date, not from the message's arrival. Say peer 2
+    /// thaws and reads a heartbeat that leader 1 sent an hour ago, at block 40. Peer 1 has since survived alone up to
+    /// block 60. If peer 2 took it for present, it would not look for those blocks before it signs 41.
     func recentPresence(of peer: PeerID, at now: Instant) -> Instant? {
         guard let provedAt = raft.provedPresence(of: peer) else { return nil }
         return now.passed(since: provedAt) <= presenceLasts ? provedAt : nil
@@ -380,6 +384,15 @@ public struct Replica: Sendable {
     }
 
     /// A peer was away if it has not known its group's state, or has not run at all.
+    ///
+    /// Rule "absence": a process that was frozen for longer than both the return gate and two heartbeats has returned,
+    /// too, although its term has not changed. A process that starts has returned as well. On a follower, the two
+    /// heartbeats count from the arrival of the last message. A leader that was frozen or cut off for so long with an
+    /// uncommitted block resigns.
+    ///
+    /// Say all of east is frozen while the acknowledgements of 51e wait in the leader's socket, and west is forced from
+    /// 50. When east thaws, the leader reads them and commits 51e in its old term. No peer would take that block for a
+    /// late one.
     private mutating func noticeAbsence(at now: Instant) {
         // The later moment comes first, so that a freeze within a longer absence counts as a new one.
         if let steppedAt { noticeAbsence(since: steppedAt, shortest: shortestFreeze, at: now) }
@@ -436,6 +449,10 @@ public struct Replica: Sendable {
         if isAway || currentAt == nil && state.groupID != options.newGroupID, options.checksReturn {
             let others = peersThatMaySurvive
             returnCheck.begin(state, logEnd: raft.lastIndex, others: others, at: now)
+            // Rule "silent link": at a return, a link is made anew if it is older than `severalElections` and has had
+            // no answer in that time. Only a new connection asks a peer whether it has survived alone. Say peers 2 and
+            // 3 thaw with links to peer 1 that still look established, although it has continued alone from block 40.
+            // They could sign 41 again before they have asked it.
             silentLinks += raft.silentLinks(for: severalElections, at: now).filter(returnCheck.unasked.contains)
         }
         let latest = currentAt.map { now.passed(since: $0) < now.passed(since: moment) ? $0 : moment } ?? moment
@@ -499,8 +516,11 @@ public struct Replica: Sendable {
         actions.append(.restored)
     }
 
-    /// The log does not show that a block is provisional, so each change of that is stored at once. It also returns the
-    /// store to a form that older versions can read.
+    /// Rule "stored at once": each change of the provisional block is stored as a snapshot, in the same transaction as
+    /// the commit index, because the log does not show that a block is provisional. Say peer 1 commits 51e late, and
+    /// restarts. With the commit index alone, it would replay 51e as a committed block and publish it.
+    ///
+    /// The snapshot at the end of the doubt also returns the store to a form that older versions can read.
     private mutating func keepSnapshotIfDue(at now: Instant) {
         let isLarge = bytesSinceSnapshot >= options.snapshotBytes
         let isDue = isLarge || state.index >= snapshotIndex + options.snapshotDistance

@@ -47,8 +47,13 @@ public struct ReturnCheck: Sendable {
         (unheard, unasked) = (Set(others), Set(others))
     }
 
-    /// Whoever activates the region with a base vouches for it. A rollback has none. In a snapshot, a later block looks
-    /// like a base; but it also shows that a leader has made the check.
+    /// Whoever activates the region with a base vouches for it. In a snapshot, a later block looks like a base; but it
+    /// also shows that a leader has made the check.
+    ///
+    /// Rule "rollback checks": a rollback has no base, so it does not spare the region its return check. The rollback
+    /// of a stopped region is refused if later blocks are known already (`StartMode.rules`). Say east fails during a
+    /// switch after block 40, and its peer 3 survives alone up to block 60. Peers 1 and 2 return and roll the switch
+    /// back. If that ended the check, they would sign 41 again.
     mutating func follow(_ state: GroupState) {
         guard activation != nil, activation != state.region.activatedEpoch else { return }
         let hasBase = state.lastBlock?.index ?? 0 >= state.region.activatedAt
@@ -104,12 +109,19 @@ extension Message {
 }
 
 extension Replica {
-    /// A peer is back if it cannot have gone on alone before the group has had a leader for `severalElections`.
+    /// Rule "back": a peer is back when a fresh message shows it leading or following in the present term. It then
+    /// cannot continue alone before the group has had a leader for `severalElections`. Say peer 3 only answers a
+    /// pre-vote while peers 1 and 2 return with block 40, and an operator lets it survive a moment later. If that
+    /// answer counted, nobody would look for it, and both sides would sign block 41.
     mutating func noticePeersReturn(in event: Event, at now: Instant) {
         switch event {
         case .received(let message, let peer) where message.showsLeadership && message.term == raft.term:
             if recentPresence(of: peer, at: now) != nil { returnCheck.heard(peer) }
-        // Followers send each other no such messages, but any of them may have to take over.
+        // Rule "ping": followers send each other no such messages, but any of them may have to take over. So for a
+        // follower, a peer is also back once it answers a ping that was sent `severalElections` or more after the
+        // follower's return. A follower that takes over sooner looks for a peer that has failed since. Say peer 3
+        // answers peer 2's ping at the return, and survives alone a moment later. If that answer counted and peer 2
+        // took over, it would sign peer 3's heights again.
         case .answered(let peer, let askedAt) where raft.role == .follower:
             guard let returnedAt = returnCheck.latest?.at, askedAt - returnedAt >= severalElections else { return }
             returnCheck.heard(peer)
@@ -122,7 +134,13 @@ extension Replica {
         state.region.activity == .active ? returnCheck.absent(among: peersThatMaySurvive) : []
     }
 
-    /// Not only the voters: a peer need not know that a survivor or a removal has taken its vote.
+    /// Rule "all members": the return check includes the peers without a vote, and one whose removal has not ended. A
+    /// peer need not know that a survivor or a removal has taken its vote. In an active region without a pause, the end
+    /// of a removal waits for the check (`mustLookFor`).
+    ///
+    /// Say peers 1 and 2 begin to remove the absent peer 3, and fail after block 40. Peer 3 has not heard of its
+    /// removal, and survives alone up to block 60. If peers 1 and 2 returned and asked only the voters, they would sign
+    /// 41 again.
     var peersThatMaySurvive: [PeerID] { raft.members.others(than: raft.id) }
 
     /// The end of this peer's removal would take its address from the check, and hide it from the next leader's.
@@ -145,7 +163,12 @@ extension Replica {
         return mayHaveSurvivor && (returnCheck.isAsking(at: now) || mustCheckChain)
     }
 
-    /// A planned switch would end the check, and continue from the log's head. A paused region makes no check.
+    /// Rule "switch waits": a planned switch neither begins nor stops an active region before that region has ended its
+    /// return check, because the switch would end the check and continue from the log's head. A paused region makes no
+    /// check, so the switch does not wait for it.
+    ///
+    /// Say east's peer 3 has survived alone and made blocks 41 to 60. Peers 1 and 2 return with a log that ends at 40,
+    /// and an operator switches to west at once. West would sign 41 again.
     public func keepsSwitchWaiting(at now: Instant) -> Bool {
         checksReturn(at: now) && !state.region.isPaused
     }

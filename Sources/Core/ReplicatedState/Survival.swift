@@ -61,6 +61,9 @@ extension Replica {
         }
         if isWitness { return .witness }
         if raft.storageIsBlocked || raft.isBacklogged || isShuttingDown { return .cannotWrite }
+        // Rule "wait anew": each message that shows this peer leading or following makes it wait anew before it may
+        // continue alone, because the receiver takes it for back. Say peer 3 answers one heartbeat of leader 1, which
+        // has returned with block 40, and is cut off. If it could survive at once, both would sign block 41.
         if let showedLeadershipAt, now - showedLeadershipAt <= severalElections { return .hasQuorum }
         return supersededBy != nil || raft.leader == nil && isAway(at: now) ? nil : .hasQuorum
     }

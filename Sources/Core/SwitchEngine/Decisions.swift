@@ -78,7 +78,11 @@ extension RegionSwitch {
             if from.epoch != record.fromExpects {
                 return .turnBack("\(from.sentence), not \(record.fromExpects): somebody else changed it")
             }
-            // The switch and its rollback each confirm the region that they activate.
+            // Rule "final head": a planned switch does not begin at an unconfirmed region, because the switch and its
+            // rollback each confirm the region that they activate. It also leads neither from a region whose last block
+            // is provisional, nor to one with a late block. The leaders check this again (`RegionRules`). Say east has
+            // the head 50 and the provisional block 51e, which it may have published before it failed. A switch from
+            // that head would make west sign a rival.
             if from.isUnconfirmed, !isBegun {
                 return .hesitate(
                     "\(from.name) has not heard all other regions since its return; reach them, or see prodha confirm")

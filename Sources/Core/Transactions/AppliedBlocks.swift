@@ -96,6 +96,11 @@ package struct AppliedBlocks {
     }
 
     /// The region was superseded, or continues from another block.
+    ///
+    /// Rule "orphans confirm nothing": the index of transactions forgets the blocks that a forced switch or a rebase
+    /// has orphaned. That includes blocks that are still with the parser, and a change that a snapshot hides. Say east
+    /// has committed a payment in 51e, and west is forced from 50. If east's index kept 51e, a client that sends the
+    /// payment again would be told that it is committed, although the chain lacks it.
     private mutating func follow(_ change: BranchChange, _ facts: Facts) -> [Action] {
         let isLost = change.lostFrom != nil
         guard let base = change.base, let header = try? BlockHeader(parsingPrefixOf: base) else {

@@ -3,8 +3,15 @@
 import Antelope
 import Raft
 
-/// A response of the leader's nodeos that has not left the peer yet. nodeos executes transactions on top of its last
-/// signed block, which the group may never commit. A response that rests on such a block waits for its commit.
+/// A response of the leader's nodeos that has not left the peer yet.
+///
+/// Rule "reply waits": nodeos's reply to a transaction leaves only when the block on which it ran is committed, and is
+/// dropped if the gate has stopped waiting for a signed block's commit meanwhile. After a start, nodeos may have an
+/// earlier process's block until the gate has confirmed its head (`SignaturePermit.mayHaveOpenBlock`).
+///
+/// Say leader 1 signs 101a, which empties an account, and nodeos refuses a payment from that account on top of 101a.
+/// The leader is cut off, and peer 2 commits 101b, in which the account still has its funds. The reply would have shown
+/// the client a state that the chain never had.
 package struct PendingReply {
     package typealias Outcome = TransactionTracker.Outcome
 

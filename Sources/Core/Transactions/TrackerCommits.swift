@@ -15,6 +15,10 @@ import Vocabulary
 /// sends the payment there. Block 130 is later than its expiration, and the index does not have it. If peer 2 answered "expired",
 /// the client would sign it anew, and pay twice.
 extension TransactionTracker {
+    /// Rule "receipt": only a transaction's receipt in a committed block confirms it, or among other producers its
+    /// receipt in an irreversible block. nodeos's answer does not. Say leader 1's nodeos executes a payment for block
+    /// 101a, and its machine fails before the commit. Peer 2 commits 101b without the payment, and a client that had
+    /// been told of its success would not send it again.
     mutating func committed(_ block: CommittedBlock, _ now: Instant) {
         guard block.reference != index.last else { return }
         if source != .ownBlocks, let last = index.last, block.previous != last.id { resetIndex() }
@@ -37,7 +41,9 @@ extension TransactionTracker {
         }
     }
 
-    /// A trace from an abandoned block is left out. Among other producers a trace is speculative anyway.
+    /// Rule "own trace": a sole producer's confirmation leaves out a trace from a block that was never committed. Among
+    /// other producers a trace is speculative anyway. Say leader 1 executes a payment for 101a and is cut off, and peer
+    /// 2 commits the payment in 102b. The trace from 101a would show the client a state that the chain never had.
     mutating func finish(_ key: Key, in place: CommittedTransaction, _ now: Instant) {
         var reply = entries[key]?.reply
         if source == .wholeLog, reply?.mayDescribe(place.block) == false { reply = nil }

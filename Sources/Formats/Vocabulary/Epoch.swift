@@ -27,8 +27,12 @@ public struct Epoch: Hashable, Comparable, Sendable {
 
     /// The epoch of a forced switch, if this is the highest one that is known of any region.
     ///
-    /// It also grows with each second. Say west is forced at 10:00 and then lost, and east is forced at 10:05 without
-    /// having heard of that. By the known epochs alone both would get the same one; with the time, east wins.
+    /// Rule "later force wins": the epoch also grows with each second of the time of day, so a forced switch supersedes
+    /// an earlier one of which it has not heard. Say west is forced at 10:00 and then lost, and east is forced at 10:05
+    /// without having heard of that. By the known epochs alone both would get the same one; with the time, east wins.
+    ///
+    /// `--resume` uses the time at which the switch began. It is refused if a later forced switch is known, or if the
+    /// leader of another active region answers (`SwitchJob.objectionToResuming`).
     /// - Parameter timeOfDay: in milliseconds since 1970.
     public func forced(at timeOfDay: Int64) -> Epoch {
         let seconds = UInt64(clamping: timeOfDay / 1000)
@@ -44,8 +48,12 @@ public struct Epoch: Hashable, Comparable, Sendable {
         number / Self.forcedStride > earlier.number / Self.forcedStride
     }
 
-    /// The epoch at which a region becomes standby because a survivor may have continued the chain without its log. An open
-    /// switch would take the next epoch for its own stop or fence, so that one is skipped.
+    /// The epoch at which a region becomes standby because a survivor may have continued the chain without its log.
+    ///
+    /// Rule "skipped epoch": `survive`, and the change to standby for a survivor, skip an epoch while the log has an
+    /// open switch. The switch would otherwise take that change for its own stop or fence. Say a switch has activated
+    /// west from epoch 4, and west has published 51w. Its peer 6 has missed that, and survives alone. At epoch 5, west
+    /// would look fenced, so east would roll back and sign 51 again.
     public func afterSurvival(duringSwitch: Bool) -> Epoch { duringSwitch ? next.next : next }
 
     public static func < (a: Epoch, b: Epoch) -> Bool { a.number < b.number }

@@ -4,15 +4,21 @@ import Antelope
 import Raft
 import ReplicatedState
 
-/// The head that a listed node has named in a p2p handshake, or has sent. It proves no block, but a sole producer that starts below it
-/// would sign published heights again. So it can keep the group from starting, and never lets it start.
+/// The head that a listed node has named in a p2p handshake, or has sent. It proves no block, so it can keep the group
+/// from starting, but never lets it start.
 ///
-/// Say the old producer has stopped after block 500, which an API node has, while the group's nodeos have only got to 480. They
-/// agree, and their heads are at rest. Only the API node's handshake shows that a start at 480 would fork the chain.
+/// Rule "announced head": a sole producer's group neither starts, nor returns without some of its peers, two or more
+/// blocks below a head that any peer's gate has read from a dialled node of this chain. Nor does it start so far below
+/// the reported head of one of its own nodeos.
 ///
-/// It must outlast its link: links end whenever nodeos is to ask for blocks again, and within milliseconds if the other node
-/// lacks the first block that nodeos asks for.
+/// Say the old producer has stopped after block 500, which an API node has, while the group's nodeos have only got to
+/// 480. They agree, and their heads are at rest. Only the API node's handshake shows that a start at 480 would fork the
+/// chain.
 package struct AnnouncedHead: Hashable, Comparable, Sendable {
+    /// Rule "own announcement": an announcement reaches the guard within 250 ms after the gate has read it, and counts
+    /// until this time after its link has ended. It is not kept across a restart. Links end whenever nodeos is to ask
+    /// for blocks again, and within milliseconds if the other node lacks the first block that nodeos asks for. Say such
+    /// a node announces block 500 and hangs up. If the announcement ended with the link, the group would start at 480.
     static let lifetime = Duration.seconds(15)
 
     package let height: UInt32
@@ -35,7 +41,13 @@ extension NodeosGuard {
         Int64(head.height) - Int64(height) > (producers == .all ? 0 : HeadLag.toleratedSlots)
     }
 
-    /// The leader may be about to start below a block that this peer's nodeos has not taken yet, so it hears of that at once.
+    /// Rule "follower's announcement": the leader hears of a follower's announcement with the next report. Reports are
+    /// sent once a second, and at once if the height is new and a start may be near. The announcement counts until
+    /// `AnnouncedHead.lifetime` after the link to that follower has ended, and so does the head of its nodeos. A linked
+    /// follower that reports no head is waited for 5 s (`BootstrapProgress.reportWait`).
+    ///
+    /// Say only peer 3's gate reaches the node that has block 500, and its nodeos has not taken that block yet. If the
+    /// report came late, or were forgotten when peer 3 fails, leader 1 would start at 480.
     mutating func noteAnnouncement(_ head: AnnouncedHead, _ facts: Facts) {
         let known = max(announced.value(at: facts.now)?.height ?? 0, status.head?.blockNumber ?? 0)
         announced.note(head, at: facts.now)

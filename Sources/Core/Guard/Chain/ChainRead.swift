@@ -21,16 +21,23 @@ package struct ChainRead: Sendable {
 extension NodeosGuard {
     /// Nil unless nodeos makes no block, so that only the feed and the p2p gate can change its head.
     ///
-    /// Blocks can also be read from a nodeos that produces. It cannot finish one without the signature gate. So if block 100 is
-    /// committed when the read begins, and nothing is signed until it ends, nodeos has had no block 101 to show.
+    /// Rule "read between blocks": the leader's nodeos serves only its head and finished blocks, and only if no signed
+    /// block is uncommitted and nothing is signed during the read. It cannot finish a block without the signature gate.
+    /// So if block 100 is committed when the read begins, and nothing is signed until it ends, nodeos has had no block
+    /// 101 to show. Otherwise a client could read 101a just before the leader is cut off, and 101b from the next
+    /// leader.
     package func beginChainRead(of scope: ChainRead.Scope = .state, _ facts: Facts) -> ChainRead? {
         let isAtRest = isKnownPaused && (!facts.isLeader || facts.state.region.activity != .active)
         let isBetweenBlocks = scope == .blocks && facts.isLeader && hasSignatureGate && !mayHaveOpenBlock
         return isAtRest || isBetweenBlocks ? ChainRead(scope: scope, signatures: signatureCount) : nil
     }
 
-    /// nodeos answers from its head and from the blocks that it has yet to apply. If `mayGetLostBlocks` above that head,
-    /// this must hold again after the read.
+    /// Rule "read at rest": the API serves a chain read only if nodeos is paused (`beginChainRead`), and both its head
+    /// and the end of its best branch are committed or public. nodeos answers from both, although Spring may not have
+    /// applied the latter. Say peer 1 signed 101a, which was never committed, and its paused Spring keeps that block
+    /// above its head, 100. If only the head were checked, a client that asks for block 101 would get 101a.
+    ///
+    /// If `mayGetLostBlocks` above nodeos's head, this must hold again after the read.
     /// - Parameters:
     ///   - info: read anew, because the status may be older than nodeos's last block.
     ///   - unappliedProducer: of `info.unapplied`; nil if it is not known.

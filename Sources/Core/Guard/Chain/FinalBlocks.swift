@@ -3,8 +3,15 @@
 import Antelope
 import ReplicatedState
 
-/// With `nodeos.producers`, nodeos's irreversible blocks decide about transactions. Among other producers, the group cannot
-/// give those up. Without others it can, and they stay irreversible in each nodeos that is not restored.
+/// With `nodeos.producers`, nodeos's irreversible blocks decide about transactions. Among other producers, the group
+/// cannot orphan those. Without others it can, and they stay irreversible in each nodeos that is not restored.
+///
+/// Rule "tracker forgets": without other producers, the tracker therefore reads from no nodeos that the gate doubts. It
+/// forgets what it has read at a forced base or a rebase, unless nodeos has lately had that block and nothing above it
+/// was read. It also forgets at a snapshot that may hide either.
+///
+/// Say a payment is in block 53, which is irreversible for peer 2's nodeos, and an operator rebases the region onto 50.
+/// If the tracker kept block 53, or read it again from that nodeos, it would confirm a payment that the chain lacks.
 enum FinalBlocks {
     /// Whether the irreversible blocks of a nodeos that `hasTheGroupsChain` may be read. The first row that fits decides.
     /// - Parameter isLastProved: the p2p gate would let nodeos's last irreversible block leave.

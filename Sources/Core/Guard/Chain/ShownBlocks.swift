@@ -4,8 +4,9 @@ import Antelope
 
 /// Decides whether the API may show a block of the local nodeos, its id, or the state that it made.
 ///
-/// Unlike the p2p gate, the API cannot let a client wait while it asks nodeos for a proof. So on standby it also takes a sign
-/// that another region has made the block: nothing else tells that region's blocks from abandoned ones.
+/// Rule "shown head": the API shows the id of nodeos's head only if that block is committed or public. Say peer 1 signs
+/// 101a and is cut off, and peer 2 commits 101b. Peer 1's log then gets a block 101, while its nodeos still has 101a as
+/// its head. If the height sufficed, clients would see two blocks 101.
 enum ShownBlocks {
     /// The first row that fits decides.
     static func mayShow(_ block: Provenance, on branch: NodeosBranch, hasP2PGate: Bool) -> Bool {
@@ -16,6 +17,13 @@ enum ShownBlocks {
         // After a rebase or a `rejoin`, lost blocks can lie above the head. Only a p2p gate can show that nodeos has left
         // them, so a superseded region without one would never show a block again.
         case (.tooHigh, .suspect(.superseded)) where !hasP2PGate: true
+        // Rule "after a loss": after a recorded loss or a rebase, the API shows a head that could be orphaned only once
+        // nodeos has had a block from outside. Say a standby's log ended at 55, and an operator has rebased it onto 50.
+        // The orphaned block 55 is still the head of peer 2's nodeos. It is now too high to be that peer's own, so the
+        // API would show it as another region's.
+        //
+        // Without `nodeos.p2p`, a sole producer's region never learns of a block from outside. It then shows no such
+        // head after a rebase. After a loss it shows a head that is two or more above its log: see the row above.
         case (_, .suspect(.rebased)), (_, .suspect(.superseded)): false
         case (.tooHigh, _), (.tooLate, _): true
         }

@@ -135,8 +135,11 @@ extension Replica {
     {
         switch rule {
         case .ownBlocks:
-            // The base may be a block that this region's nodeos signed and abandoned. So even force keeps the committed one,
-            // unless another region has taken over, or the rival has come from outside.
+            // Rule "own blocks": the base is the region's last committed block, or a higher one. Force lifts this only
+            // if another region has taken over, or if another block of that height has come from outside. Say the group
+            // has committed and published 101b, while the leader's nodeos still has 101a, which it signed in an earlier
+            // term. A forced start at that nodeos's head would orphan 101b for a block that nobody else has. A base is
+            // also refused while a block's commit is pending (`Replica.proposeChange`).
             guard let own = state.head?.block.id, base.discards(own) else { return nil }
             let isReplaced = wasOvertaken || base.isFromOutside && base.id.blockNumber == own.blockNumber
             if mode == .forced, isReplaced { return nil }
@@ -156,7 +159,12 @@ extension Replica {
         }
     }
 
-    /// Chooses so that the next block has neither the height nor the slot of the provisional one.
+    /// Rule "no rival": the base never leaves room for a rival of the provisional block. A region that finds its base
+    /// itself chooses so that the next block has neither the height nor the slot of the provisional one. A named base,
+    /// or that of a planned switch, is refused instead (`BaseRule.provisionalBlock`).
+    ///
+    /// Say survivor 3 has the provisional block 41, and its nodeos is at 40. The lost leader may have published 41 to a
+    /// node that is out of reach, so a start at 40 could sign a rival. The survivor starts from its block 41 instead.
     private func choiceBesideProvisionalBlock(_ end: BaseCandidate, wallClock: Int64) -> BaseVerdict {
         // The chain of a region that took over has decided about the block.
         guard let provisional = state.provisional, !wasOvertaken else { return .accepted }
@@ -172,6 +180,13 @@ extension Replica {
         return isReplaced ? chainEnd : .refused(.rivalsProvisionalBlock(height: block.number))
     }
 
+    /// Rule "other regions": the base is as high as the last block of every other region, whatever that region's epoch,
+    /// unless a forced switch to this one has orphaned that block (`RegionWatch.bindingHead`). A region that has begun
+    /// at this one's last block or later may have been rebuilt, and binds even then. A take-over that the log has
+    /// recorded counts, too.
+    ///
+    /// Say east has stopped after block 80, and west's nodeos have only got to 78. If an operator activated west there,
+    /// it would sign 79 and 80 again.
     private func objectionOfOtherRegions(to base: BaseCandidate) -> BaseObjection? {
         if let higher = regions.head(above: base.id.blockNumber, state) { return .discardsOtherRegionsBlock(higher) }
         let start: BlockID?

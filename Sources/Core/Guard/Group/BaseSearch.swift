@@ -63,7 +63,14 @@ package struct BaseSearch {
 
     var isForced: Bool { activation?.isForced == true }
 
-    /// All nodeos of the group are paused. If heads still move, somebody else makes blocks, or they are still on their way.
+    /// Rule "heads at rest": a sole producer starts only when the heads have stood still for 2 s, or for 1 s if they
+    /// agree and the former producer is known to have ended. The leader also waits while a quorum of the other nodeos,
+    /// and at least two, have a higher block than the common one (`isBelowQuorum`). It checks both again after it has
+    /// fetched the base.
+    ///
+    /// All nodeos of the group are paused. If heads still move, somebody else makes blocks, or they are still on their
+    /// way. Say the former producer ends after block 502, while the group's nodeos have only got to 500. A start at
+    /// that moment would sign 501 and 502 again.
     fileprivate mutating func isChainAtRest(heads: Set<BlockID>, at now: Instant) -> Bool {
         let awaitsLastBlocks = activation?.hasProducerEnded == true && heads.count == 1
         resumesAt = progress.endOfRest(isShort: awaitsLastBlocks, at: now)
@@ -172,7 +179,12 @@ extension NodeosGuard {
         return true
     }
 
-    /// Whether a block that fewer than a quorum have may still spread.
+    /// Rule "time to spread": once the heads are at rest, a sole producer waits 3 s more for a higher block that fewer
+    /// than a quorum's nodeos have, or that a dialled node has announced. The leader makes its p2p links anew
+    /// meanwhile. It does not wait for a block that is at most one above the log's last one.
+    ///
+    /// Say the former producer's last block, 501, has reached an API node and peer 3's nodeos, but not those of peers 1
+    /// and 2. The common block is 500, and a start there would give the API node a second block 501.
     private mutating func awaitsBlock(above common: BlockID?, _ facts: Facts) -> Bool {
         guard let common else { return false }
         // The block after the log's last one may be the group's own, which never leaves its nodeos.
@@ -191,7 +203,12 @@ extension NodeosGuard {
         return isQuorum && isWaitOver
     }
 
-    /// The highest block that a quorum's nodeos have, unless one of them has made a later block irreversible.
+    /// Rule "common block": the base is the highest block that a quorum's nodeos, including the leader's, have among
+    /// their last 16 heads and irreversible blocks. It is below no irreversible block that any of them has reported.
+    ///
+    /// Say the leader's nodeos has 501a, which no other node has got, and those of peers 2 and 3 are at 500. If the
+    /// group started from the leader's head, its blocks would follow one that may never have been published. And if
+    /// peer 3 reports 503 as irreversible, a start at 500 would leave that nodeos on another branch for good.
     private func highestCommonBlock(with others: [GuardReport.Nodeos], quorum: Int) -> BlockID? {
         let irreversible = others.map(\.irreversible).reduce(status.irreversible?.blockNumber ?? 0, max)
         return blocksUpToHead.filter { id in

@@ -72,6 +72,10 @@ extension NodeosGuard {
         committedIDs.follow(change)
         // The region continues at this block, which somebody else may have made.
         guard let base = change.base, let header = try? BlockHeader(parsingPrefixOf: base) else { return }
+        // Rule "new base": each base makes the gate forget which blocks it has received from outside, and which are
+        // ancestors of those. Say a standby with the base 50 has received 51 to 55, and an operator rebases it onto 50
+        // to orphan them. With its old proofs, the gate would keep sending them. A peer also stores at once that a base
+        // or a loss is committed (`Replica.drive`), because a restart would otherwise undo it.
         publicBlocks.forgetProofs()
         signedElsewhere.logJumped(to: header.number)
         publish(BlockRef(header), base, facts)

@@ -5,11 +5,13 @@ import Raft
 import ReplicatedState
 import Vocabulary
 
-/// Before a group starts where others may have continued the chain, each of its gates asks the listed nodes for their heads.
+/// Rule "redial": before a forced start, and at a return after which others may have continued the chain, each gate
+/// connects again to the listed nodes whose links are silent. Their handshakes name their heads. The leader waits for
+/// its own gate, and up to 3 s for those of the followers.
 ///
-/// What a gate has heard is not enough. Say west is cut off after block 20, east is lost after block 50, and west's network
-/// returns. The link to the node that has block 50 still looks established, but brings nothing until TCP tries again, which can
-/// take minutes. A forced switch would start at block 20. So silent links are made anew, and the handshakes name the heads.
+/// What a gate has heard is not enough. Say west is cut off after block 20, east is lost after block 50, and west's
+/// network returns. The link to the node that has block 50 still looks established, but brings nothing until TCP tries
+/// again, which can take minutes. A forced switch would start at block 20.
 struct HeadInquiry {
     /// The time for a node to accept the connection, and for the gate to say so. The lost region's nodes never do.
     static let connectTime = Duration.milliseconds(300)

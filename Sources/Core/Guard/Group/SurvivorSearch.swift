@@ -93,8 +93,13 @@ extension NodeosGuard {
 
     /// Call this once a second.
     ///
-    /// Say all peers are lost after block 11, and the operator continues with a plain nodeos up to block 52. Later all peers
-    /// start together. No member is absent, but a start at block 11 would sign 41 published heights again.
+    /// Rule "return check": a group that returns, with all its peers or without some, becomes standby if the leader's
+    /// nodeos accepts a block of the producer that the log lacks, or if any of its nodeos has two such blocks. With all
+    /// peers back, it checks only if it makes all blocks and its last one is older than 2 s. An announcement alone then
+    /// holds it for at most 16 s.
+    ///
+    /// Say all peers are lost after block 11, and the operator continues with a plain nodeos up to block 52. Later all
+    /// peers start together. No member is absent, but a start at block 11 would sign 41 published heights again.
     mutating func searchForSurvivor(_ facts: Facts) {
         guard facts.isLeader else { return fetchLaterBlocksForLeader(facts) }
         let (replica, height) = (facts.replica, facts.state.lastBlock?.block.number ?? 0)

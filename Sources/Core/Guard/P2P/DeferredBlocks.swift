@@ -2,8 +2,14 @@
 
 import Raft
 
-// While a region is not active, no log brings a block again that the gate has dropped, and it may be the chain's last. So a
-// production test must not make the gate drop one.
+// Rule "deferred blocks": while a region is not active, a block from outside that a production test would keep out
+// waits in the gate until nodeos is paused again, with all that follows on its link. The peer reports this wait at
+// once, and the time for which the heads must stand still begins only after it. If nodeos is not back 5 s after the
+// test's beginning, the gate continues to read, and drops the blocks.
+//
+// No log brings a dropped block again, and it may be the chain's last. Say the former producer's last block, 501,
+// arrives at peer 2 during a test. If the gate dropped it, or if the leader took peer 2's head for one at rest, the
+// group could start at 500.
 
 extension NodeosGuard {
     /// A nodeos that is not back from its test by then has a fault of its own.

@@ -4,11 +4,16 @@ import Antelope
 import ReplicatedState
 import Vocabulary
 
-/// Whether the blocks that the local nodeos has made irreversible can be taken for the chain's.
+/// Whether the blocks that the local nodeos has made irreversible can be taken for the chain's. Usually they can,
+/// because the signature gate lets nodeos build on no uncommitted block.
 ///
-/// Usually they can, because the signature gate lets nodeos build on no uncommitted block. But say east made 51e to 55e, so 54e is
-/// irreversible for its nodeos, and west was forced from 50. A node that syncs from east asks for block 52. nodeos answers with
-/// 52e and calls it irreversible. Without a proof for 54e itself, the gate would lead that node onto the orphaned branch.
+/// Rule "suspect branch": if nodeos's branch is suspect for one of the reasons below, a block's irreversibility proves
+/// it only if nodeos's last irreversible block has a proof of another kind. Otherwise the gate ends the link, so that
+/// the node asks elsewhere (`OutgoingRun.judge`).
+///
+/// Say east made 51e to 55e, so 54e is irreversible for its nodeos, and west was forced from 50. A node that syncs from
+/// east asks for block 52. nodeos answers with 52e and calls it irreversible. Without a proof for 54e itself, the gate
+/// would lead that node onto the orphaned branch.
 package enum NodeosBranch: Hashable, Sendable {
     case verified
     /// nodeos may have made blocks irreversible that the chain lacks.
@@ -26,8 +31,9 @@ package enum NodeosBranch: Hashable, Sendable {
         case diverged
         /// Nothing keeps nodeos from building on an uncommitted block.
         case noSignatureGate
-        /// After a change of the region, the log may lack the heights at which a divergence would show, and nodeos would
-        /// only seem to be behind. A superseded region compares nothing.
+        /// After a forced switch, a rebase or `survive`, nodeos may hold orphaned blocks. The log may lack the heights
+        /// at which a divergence would show, and nodeos would only seem to be behind. A superseded region compares
+        /// nothing.
         case notCompared
     }
 }

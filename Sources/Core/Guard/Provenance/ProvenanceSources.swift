@@ -60,11 +60,18 @@ extension NodeosGuard {
         .of(id, in: committedIDs, facts.state, ofAllProducers: !isAmongOthers, shared: lastSharedBlock)
     }
 
-    /// The log forgets a loss at the next base. Only the log or a later block shows that the chain has such a block.
+    /// Rule "may be orphaned": a block's arrival from outside is no proof if the region may have orphaned that block,
+    /// because the nodes that followed the region still have it. The log forgets a loss at the next base, so the rule
+    /// holds once the epoch is above 1, for which a pause suffices. It covers the blocks below the log's head, and a
+    /// head that may be orphaned, unless nodeos's schedule has other producers. While a loss is recorded, the fork
+    /// point and the rivals of the ids that the log still has are exempt. Only the log or a later block can prove any
+    /// other. For the same reason, a chain read at a nodeos below the log's head checks nodeos's head both before and
+    /// after the read.
     ///
-    /// Say east committed 51e and 52e, which an API node has, and west was forced from 50. After the failback, east's log is at
-    /// 90, and a nodeos of east is restored at 50. The API node, which never left its fork, sends it 51e. That block has come
-    /// from outside with a valid signature, but if that counted as a proof, the gate would spread an orphaned block.
+    /// Say east committed 51e and 52e, which an API node has, and west was forced from 50. After the failback, east's
+    /// log is at 90, and a nodeos of east is restored at 50. The API node, which never left its fork, sends it 51e.
+    /// That block has come from outside with a valid signature, but if that counted as a proof, the gate would spread
+    /// an orphaned block.
     private func mayBeLost(_ id: BlockID, _ record: Provenance.Record, _ facts: Facts) -> Bool {
         if record == .maybeOrphaned { return true }
         guard record != .committed, mayGetLostBlocks(above: id, facts) else { return false }
@@ -81,22 +88,40 @@ extension NodeosGuard {
 
     // MARK: - This peer's signatures
 
+    /// Rule "other region's head": on standby, the API also shows a head that is too high or too late to have come
+    /// through this peer's signature gate. Without other producers, that head must be above the log. Unlike the p2p
+    /// gate, the API cannot let a client wait for a proof, and nothing else tells another region's blocks from this
+    /// one's uncommitted ones.
+    ///
+    /// Say west's log ends at 50, and its nodeos follow east to block 900. The signature gate would have signed at most
+    /// block 51, so 900 is east's. Without this rule, west could answer no chain read until it had proved each new
+    /// head.
     private func signOfOtherRegion(_ id: BlockID, at slot: BlockTimestamp?, isTooHigh: Bool, _ facts: Facts)
         -> Provenance.SignOfOtherRegion?
     {
         let state = facts.state
         guard state.region.epoch.isSet, state.region.activity != .active else { return nil }
-        // The rest relies on the signature gate, past which a nodeos with its own key signs in a test.
+        // Rule "past the gate": no head counts as another region's if nodeos may have signed it past the signature
+        // gate. That is assumed after each production test without a signing request, until a later test or block
+        // brings one. Say peer 5's nodeos has a private key of its own, and signs 901w in a test while east makes 901e.
+        // Block 901w is too high to have come through the gate, so the API would show it as east's.
         guard !productionTest.mayBeRival(in: slot) else { return nil }
-        // An earlier process may have signed it: by a wrong clock, or under a longer log that `rejoin` has replaced. Say peer 1
-        // signed 61 under a log that ended at 60, and rejoins a survivor whose log ends at 58. Its nodeos's head, 61, is now too
-        // high to be its own, but it was never committed. So only a head that has come later counts.
+        // Rule "first head": a block up to the highest one that this process first saw after nodeos's pause counts as
+        // another region's only if another peer's nodeos has it, too. An earlier process may have signed it by a wrong
+        // clock, or under a longer log that `rejoin` has replaced. Say peer 1 signed 61 under a log that ended at 60,
+        // and rejoins a survivor whose log ends at 58. Its nodeos's head, 61, is now too high to be its own, but it was
+        // never committed.
         let isAfterFirstHead = firstHeight.map { id.blockNumber > $0 } ?? false
         guard isAfterFirstHead || isAtOtherPeer(id) else { return nil }
         guard let last = state.lastBlock?.block else { return .emptyLog }
         // Another peer may have signed it, on a branch that the region has given up.
         guard isAmongOthers || id.blockNumber > last.number else { return nil }
         if isTooHigh { return .tooHigh }
+        // Rule "fast clock": after a signature that was not committed, a head that is only too late counts as another
+        // region's only if another peer's nodeos has it, too. This lasts until such a head has reached another peer or
+        // has come from outside. Say the clock of peer 1's nodeos is a minute ahead. It signs 61, and the region
+        // becomes standby before the commit. The block's time is long after the signature, so the API would show it as
+        // another region's.
         guard let slot, hasSignatureGate, !mayHaveLastSignedBlock || isAtOtherPeer(id) else { return nil }
         return isLongAfterLastSignature(slot) ? .tooLate : nil
     }
@@ -146,7 +171,10 @@ extension Provenance.Record {
         if number == head.number { return head.id == id ? .committed : .rivalCommitted }
         guard let own = log[number] else { return .unknown }
         if own == id { return .committed }
-        // Another region may have replaced a block below the base, so that one must not bar its rival.
+        // Rule "old log": a block of the log from before the region's last base bars no other block, because another
+        // region may have replaced it. Say east committed 51e, west was forced from 50, and production fails back at
+        // block 90. If the log's 51e barred its rival, east's gates would never pass 51w, which is the chain's block.
+        // Likewise, a standby's log bars no public block: see `doesLogDecide` in `P2PGateRule.standing`.
         let isBelowBase = number < state.region.base?.blockNumber ?? 0 && state.region.activatedEpoch > .first
         return isBelowBase ? .unknown : .rivalCommitted
     }

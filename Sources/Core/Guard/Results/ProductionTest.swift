@@ -72,6 +72,11 @@ package struct ProductionTest {
     }
 
     /// nodeos's last irreversible block, unless the running test may have made it so.
+    ///
+    /// Rule "running test": what becomes irreversible during a production test counts only after nodeos has sent the
+    /// test's signing request. Say peer 2's nodeos has a private key of its own, and is resumed at block 100. It signs
+    /// 101b and 102b without asking the gate, which makes 101b irreversible for a sole producer. If that counted as a
+    /// proof, the gate would publish 101b beside the leader's 101a.
     func trusted(irreversible: BlockID?) -> BlockID? {
         couldAttemptMakeBlock(in: nil) ? attempt?.irreversible : irreversible
     }
