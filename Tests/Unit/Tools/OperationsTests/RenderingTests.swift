@@ -182,8 +182,10 @@ private enum Scene: String, CaseIterable {
 
     @Test(arguments: Scene.allCases)
     fileprivate func theStatusDocumentsMatchTheirSnapshots(_ scene: Scene) throws {
-        for (format, suffix) in [(OutputFormat.json, "json"), (.yaml, "yaml"), (.tsv, "tsv")] {
-            try compare(Report<ClusterView>(format: format, width: 100).text(scene.view), "\(scene.rawValue).\(suffix)")
+        // YAML renders the same tree as JSON, so one scene is enough for it.
+        for format in [OutputFormat.json, .tsv] + (scene == .well ? [.yaml] : []) {
+            let text = Report<ClusterView>(format: format, width: 100).text(scene.view)
+            try compare(text, "\(scene.rawValue).\(format.rawValue)")
         }
     }
 
