@@ -25,7 +25,8 @@ public struct SettingDifference: Hashable, Sendable {
 
     static let keysOfMachine: Set = [
         "self", "joins", "data_dir", "api.listen", "api.host_names", "api.unix_socket", "api.unix_socket_mode",
-        "nodeos.http", "nodeos.producer_http", "nodeos.data_dirs", "nodeos.disk_threshold", "nodeos.p2p.node",
+        "nodeos.http", "nodeos.producer_http", "nodeos.data_dirs", "nodeos.disk_threshold", "nodeos.disk_reserve_gb",
+        "nodeos.kept_snapshots_dir", "nodeos.p2p.node",
         "nodeos.p2p.local_listen", "nodeos.p2p.listen", "nodeos.p2p.group_listen", "nodeos.finalizer.finalizer_key",
     ]
 

@@ -41,6 +41,11 @@ import Testing
 
     @Test func gatesPathsAndAWitnessAreNoDifference() throws { #expect(try differences() == []) }
 
+    @Test(arguments: ["disk_threshold: 95", "disk_reserve_gb: 20", "kept_snapshots_dir: /srv/kept"])
+    func machinesMayHaveDifferentDisks(_ line: String) throws {
+        #expect(try differences(running: file(1, "  \(line)").shown) == [])
+    }
+
     @Test func aSettingOfOnePeerIsNamedWithAllValues() throws {
         #expect(
             try differences(running: file(1, "leadership_expiry_ms: 1500").shown) == [
