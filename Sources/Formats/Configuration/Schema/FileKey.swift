@@ -40,18 +40,25 @@ struct FileKey<Object: FileObject>: Sendable {
     ///   - requiredWith: for the manual, the setting with which a rule demands this key.
     ///   - defaultText: describes the default in the manual, if it is not the property's initial value.
     ///   - from: computes a default that depends on other keys.
-    ///   - help: one sentence for the manual.
+    ///   - help: all that prodha(5) and Documentation/reference/configuration.md say of the key. Literals, commands
+    ///     and paths of pages stand in backquotes.
     init<Value>(
         _ name: String, _ path: WritableKeyPath<Object, Value> & Sendable, _ kind: Kind<Value>,
         is traits: KeyTraits = [], required: String? = nil, requiredWith: String? = nil, defaultText: String? = nil,
         from: (@Sendable (Object) -> Value)? = nil, _ help: String
     ) {
         let initial = kind.show(Object()[keyPath: path])?.plainText ?? "none"
-        let demand = required != nil ? "required" : requiredWith.map { "required with \($0)" }
-        let summary = demand ?? defaultText.map { "default: \($0)" } ?? "default \(initial)"
+        let absence: KnownKey.Absence =
+            if required != nil || requiredWith != nil {
+                .required(with: requiredWith)
+            } else if let defaultText {
+                .described(defaultText)
+            } else {
+                initial == "none" ? .described(initial) : .value(initial)
+            }
         known = KnownKey(
-            name: name, isTaurus: traits.contains(.taurus),
-            summary: "\(kind.name), \(summary)\(traits.contains(.reloaded) ? ", reloaded" : "")", help: help,
+            name: name, isTaurus: traits.contains(.taurus), isReloaded: traits.contains(.reloaded),
+            type: kind.name + (kind.bounds.map { ", \($0)" } ?? ""), absence: absence, help: help,
             isList: kind.isList, members: kind.members)
         read = { given, object, value in
             if let from { value[keyPath: path] = from(value) }

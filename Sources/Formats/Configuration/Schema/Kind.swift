@@ -8,6 +8,8 @@ import Vocabulary
 struct Kind<Value: Sendable>: Sendable {
     /// The type's name in the manual.
     var name: String
+    /// The values that are allowed, in the words of the manual.
+    var bounds: String?
     var isList = false
     /// The keys of an object, or of each object in a list.
     var members: [KnownKey] = []
@@ -33,7 +35,7 @@ struct Kind<Value: Sendable>: Sendable {
 
     var optional: Kind<Value?> {
         Kind<Value?>(
-            name: name, isList: isList, members: members,
+            name: name, bounds: bounds, isList: isList, members: members,
             show: { $0.flatMap(show) },
             parse: { field, fallback throws(Malformed) in try parse(field, fallback ?? nil) },
             secrets: { $0.map(secrets) ?? [] },
@@ -50,7 +52,7 @@ struct Kind<Value: Sendable>: Sendable {
         from restore: @escaping @Sendable (Other) -> Value
     ) -> Kind<Other> {
         Kind<Other>(
-            name: name, show: { show(restore($0)) },
+            name: name, bounds: bounds, show: { show(restore($0)) },
             parse: { field, fallback throws(Malformed) in make(try parse(field, fallback.map(restore))) })
     }
 }
@@ -81,7 +83,8 @@ extension Kind<Int> {
 
     /// In a Taurus file the default replaces a value that is out of range, unless Taurus has the same limit.
     static func integer(_ range: ClosedRange<Int>, unit: String = "integer", isLimitOfTaurus: Bool = false) -> Kind {
-        Kind(name: unit, show: json) { field, fallback throws(Malformed) in
+        Kind(name: unit, bounds: "\(range.lowerBound) to \(range.upperBound)", show: json) {
+            field, fallback throws(Malformed) in
             let number = try field.integer()
             if range.contains(number) { return number }
             let message = "\(number) is not from \(range.lowerBound) to \(range.upperBound)"
@@ -92,14 +95,15 @@ extension Kind<Int> {
         }
     }
 
-    static let peerID = Kind(name: "integer", show: json) { field, _ throws(Malformed) in
+    static let peerID = Kind(name: "integer", bounds: "0 to \(largestNumber)", show: json) {
+        field, _ throws(Malformed) in
         let id = try field.integer()
         if (0...largestNumber).contains(id) { return id }
         throw Malformed("\(id) is not from 0 to \(largestNumber)", "write a small number that no other peer has")
     }
 
     /// As in Taurus, a port may be written as text, and 0 selects the default.
-    static let port = Kind(name: "integer, or text with one", show: json) {
+    static let port = Kind(name: "integer, or text with one", bounds: "0 to \(Port.range.upperBound)", show: json) {
         field, fallback throws(Malformed) in
         let port = try field.integer(orText: true)
         if port == 0, let fallback { return fallback }
@@ -124,7 +128,8 @@ extension Duration {
 }
 
 extension Kind<Double> {
-    static let fraction = Kind(name: "fraction", show: JSONValue.number) { field, _ throws(Malformed) in
+    static let fraction = Kind(name: "fraction", bounds: "0 to below 1", show: JSONValue.number) {
+        field, _ throws(Malformed) in
         guard case .number(let literal) = field.node.value, let number = Double(literal), number.isFinite else {
             throw Malformed("found \(field.node.summary), wanted a number", "write it like 0.01, without quotes")
         }
@@ -151,11 +156,12 @@ public struct Malformed: Error, Hashable, Sendable, CustomStringConvertible {
 extension Kind {
     /// Text from which `parse` makes a value.
     static func text(
-        _ name: String = "text", like example: String, show: @escaping @Sendable (Value) -> String = { "\($0)" },
+        _ name: String = "text", like example: String, bounds: String? = nil,
+        show: @escaping @Sendable (Value) -> String = { "\($0)" },
         parse: @escaping @Sendable (String) throws(Malformed) -> Value
     ) -> Kind {
         Kind(
-            name: name, show: { .string(show($0)) },
+            name: name, bounds: bounds, show: { .string(show($0)) },
             parse: { field, _ throws(Malformed) in try parse(field.text(like: example)) })
     }
 }
@@ -189,7 +195,10 @@ extension Kind<String> {
 
     /// The name of a region or site, which is part of paths and labels.
     static func place(_ what: String) -> Kind {
-        .text(like: "east") { name throws(Malformed) in
+        .text(
+            like: "east",
+            bounds: "up to 63 letters, digits, hyphens, underscores and dots, not beginning with a hyphen or dot"
+        ) { name throws(Malformed) in
             let isAllowed = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) || "-_.".contains($0) }
             if isAllowed, name.utf8.count <= 63, !name.hasPrefix("."), !name.hasPrefix("-") { return name }
             throw Malformed(
@@ -209,7 +218,8 @@ extension Kind where Value: RawRepresentable<String> & CaseIterable {
     /// One of several words.
     static var choice: Kind {
         let words = Value.allCases.map(\.rawValue)
-        return .text(like: words[0], show: \.rawValue) { text throws(Malformed) in
+        let bounds = "one of " + words.map { "`\($0)`" }.joined(separator: ", ")
+        return .text(like: words[0], bounds: bounds, show: \.rawValue) { text throws(Malformed) in
             if let value = Value(rawValue: text) { return value }
             throw Malformed("\(text.quoted) is not known here", "write one of \(words.joined(separator: ", "))")
         }

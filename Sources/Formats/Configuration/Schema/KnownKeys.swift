@@ -2,10 +2,21 @@
 
 /// Describes a key for the manual and for messages about unknown keys.
 struct KnownKey: Sendable {
+    /// What holds if a file leaves the key out.
+    enum Absence: Sendable {
+        /// - Parameter with: the setting that demands the key, or nil if it is always required.
+        case required(with: String?)
+        case value(String)
+        /// A default that the manual describes in words.
+        case described(String)
+    }
+
     let name: String
     let isTaurus: Bool
-    /// Kind of value and default.
-    let summary: String
+    let isReloaded: Bool
+    /// The kind of value, with its bounds.
+    let type: String
+    let absence: Absence
     let help: String
     let isList: Bool
     /// The keys of its object, or of each object in its list.

@@ -82,54 +82,99 @@ public struct Configuration: FileObject, Hashable, Sendable {
     static let keys: [FileKey<Configuration>] = [
         FileKey(
             "is_active_raft_cluster", \.isActive, .flag, is: [.taurus, .reloaded],
-            "Whether the region of a new group starts active, so that it may produce, or standby."),
+            """
+            Whether the region of a new group starts active, so that it may produce, or standby. After the first \
+            start the group's own state decides, and an edit takes effect once a quorum of peers has read it. An \
+            edit to true takes effect only when all other regions say that they are not active. `prodha(5)` has the \
+            exact rules, under EDITING THE FLAG.
+            """),
         FileKey(
             "leader_election_quorum_size", \.quorumSize, .integer, is: .taurus,
             required: "write more than half of the number of peers",
-            "How many peers elect a leader and commit an entry: more than half of the peers, less than all."),
+            """
+            How many peers elect a leader and commit an entry: more than half of the peers, less than all. After the \
+            first start, only `prodha member` changes the quorum; see `peers`.
+            """),
         FileKey(
             "self", \.selfID, .integer, is: .taurus, defaultText: "the value of --self",
-            "The id of this peer, one of those in `peers`."),
+            """
+            The id of this peer, one of those in `peers`. A peer exits with status 78 if its data directory belongs \
+            to another id.
+            """),
         FileKey(
             "logging_level", \.loggingLevel, .loggingLevel, is: .taurus,
-            "2 and less: errors; 3: warnings, and who leads; 4: info; 5: debug; 6 and more: all."),
+            """
+            What the peer logs. 2 and less: errors; 3: warnings, and who leads; 4: info; 5: debug; 6 and more: all.
+            """),
         FileKey(
             "heart_beat_interval_ms", \.heartbeat, .milliseconds(1...largestNumber), is: .taurus,
-            "The time between two messages to an idle peer, less than `leadership_expiry_ms`."),
+            """
+            The time between two messages to an idle peer. It must be less than `leadership_expiry_ms`, and gets a \
+            warning if it is more than a third of that.
+            """),
         FileKey(
             "leadership_expiry_ms", \.leadershipExpiry, .milliseconds(1...longestLease), is: .taurus,
             defaultText: "750, or 3 heartbeats if that is more",
             // A lease must outlive a lost heartbeat.
             from: { min(.milliseconds(longestLease), max(.milliseconds(750), $0.heartbeat * 3)) },
-            "How long a lease lasts, up to 60000. If it is not given, leaders whose peers answer fast take a shorter one, of 300 or 6 "
-                + "heartbeats."),
+            """
+            How long a lease lasts. After a leader's death, its successor waits until this time, extended by \
+            `max_clock_drift`, has passed since the old leader last got an answer. If the key is not given, a leader \
+            whose peers answer fast takes a shorter lease: 300 ms, or 6 heartbeats if that is more.
+            """),
         FileKey(
             "election_timeout_lower_bound_ms", \.electionLower, .milliseconds(1...largestNumber), is: .taurus,
             defaultText: "250, or 5 heartbeats if that is more", from: \.defaultElectionLower,
-            "The shortest election timer."),
+            """
+            The shortest time that a peer waits without a leader before it starts an election. It must be less than \
+            the upper bound, and gets a warning below 3 heartbeats. It may be shorter than `leadership_expiry_ms`.
+            """),
         FileKey(
             "election_timeout_upper_bound_ms", \.electionUpper, .milliseconds(1...largestNumber), is: .taurus,
-            defaultText: "twice the lower bound", from: { $0.electionLower * 2 }, "The longest election timer."),
+            defaultText: "twice the lower bound", from: { $0.electionLower * 2 },
+            "The longest time that a peer waits without a leader before it starts an election."),
         FileKey(
             "snapshot_distance", \.snapshotDistance, .integer(1...largestNumber, isLimitOfTaurus: true), is: .taurus,
-            "The number of committed entries between two snapshots, and of those kept behind a snapshot."),
-        FileKey("enable_ssl", \.usesTLS, .flag, is: .taurus, "Mutual TLS between peers."),
+            """
+            The number of committed entries between two snapshots of the Raft log, and of those kept behind a \
+            snapshot. 7200 blocks are an hour. A snapshot is also made after 64 MiB of entries, so that a start \
+            replays no more than that.
+            """),
+        FileKey(
+            "enable_ssl", \.usesTLS, .flag, is: .taurus,
+            "Mutual TLS between peers. Peers that differ in it do not connect, so change it on all peers together."),
         FileKey(
             "server_cert_file", \.tls[\.certificateFile], .conditionalFile, is: [.taurus, .reloaded],
             requiredWith: "enable_ssl",
-            "This peer's certificate in PEM, followed by any intermediate ones."),
+            """
+            This peer's certificate in PEM, followed by any intermediate ones. The certificate, its key and the \
+            authorities must be readable and fit together. A certificate with `extendedKeyUsage` needs `clientAuth` \
+            at a peer that connects to others, and `serverAuth` at one that others connect to: the peer with the \
+            higher id connects.
+            """),
         FileKey(
             "server_key_file", \.tls[\.keyFile], .conditionalFile, is: [.taurus, .reloaded],
-            requiredWith: "enable_ssl", "The private key of that certificate, in PEM."),
+            requiredWith: "enable_ssl",
+            "The private key of that certificate, in PEM. There is a warning if everyone can read it."),
         FileKey(
             "root_cert_file", \.tls[\.rootFile], .conditionalFile, is: [.taurus, .reloaded],
             requiredWith: "enable_ssl", "The authorities of the peers' certificates, in PEM."),
         FileKey(
             "allowed_ssl_subject_names", \.tls[\.allowedSubjectNames],
             .list(of: .text(like: "/CN=bp01"), isShownEmpty: true), is: [.taurus, .reloaded],
-            "The peers that may connect, by the subjects of their certificates."),
+            """
+            The peers that may connect, by their certificates: common names, alternative names, or subjects on one \
+            line (`/DC=com/DC=example/CN=bp01`), as `openssl x509 -subject -nameopt compat` prints them. If the list \
+            is empty, no peer can connect.
+            """),
         FileKey("require_tls", \.requireTLS, .flag, "Refuse to run without `enable_ssl`."),
-        FileKey("region", \.regionName, .place("region"), "The region's name, the same on all its peers."),
+        FileKey(
+            "region", \.regionName, .place("region"),
+            """
+            The region's name. Peers that differ in it do not connect, so change it on all peers together. It is \
+            part of the default data directory: before you change it, set `data_dir` to the present one, or the \
+            peers start empty.
+            """),
         FileKey(
             "joins", \.joins, .flag,
             "This peer joins an existing group (`prodha member add`) and never bootstraps one."),
@@ -139,54 +184,111 @@ public struct Configuration: FileObject, Hashable, Sendable {
         FileKey(
             "return_home_after_ms", \.returnHomeAfter, .milliseconds(1...largestNumber),
             "How long a peer of the preferred site must have been able to lead before leadership returns to it."),
-        FileKey("api", \.self, .object(apiKeys), "The HTTP API of this peer."),
+        FileKey(
+            "api", \.self, .object(apiKeys),
+            "The HTTP API of this peer."),
         FileKey(
             "peers", \.peers, .list(of: .object), is: .taurus,
             required: "list 3 or more: \"peers\": [{\"id\": 1, \"address\": \"host:port\"}, ...]",
-            "The members of the group, 3 to 128."),
+            """
+            The members of the group, 3 to 128. After the first start, only `prodha member` adds and removes peers. \
+            Until the first such change, a peer exits with status 78 if its file has other ids or another quorum \
+            than its data.
+            """),
         FileKey(
             "regions", \.regions, .list(of: .object),
-            "All regions, so that peers and commands can find the peers of other regions."),
+            """
+            All regions, so that peers and commands can find the peers of other regions. This region should be among \
+            them, with all its peers. Once a second, every peer asks the peers of the other regions for their state, \
+            without a token. Whoever can answer in their place can make an active region standby. Over https, their \
+            certificates must be for the hosts in `regions`, and from the authority in `api.tls.ca_file`. Without \
+            that key, any authority that the system trusts is accepted, so name your own. Use plain http between \
+            regions only in a network that you trust.
+            """),
         FileKey(
             "data_dir", \.dataDirectory, .text("path", like: "/var/lib/prodha/east-1"),
-            defaultText: "$STATE_DIRECTORY/REGION-ID, or without that variable ./data/REGION-ID",
-            "The folder for durable data; --data-dir overrides it."),
+            defaultText: "`$STATE_DIRECTORY/REGION-ID`, or without that variable `./data/REGION-ID`",
+            """
+            The folder for durable data; --data-dir overrides it. Outside /var/lib/prodha, the systemd unit needs a \
+            drop-in, which `prodha validate` prints.
+            """),
         FileKey(
             "on_change", \.onChange, .program,
-            "A program, by its absolute path, and its arguments; it runs for each change of role, lease, region, "
-                + "maintenance and nodeos."),
+            """
+            A program, by its absolute path, and its arguments. The peer runs it, without a shell, for each event \
+            except commits and changes of links. The event is one line of JSON on standard input, in the form of \
+            `/v1/prodha/events`, and its type is in the variable PRODHA_EVENT. One program runs at a time, for 10 \
+            seconds at most; then it and what it started are killed. Processes that it leaves running when it ends \
+            in time are not killed. Up to 64 events wait. If it fails, the log gets the first 2 KB of its output. If \
+            it cannot be run, there is a warning, and the peer runs without it.
+            """),
         FileKey(
             "external_producer_control", \.hasExternalControl, .flag, is: .reloaded,
-            "Confirms that another program asks `/v1/prodha/can_produce` before each block, where no nodeos is attached."
-        ),
+            """
+            Confirms that another program asks `/v1/prodha/can_produce` before each block, where no nodeos is \
+            attached. Without that program and without a nodeos here, nothing keeps a nodeos elsewhere from \
+            producing, and prodha says so when it starts, in `prodha validate` and in `prodha status`.
+            """),
         FileKey(
             "max_clock_drift", \.maxClockDrift, .fraction,
-            "By how much the rates of two peers' clocks may differ; 0.01 is one percent."),
+            """
+            By how much the rates of two peers' clocks may differ; 0.01 is one percent. The wait for an earlier \
+            lease is extended by it. 0 gets a warning.
+            """),
         FileKey(
             "return_gate_ms", \.returnGate, .milliseconds(0...largestNumber),
-            "An active region that has had no leader for longer than this asks the other regions before it "
-                + "produces; 0: never."),
+            """
+            An active region that has had no leader for longer than this asks the other regions before it produces; \
+            with 0, it never asks. A region that keeps its quorum never asks, whatever the age of its last block. \
+            Keep the value below the time in which an operator could force a switch.
+            """),
         FileKey("nodeos", \.nodeos, .object, "The nodeos beside this peer, and the gates around it."),
-        FileKey("amqp", \.amqp, .object, "The message queue that transactions come from."),
+        FileKey(
+            "amqp", \.amqp, .object,
+            """
+            The message queue that transactions come from. It needs `nodeos.http`. The keys are those of the \
+            `amqp_trx_plugin` of EOSIO-Taurus.
+            """),
     ]
 
     private static let apiKeys: [FileKey<Configuration>] = [
         FileKey(
             "listen", \.apiListen, .address, defaultText: "127.0.0.1 and the port of this peer's API",
-            "Where this peer serves HTTP."),
+            """
+            Where this peer serves HTTP. An address that is not loopback needs `api.tls`, and a token or \
+            `api.tls.client_ca_file`.
+            """),
         FileKey(
             "host_names", \.apiHostNames, .list(of: .hostName),
-            "Names that clients call this API by, besides addresses, `localhost` and the hosts of this peer's entry in `peers`."
-        ),
-        FileKey("unix_socket", \.apiUnixSocket, .unixSocket, "A unix socket on which the API is served, too."),
+            """
+            Names that clients call this API by, besides addresses, `localhost` and the hosts of this peer's entry \
+            in `peers`. Calls with other names in `Host` are refused, and so are all calls of web pages.
+            """),
+        FileKey(
+            "unix_socket", \.apiUnixSocket, .unixSocket,
+            """
+            A unix socket on which the API is served, too. Whoever may write to the socket is an operator. Outside \
+            /run/prodha, the systemd unit needs a drop-in, which `prodha validate` prints.
+            """),
         FileKey(
             "unix_socket_mode", \.apiUnixSocket[\.mode], .socketMode, defaultText: "0600",
-            "The permissions of the socket, in octal."),
+            "The permissions of the socket, in octal. The owner must be able to write."),
         FileKey(
-            "token_file", \.tokenFile, .file(.required), is: .reloaded, "The bearer tokens of operators."),
+            "token_file", \.tokenFile, .file(.required), is: .reloaded,
+            """
+            The bearer tokens of operators. The file's mode is 0600 or stricter, or 0640 if it belongs to root and \
+            prodha runs as another user. Each of up to 64 lines has a token of 16 to 512 letters, digits and \
+            `-._~+/=`, and may have the name of its owner before it, which the history then shows. Empty lines and \
+            those that begin with `#` are ignored. With a token, an authority for clients or a socket, every call \
+            that changes something needs one of them, also on loopback. With none of them, everyone on the machine \
+            is an operator, and `prodha run` warns of that.
+            """),
         FileKey(
             "read_token_file", \.readTokenFile, .file(.required), is: .reloaded,
-            "Bearer tokens that only allow reading."),
+            """
+            Bearer tokens that only allow reading. The file has the form of `api.token_file`, and must be another \
+            one.
+            """),
         FileKey(
             "chain_errors", \.chainErrors, .choice,
             "`nodeos` gives all errors below `/v1/chain/` the form that cleos reads; with `prodha`, `error.details` is an object."
@@ -266,7 +368,9 @@ public struct UnixSocket: Hashable, Sendable {
 // MARK: - Value kinds of individual keys
 
 extension Kind<UnixSocket> {
-    static let unixSocket = Kind.text("path", like: "/run/prodha/1.sock", show: \.path) { path throws(Malformed) in
+    static let unixSocket = Kind.text(
+        "path", like: "/run/prodha/1.sock", bounds: "absolute and up to \(UnixSocket.longestPath) bytes", show: \.path
+    ) { path throws(Malformed) in
         if UnixSocket.isPath(path) { return UnixSocket(path: path) }
         throw Malformed(
             "\(path.quoted) is no absolute path of at most \(UnixSocket.longestPath) bytes",

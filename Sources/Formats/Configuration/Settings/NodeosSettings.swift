@@ -101,34 +101,54 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
     public var diskLimit: DiskLimit { DiskLimit(percent: diskThreshold, gibibytes: diskReserveGibibytes) }
 
     static let keys: [FileKey<NodeosSettings>] = [
-        FileKey("http", \.http, .nodeosURL, "The HTTP API of the local nodeos, with chain_api and producer_api."),
         FileKey(
-            "producer_http", \.producerHTTP, .url, defaultText: "the one of nodeos.http",
-            "Where its producer API is, if that has an address of its own by `http-category-address`."),
+            "http", \.http, .nodeosURL,
+            """
+            The HTTP API of the local nodeos, with chain_api and producer_api. Each gate, `nodeos.finalizer` and \
+            `amqp` need it.
+            """),
+        FileKey(
+            "producer_http", \.producerHTTP, .url, defaultText: "that of `nodeos.http`",
+            "Where the producer API of nodeos is, if `http-category-address` gives it an address of its own."),
         FileKey(
             "producers", \.producers, .producers, defaultText: "all",
-            "The producers whose blocks the group guards, on a chain with other producers, too."),
+            """
+            The producers whose blocks the group guards, on a chain that has other producers too. The list must not \
+            be empty or have a name twice. Leave it out only if the group makes all blocks. It can be added to a \
+            running group, but not removed; see `Documentation/guides/other-producers.md`.
+            """),
         FileKey(
             "data_dirs", \.dataDirectories, .list(of: .text("path", like: "/var/lib/nodeos")), is: .reloaded,
-            "nodeos's data directory, then those of its folders that options put elsewhere, so that prodha warns before nodeos stops for lack of room."
-        ),
+            """
+            nodeos's data directory, then those of its folders that options put elsewhere, so that prodha warns \
+            before nodeos stops for lack of room. The systemd unit hides /home and /root; for a folder there, name \
+            another one on the same file system.
+            """),
         FileKey(
             "disk_threshold", \.diskThreshold, .integer(6...99, unit: "percent"), is: .reloaded, defaultText: "90",
             "How full a disk is when nodeos stops itself: its `resource-monitor-space-threshold`."),
         FileKey(
             "disk_reserve_gb", \.diskReserveGibibytes, .integer(1...1_000_000, unit: "GiB"), is: .reloaded,
-            "Its `resource-monitor-space-absolute-gb`, which takes the place of the percentage."),
+            "The `resource-monitor-space-absolute-gb` of nodeos, which takes the place of `nodeos.disk_threshold`."),
         FileKey(
             "kept_snapshots_dir", \.keptSnapshotsDirectory, .text("path", like: "/srv/prodha-snapshots"),
-            defaultText: "the folder snapshots in data_dir",
+            defaultText: "the folder `snapshots` in `data_dir`",
             "Where the peer keeps snapshots of nodeos. It must belong to the peer's user."),
         FileKey(
             "production_test", \.testsProduction, .flag, is: .reloaded,
             "Whether a spare nodeos has to show, once a day and after each start, that it would produce."),
-        FileKey("p2p", \.p2p, .object, "The p2p gate."),
-        FileKey("signer", \.signer, .object, "The signature gate."),
         FileKey(
-            "finalizer", \.finalizer, .object, "The finalizer key that is active on the chain while this peer leads."),
+            "p2p", \.p2p, .object,
+            "The p2p gate, which stands between nodeos and all other nodes."),
+        FileKey(
+            "signer", \.signer, .object,
+            "The signature gate, which signs the blocks of nodeos while this peer may produce."),
+        FileKey(
+            "finalizer", \.finalizer, .object,
+            """
+            The finalizer key that is activated on the chain while this peer leads; see \
+            `Documentation/guides/other-producers.md`.
+            """),
     ]
 }
 
@@ -137,7 +157,9 @@ extension NodeosSettings.P2P: FileObject {
     private static let links = 1...100_000
 
     static let keys: [FileKey<Self>] = [
-        FileKey("node", \.node, .address, "The p2p address of the local nodeos."),
+        FileKey(
+            "node", \.node, .address,
+            "The p2p address of the local nodeos. This key or `nodeos.p2p.local_listen` is required."),
         FileKey("local_listen", \.localListen, .address, "Where the local nodeos may connect to its gate."),
         FileKey(
             "listen", \.listeners, .p2pListeners,
@@ -147,13 +169,19 @@ extension NodeosSettings.P2P: FileObject {
             "Where the gate accepts only the hosts of the group, which are those of `peers` and `regions`."),
         FileKey(
             "peers", \.peers, .p2pPeers, is: .reloaded,
-            "The nodes outside that the gate connects to, each with `:blk` or `:trx` if wanted."),
+            """
+            The nodes outside that the gate connects to, each with `:blk` or `:trx` if wanted. An address that is \
+            listed twice is one peer.
+            """),
         FileKey(
             "max_links", \.maxLinks, .integer(links),
-            "How many links from outside the gate accepts, besides those from the group and from `nodeos.p2p.peers`."),
+            """
+            How many links from outside the gate accepts, besides those from the group and from `nodeos.p2p.peers`. \
+            Each of those hosts has two places of its own; the gate looks their names up every 10 seconds.
+            """),
         FileKey(
             "max_links_per_address", \.maxLinksPerAddress, .integer(links),
-            "How many of them may come from one address, such as that of a proxy."),
+            "How many links from outside may come from one address, such as that of a proxy."),
         FileKey(
             "key_file", \.keyFile, .file(),
             "The private key with which prodha identifies itself to a nodeos that has `allowed-connection` and `peer-key`."
@@ -168,7 +196,11 @@ extension NodeosSettings.Signer: FileObject {
             "Where nodeos asks for signatures, on loopback only."),
         FileKey(
             "secret_file", \.secretFile, .file(),
-            "The file with the secret that nodeos must send. Without it, every user of this machine gets signatures."),
+            """
+            The file with the secret that nodeos must send. Without it, every user of this machine gets signatures. \
+            The file has one line of 32 to 128 letters, digits, `-` and `_`, and a mode as for `api.token_file`. The \
+            URL in nodeos's `signature-provider` then ends in `/v1/wallet/sign_digest/SECRET`.
+            """),
         FileKey(
             "public_key", \.first.publicKey, .publicKey, is: .reloaded, required: Entry.sample, Entry.publicKeyHelp),
         FileKey("key_file", \.first.keyFile, .file(), is: .reloaded, Entry.keyFileHelp),
@@ -183,7 +215,8 @@ extension NodeosSettings.Signer: FileObject {
 extension NodeosSettings.Signer.Entry: FileObject {
     fileprivate static let sample = "give the key of the block producer: EOS..."
     fileprivate static let publicKeyHelp = "A key that signs blocks, `EOS...`, `PUB_K1_...` or `PUB_R1_...`."
-    fileprivate static let keyFileHelp = "The file with its private key; give either this or `keosd_url`."
+    fileprivate static let keyFileHelp =
+        "The file with its private key on one line, and a mode as for `api.token_file`. Give either this or `keosd_url`."
     fileprivate static let keosdHelp = "The keosd that has its private key and signs."
 
     static let keys: [FileKey<Self>] = [

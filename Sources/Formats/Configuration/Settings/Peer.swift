@@ -17,24 +17,36 @@ public struct Peer: FileObject, Hashable, Sendable {
     static let keys: [FileKey<Peer>] = [
         FileKey(
             "id", \.id, .peerID, is: .taurus, required: "give it a whole number from 0 that no other peer has",
-            "0 to 2147483647, unique."),
+            "The peer's id, unique in its region."),
         FileKey(
             "address", \.address, .address, is: .taurus, required: "write \"address\": \"host:port\"",
-            "Where other peers connect to it; unique."),
+            """
+            Where other peers connect to this one; no two are alike. The peer with the higher id connects to the one \
+            with the lower.
+            """),
         FileKey(
             "listening_port", \.listeningPort, .port, is: .taurus, defaultText: "the port of its address",
             from: \.address.port,
-            "Where it listens for them, on all addresses of its machine."),
+            """
+            Where the peer listens for other peers, on all addresses of its machine. It differs from the port of \
+            `address` behind a port translation. 0 selects the default.
+            """),
         FileKey(
             "api", \.api, .peerAPI, defaultText: "the host of its address, and its listening port + 1000",
-            "Where its HTTP API is reached."),
+            """
+            Where the peer's HTTP API is reached, without a path; no two are alike. Without a scheme it is http, or \
+            https with `api.tls`. If the default port is over 65535 or taken, the key is required; in a Taurus file, \
+            the next free port is used.
+            """),
         FileKey(
             "site", \.site, .place("site"),
             "The peer's site. Peers that one power or network failure would stop together share a site."),
         FileKey(
             "witness", \.isWitness, .flag,
-            "It votes and stores blocks and has no nodeos, so a small machine is enough. "
-                + "It leads only briefly, to replicate entries that no other peer has."),
+            """
+            A witness votes and stores blocks and has no nodeos, so a small machine is enough. It leads only \
+            briefly, to replicate entries that no other peer has.
+            """),
     ]
 }
 
@@ -51,7 +63,7 @@ public struct Region: FileObject, Hashable, Sendable {
                 "The id that the peer has in its own region."),
             FileKey(
                 "api", \.api, .url, required: "write {\"id\": 1, \"api\": \"https://host:port\"}",
-                "Where its HTTP API is reached."),
+                "Where the peer's HTTP API is reached; no two are alike."),
         ]
     }
 

@@ -41,26 +41,39 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
     static let keys: [FileKey<Self>] = [
         FileKey(
             "address", \.addresses, .brokers, defaultText: "the one in the environment variable EOSIO_AMQP_ADDRESS",
-            "The broker, as `amqp://user:password@host:port/vhost` or `amqps://...`, or up to 8 nodes of its cluster."),
+            """
+            The broker, as `amqp://user:password@host:port/vhost` or `amqps://...`, or up to 8 nodes of its cluster. \
+            Without a user it is guest, without a port 5672 or 5671, and without a path the virtual host `/`. \
+            Reserved characters are written as %XX.
+            """),
         FileKey(
             "password_file", \.passwordFile, .file(.required),
-            "Has the password of all addresses, so that this file needs none."),
+            "The file with the password of all addresses, so that the configuration needs none."),
         FileKey("queue", \.queue, .queueName, "The queue, which must exist."),
         FileKey(
             "queue_size", \.queueSize, .integer(1...65535),
-            "How many messages the broker sends before it waits for acknowledgements, 1 to 65535."),
+            """
+            How many messages the broker sends before it waits for acknowledgements. Each may take up to 8 MiB of \
+            memory.
+            """),
         FileKey(
             "ack_mode", \.ackMode, .choice,
-            "When the broker may forget a message: `in_block`, `executed` or `received`."),
+            """
+            When the broker may forget a message. With another mode than the default, transactions on their way are \
+            lost when the leader dies.
+            """),
         FileKey(
             "retry_interval_us", \.retryInterval, .microseconds(10_000...60_000_000),
-            "The pause between two attempts to connect, 10000 to 60000000."),
+            "The pause between two attempts to connect."),
         FileKey(
             "retry_timeout_us", \.retryTimeout, .microseconds(0...86_400_000_000),
             "A broker that cannot be reached for longer is an error in the log."),
         FileKey(
             "heartbeat_s", \.heartbeatSeconds, .integer(1...60, unit: "seconds"),
-            "The connection ends after twice this time of silence from either side, 1 to 60."),
+            """
+            The connection ends after twice this time of silence from either side. With a longer time, a broker or \
+            network that stalls does less harm, but the queue of a dead leader is free later.
+            """),
         FileKey(
             "root_cert_file", \.tls[\.rootFile], .text("path", like: "/etc/prodha/ca.pem"),
             requiredWith: "amqps",
@@ -71,7 +84,9 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
         FileKey(
             "key_file", \.tls[\.keyFile], Kind<String>.text("path", like: "/etc/prodha/peer.key").optional,
             "The private key of that certificate."),
-        FileKey("reply_format", \.replyFormat, .choice, "`json`, or `packed` for clients of EOSIO-Taurus."),
+        FileKey(
+            "reply_format", \.replyFormat, .choice,
+            "The form of replies. Clients of EOSIO-Taurus, such as its cleos with --amqp-reply-to, need `packed`."),
         FileKey(
             "startup_stopped", \.startsStopped, .flag,
             "Consume nothing at this peer before a call of `/v1/amqp_trx/start`."),
@@ -79,7 +94,7 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
 }
 
 extension Kind<String> {
-    fileprivate static let queueName = Kind.text(like: "trx") { name throws(Malformed) in
+    fileprivate static let queueName = Kind.text(like: "trx", bounds: "up to 255 bytes") { name throws(Malformed) in
         if name.utf8.count <= 255 { return name }
         throw Malformed("the name of a queue has 255 bytes at most", "write the name of a queue that exists")
     }
