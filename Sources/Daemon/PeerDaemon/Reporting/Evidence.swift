@@ -113,6 +113,8 @@ extension NodeosAttachment {
 
 /// The outcomes of all checks that a peer can make, as one gauge with a label for each.
 struct CheckGauges: MetricValue {
+    static let labels = ["check", "level"]
+
     let facts: Facts
 
     func samples(_ name: String, _ labels: String) -> String {
@@ -127,6 +129,8 @@ struct CheckGauges: MetricValue {
 /// The alerts' remedies name the unit, which the peer's id does not show if the group has a name. It has a metric of its own, because
 /// a further label on a released one would break the queries that match it with others.
 struct UnitInfo: MetricValue {
+    static let labels = ["unit"]
+
     let unit: String
 
     func samples(_ name: String, _ labels: String) -> String { "\(name){\(labels),unit=\"\(unit)\"} 1\n" }

@@ -5,14 +5,19 @@ import Raft
 /// One metric: its name, its help text, and how its value is read from a `Source`. `MetricTable.swift` lists them all.
 struct Metric<Source> {
     let name: String
+    /// The meaning, for `# HELP` and for Documentation/reference/metrics.md.
     let help: String
+    let valueType: any MetricValue.Type
     /// Returns nil if the metric does not apply to this peer.
     let value: (Source) -> (any MetricValue)?
 
-    init(_ name: String, _ help: String, _ value: @escaping (Source) -> (any MetricValue)?) {
-        self.name = name
-        self.help = help
-        self.value = value
+    /// As is usual for Prometheus, a name that ends with `_total` makes a counter.
+    var type: String { valueType == Histogram.self ? "histogram" : name.hasSuffix("_total") ? "counter" : "gauge" }
+}
+
+extension Metric {
+    init<Value: MetricValue>(_ name: String, _ help: String, _ value: @escaping (Source) -> Value?) {
+        self.init(name: name, help: help, valueType: Value.self) { value($0) }
     }
 }
 
@@ -23,8 +28,7 @@ extension Scrape {
         var text = ""
         for metric in Self.metrics {
             guard let value = metric.value(self) else { continue }
-            let type = value is Histogram ? "histogram" : metric.name.hasSuffix("_total") ? "counter" : "gauge"
-            text += "# HELP \(metric.name) \(metric.help)\n# TYPE \(metric.name) \(type)\n"
+            text += "# HELP \(metric.name) \(metric.help)\n# TYPE \(metric.name) \(metric.type)\n"
             text += value.samples(metric.name, labels)
         }
         return text
@@ -32,8 +36,14 @@ extension Scrape {
 }
 
 protocol MetricValue {
+    /// The names of the labels that `samples` adds to those of every metric.
+    static var labels: [String] { get }
     /// The value's lines in Prometheus's text format.
     func samples(_ name: String, _ labels: String) -> String
+}
+
+extension MetricValue {
+    static var labels: [String] { [] }
 }
 
 extension MetricValue where Self: BinaryInteger {

@@ -22,8 +22,7 @@ struct Scrape {
 }
 
 extension Scrape {
-    /// Every metric that a peer serves. The list in Documentation/reference/api.md is generated from it. As is usual for
-    /// Prometheus, a name that ends with `_total` makes a counter.
+    /// Every metric that a peer serves. Documentation/reference/metrics.md is generated from it.
     static var metrics: [Metric<Scrape>] {
         let role: [Metric<PeerSnapshot>] = [
             Metric("prodha_can_produce", "1 if this peer may produce now.") { $0.obstacle == nil },
@@ -34,109 +33,169 @@ extension Scrape {
             Metric("prodha_ready", "1 if this peer could take over, or continue leading.") {
                 $0.peerResults.obstacle == nil
             },
-            Metric("prodha_check_failed", "1 if the check has a finding.") { CheckGauges(facts: $0) },
+            Metric(
+                "prodha_check_failed", "1 if the check has a finding of at least its own severity, which is the level."
+            ) { CheckGauges(facts: $0) },
             Metric("prodha_unit_info", "1, with this peer's systemd unit as a label.") {
                 $0.status.evidence.map { UnitInfo(unit: $0.service) }
             },
             Metric(
                 "prodha_snapshot_pause", "1 while nodeos makes a snapshot, for two hours at most.", \.isInSnapshotPause),
-            Metric("prodha_kept_snapshot_age_seconds", "The age of the newest snapshot of nodeos that this peer keeps.")
-            { facts in
+            Metric(
+                "prodha_kept_snapshot_age_seconds",
+                "The age of the block of the newest snapshot of nodeos that this peer keeps."
+            ) { facts in
                 facts.status.evidence?.snapshots?.newest.map {
                     Duration.milliseconds(max(0, facts.now.unixMilliseconds - $0.unixMilliseconds))
                 }
             },
-            Metric("prodha_replication_lag_blocks", "In a standby: blocks of the active region that it lacks.") {
+            Metric("prodha_replication_lag_blocks", "Blocks of the active region that this standby region lacks.") {
                 $0.replicationLag?.blocks
             },
-            Metric("prodha_replication_lag_seconds", "In a standby that lacks blocks: the age of its last one.") {
+            Metric(
+                "prodha_replication_lag_seconds", "The age of this standby region's last block, or 0 if it lacks none."
+            ) {
                 $0.replicationLag.map { Duration.milliseconds($0.time.value) }
             },
         ]
         let general: [Metric<PeerSnapshot>] = [
-            Metric("prodha_lease_remaining_seconds", "Remaining time of the lease; 0 without one.") {
+            Metric("prodha_lease_remaining_seconds", "Remaining time of this peer's lease; 0 without one.") {
                 if case .held(let rest) = $0.replica.raft.lease(at: $0.now) { rest } else { Duration.zero }
             },
             Metric("prodha_in_maintenance", "1 if this peer is in maintenance.") { $0.replica.isInMaintenance($0.id) },
-            Metric("prodha_regions_in_conflict", "1 if this active region conflicts with another activation.") {
+            Metric(
+                "prodha_regions_in_conflict",
+                "1 if this region is active, and another one was activated later or with the same epoch."
+            ) {
                 $0.replica.regions.isContested($0.replica.state)
             },
-            Metric("prodha_regions_heard", "Other regions heard in the last 3 s.") {
+            Metric("prodha_regions_heard", "Other regions from which an up-to-date report has arrived in the last 3 s.")
+            {
                 $0.replica.regionsHeard(at: $0.now)
             },
-            Metric("prodha_regions_configured", "Other regions.", \.replica.regions.others.count),
-            Metric("prodha_head_block_num", "The last committed block.") { $0.replica.state.head?.block.number ?? 0 },
-            Metric("prodha_missed_slots_total", "Slots of this group without a block in the chain.", \.missedSlots),
             Metric(
-                "prodha_missed_turns_total", "Whole turns without a block in the chain.",
+                "prodha_regions_configured", "Other regions in this peer's configuration.",
+                \.replica.regions.others.count),
+            Metric("prodha_head_block_num", "The number of the group's last committed block, or 0.") {
+                $0.replica.state.head?.block.number ?? 0
+            },
+            Metric(
+                "prodha_missed_slots_total", "The producer's slots of which the chain has no block, by cause.",
+                \.missedSlots),
+            Metric(
+                "prodha_missed_turns_total", "The producer's turns of which the chain has no block at all.",
                 \.missedSlots?.accounts.missedTurns),
             Metric(
-                "prodha_unconfirmed_slots", "Slots without a block here that other peers may have filled.",
+                "prodha_unconfirmed_slots",
+                "Slots of which no block has reached this peer, and that do not count as missed yet.",
                 \.missedSlots?.unconfirmedSlots),
             Metric("prodha_links_up", "Established links to other peers.") { $0.links.keys.count(where: $0.isLinked) },
-            Metric("prodha_links_configured", "Other peers of the group.") {
+            Metric("prodha_links_configured", "Other peers of the group, and so the links that this peer should have.")
+            {
                 $0.replica.raft.members.others(than: $0.id).count
             },
-            Metric("prodha_http_wrong_tokens_total", "Requests with a wrong token.", \.wrongTokens),
+            Metric("prodha_http_wrong_tokens_total", "Requests to the API with a wrong token.", \.wrongTokens),
         ]
         var all = group(\.peer, of: role)
         all += group(\.facts, of: checks)
         all += group(\.peer, of: general)
         all += group(
             \.peer.certificates,
-            Metric("prodha_peers_certificate_expiry_timestamp_seconds", "Expiry in Unix time.") {
+            Metric(
+                "prodha_peers_certificate_expiry_timestamp_seconds",
+                "When this peer's certificate for other peers expires, in Unix time."
+            ) {
                 $0.expiry(for: .peers)
             },
-            Metric("prodha_api_certificate_expiry_timestamp_seconds", "Expiry in Unix time.") { $0.expiry(for: .api) })
+            Metric(
+                "prodha_api_certificate_expiry_timestamp_seconds",
+                "When the certificate of this peer's API expires, in Unix time."
+            ) { $0.expiry(for: .api) })
         all += group(
             \.peer.replica.state.region,
             Metric("prodha_region_active", "1 if the region is active.") { $0.activity == .active },
-            Metric("prodha_region_paused", "1 if production is paused.", \.isPaused),
-            Metric("prodha_region_epoch", "The epoch of the region's state.", \.epoch.number),
-            Metric("prodha_region_activated_epoch", "The epoch of the last activation, or 0.", \.activatedEpoch.number),
+            Metric("prodha_region_paused", "1 if an operator has paused the region's production.", \.isPaused),
+            Metric(
+                "prodha_region_epoch", "The region's epoch, which rises with every change of its state.", \.epoch.number
+            ),
+            Metric(
+                "prodha_region_activated_epoch", "The epoch of the region's last activation, or 0.",
+                \.activatedEpoch.number),
             Metric("prodha_region_switch_open", "1 during a switch between regions.") { $0.openSwitch != nil })
         all += group(
             \.peer.replica.raft,
-            Metric("prodha_raft_term", "The current term.", \.term),
-            Metric("prodha_raft_commit_index", "The index of the last committed entry.", \.commitIndex),
-            Metric("prodha_raft_last_index", "The index of the last entry.", \.lastIndex),
-            Metric("prodha_raft_base_index", "The index of the last compacted entry.", \.baseIndex),
-            Metric("prodha_raft_votes", "1 if this peer is a voter.", \.isVoter),
-            Metric("prodha_store_blocked", "1 if the disk accepts no writes.", \.storageIsBlocked))
+            Metric("prodha_raft_term", "The current Raft term, which rises with every election.", \.term),
+            Metric("prodha_raft_commit_index", "The index of the last committed entry of the Raft log.", \.commitIndex),
+            Metric(
+                "prodha_raft_last_index", "The index of the last entry of this peer's Raft log, committed or not.",
+                \.lastIndex),
+            Metric(
+                "prodha_raft_base_index",
+                "The index of the last entry that was dropped from the Raft log after a snapshot.", \.baseIndex),
+            Metric(
+                "prodha_raft_votes",
+                "1 if this peer may vote; 0 while a new peer, or one that lost its data, catches up.", \.isVoter),
+            Metric("prodha_store_blocked", "1 if the disk of this peer's store accepts no writes.", \.storageIsBlocked))
         all += group(
             \.peer.counters,
-            Metric("prodha_blocks_committed_total", "Blocks applied.", \.blocksCommitted),
-            Metric("prodha_entries_applied_total", "Entries applied.", \.entriesApplied),
-            Metric("prodha_entries_refused_total", "Committed entries that the state rejected.", \.entriesRefused),
-            Metric("prodha_commits_refused_total", "Blocks submitted and not committed.", \.commitsRefused),
-            Metric("prodha_commit_seconds", "Time from a block's submission to its commit.", \.commitTime),
+            Metric(
+                "prodha_blocks_committed_total", "Committed blocks that this peer has applied, as leader or follower.",
+                \.blocksCommitted),
+            Metric(
+                "prodha_entries_applied_total", "Committed entries of all kinds that this peer has applied.",
+                \.entriesApplied),
+            Metric(
+                "prodha_entries_refused_total",
+                "Committed entries that had no effect, because they did not fit the group's state.", \.entriesRefused),
+            Metric(
+                "prodha_commits_refused_total", "Blocks that this peer was asked to commit, and refused.",
+                \.commitsRefused),
+            Metric(
+                "prodha_commit_seconds", "Time from a block's submission at the leader to its commit.", \.commitTime),
             Metric("prodha_elections_won_total", "Elections that this peer won.", \.electionsWon),
-            Metric("prodha_leaderships_lost_total", "Times that this peer stepped down.", \.leadershipsLost),
-            Metric("prodha_leader_changes_total", "Changes of the known leader, also to none.", \.leaderChanges),
+            Metric("prodha_leaderships_lost_total", "Times that this peer stopped leading.", \.leadershipsLost),
+            Metric(
+                "prodha_leader_changes_total", "Changes of the leader that this peer knows, also to none.",
+                \.leaderChanges),
             Metric("prodha_leases_acquired_total", "Leases that this peer acquired.", \.leasesAcquired),
-            Metric("prodha_snapshots_total", "Snapshots made.", \.snapshots),
-            Metric("prodha_snapshots_installed_total", "Snapshots received from a leader.", \.snapshotsInstalled))
-        all += group(\.peer, Metric("prodha_http_requests_total", "Requests served.", \.requests))
+            Metric(
+                "prodha_snapshots_total",
+                "Snapshots of the Raft log that this peer has made. They are not those of nodeos.", \.snapshots),
+            Metric(
+                "prodha_snapshots_installed_total",
+                "Snapshots of the Raft log that this peer has received from a leader.", \.snapshotsInstalled))
+        all += group(
+            \.peer, Metric("prodha_http_requests_total", "Requests that this peer's API has received.", \.requests))
         all += group(
             \.peer.store,
-            Metric("prodha_store_writes_total", "Transactions of the store, one sync each.", \.syncs),
-            Metric("prodha_store_write_seconds_total", "Time spent in transactions of the store.", \.total),
-            Metric("prodha_store_write_seconds_max", "The store's longest transaction since the start.", \.longest))
+            Metric(
+                "prodha_store_writes_total", "Writes to this peer's store, each with one sync of the disk.", \.syncs),
+            Metric("prodha_store_write_seconds_total", "Time spent in writes to this peer's store.", \.total),
+            Metric(
+                "prodha_store_write_seconds_max", "The longest write to the store since this peer started.", \.longest))
         all += group(
             \.peer.nodeos,
             Metric("prodha_nodeos_reachable", "1 if nodeos answers.", \.status.isReachable),
-            Metric("prodha_nodeos_well", "1 if nodeos could produce or follow.", \.isHealthy),
-            Metric("prodha_nodeos_producing", "1 if nodeos was resumed.") { $0.status.production == .resumed },
-            Metric("prodha_nodeos_head_block_num", "The head block of nodeos.") {
+            Metric("prodha_nodeos_well", "1 if nodeos is healthy, so that it could produce or follow.", \.isHealthy),
+            Metric("prodha_nodeos_producing", "1 if the production of nodeos is resumed, and not paused.") {
+                $0.status.production == .resumed
+            },
+            Metric("prodha_nodeos_head_block_num", "The number of nodeos's head block, or 0 if it is unknown.") {
                 $0.status.head?.blockNumber ?? 0
             },
-            Metric("prodha_nodeos_distance_blocks", "The group's head minus nodeos's.") {
+            Metric(
+                "prodha_nodeos_distance_blocks",
+                "The group's head minus nodeos's: positive if nodeos is behind, 0 if it is unknown."
+            ) {
                 $0.status.distance ?? 0
             },
-            Metric("prodha_nodeos_scheduled", "1 if one of nodeos.producers is in the schedule.") {
+            Metric("prodha_nodeos_scheduled", "1 if one of nodeos.producers is in the active schedule.") {
                 $0.document.scheduled
             },
-            Metric("prodha_nodeos_signed_elsewhere_total", "The producer's blocks that the group did not commit.") {
+            Metric(
+                "prodha_nodeos_signed_elsewhere_total",
+                "Blocks that a nodeos outside the group has signed with the producer's key."
+            ) {
                 $0.blocksSignedElsewhere
             },
             Metric("prodha_signatures_given_total", "Signatures given to nodeos.") { $0.document.signer?.signed },
@@ -154,9 +213,13 @@ extension Scrape {
             Metric("prodha_p2p_links", "Established links of the p2p gate.") {
                 $0.document.p2p?.links.count(where: \.up)
             },
-            Metric("prodha_p2p_blocks_held_total", "Blocks held back until their commit.") { $0.document.p2p?.held },
-            Metric("prodha_p2p_blocks_released_total", "Committed blocks released.") { $0.document.p2p?.released },
-            Metric("prodha_p2p_blocks_dropped_total", "Blocks from outside dropped.") {
+            Metric("prodha_p2p_blocks_held_total", "Blocks of nodeos that the gate has held back until their commit.") {
+                $0.document.p2p?.held
+            },
+            Metric("prodha_p2p_blocks_released_total", "Committed blocks that the gate has released to other nodes.") {
+                $0.document.p2p?.released
+            },
+            Metric("prodha_p2p_blocks_dropped_total", "Blocks from other nodes that the gate has kept from nodeos.") {
                 $0.document.p2p?.dropped.values.reduce(0, +)
             },
             Metric(
@@ -168,9 +231,13 @@ extension Scrape {
             })
         all += group(
             \.peer.transactions,
-            Metric("prodha_transactions_waiting", "Transactions that wait for a block.", \.document.waiting),
+            Metric(
+                "prodha_transactions_waiting", "Submitted transactions that wait at this peer for a block.",
+                \.document.waiting),
             Metric("prodha_transactions_waiting_bytes", "Size of the waiting transactions.", \.document.waitingBytes),
-            Metric("prodha_transactions_known", "Indexed transactions of the latest blocks.", \.known),
+            Metric(
+                "prodha_transactions_known",
+                "Transactions of the latest blocks that this peer has indexed for look-ups.", \.known),
             Metric("prodha_transaction_seconds", "Time from a transaction's submission to its commit.", \.commitTime))
         all += group(
             \.peer.transactions.document,
@@ -178,29 +245,42 @@ extension Scrape {
             Metric("prodha_transactions_committed_total", "Submitted transactions that were committed.", \.committed),
             Metric("prodha_transactions_rejected_total", "Submitted transactions that nodeos refused.", \.rejected),
             Metric("prodha_transactions_expired_total", "Submitted transactions that expired.", \.expired),
-            Metric("prodha_transactions_unknown_total", "Responses that the outcome is unknown.", \.unknown),
+            Metric(
+                "prodha_transactions_unknown_total",
+                "Answers that told a client that its transaction's outcome is unknown.", \.unknown),
             Metric("prodha_transactions_overloaded_total", "Transactions refused because too many wait.", \.overloaded),
-            Metric("prodha_transactions_repeated_total", "Repeated submissions to nodeos.", \.repeated))
+            Metric(
+                "prodha_transactions_repeated_total", "Times that this peer sent a transaction to a nodeos again.",
+                \.repeated))
         all += group(
             \.peer.transactions.document.queue,
             Metric("prodha_queue_consuming", "1 if this peer consumes the queue.") { $0.state == .consuming },
-            Metric("prodha_queue_failing", "1 if this peer fails to consume the queue.") { $0.state == .failing },
-            Metric("prodha_queue_waiting", "Messages that were delivered and are not done.", \.waiting))
+            Metric("prodha_queue_failing", "1 if this peer should consume the queue, and cannot.") {
+                $0.state == .failing
+            },
+            Metric(
+                "prodha_queue_waiting", "Messages that were delivered to this peer and are still in progress.",
+                \.waiting))
         all += group(
             \.peer.transactions,
-            Metric("prodha_queue_replies_lost_total", "Replies without a queue or confirmation.") { $0.lostReplies },
+            Metric(
+                "prodha_queue_replies_lost_total",
+                "Replies that were lost: their queue did not exist, or the broker did not confirm them."
+            ) { $0.lostReplies },
             Metric("prodha_queue_seconds", "Time from a message's delivery to the commit of its block.") {
                 $0.queueCommitTime
             })
         all += group(
             \.peer.transactions.document.queue,
-            Metric("prodha_queue_delivered_total", "Messages delivered.", \.delivered),
+            Metric("prodha_queue_delivered_total", "Messages that the broker has delivered to this peer.", \.delivered),
             Metric(
                 "prodha_queue_redelivered_total", "Messages that had been delivered before, to any peer.", \.redelivered
             ),
             Metric("prodha_queue_committed_total", "Messages whose transaction was committed.", \.committed),
             Metric("prodha_queue_failed_total", "Messages that nodeos refused or that expired.", \.failed),
-            Metric("prodha_queue_rejected_total", "Messages that hold no transaction.", \.rejected),
+            Metric(
+                "prodha_queue_rejected_total", "Messages that were dropped because they hold no transaction.",
+                \.rejected),
             Metric("prodha_queue_requeued_total", "Messages returned to the queue at the end of a session.", \.requeued)
         )
         return all
@@ -214,6 +294,8 @@ extension Scrape {
 
     private static func group<Part>(_ part: @escaping (Scrape) -> Part?, of metrics: [Metric<Part>]) -> [Metric<Scrape>]
     {
-        metrics.map { metric in Metric(metric.name, metric.help) { part($0).flatMap(metric.value) } }
+        metrics.map { metric in
+            Metric(name: metric.name, help: metric.help, valueType: metric.valueType) { part($0).flatMap(metric.value) }
+        }
     }
 }

@@ -87,6 +87,8 @@ final class SlotCounter {
 }
 
 extension SlotLedger: MetricValue {
+    static let labels = ["cause"]
+
     func samples(_ name: String, _ labels: String) -> String {
         MissedSlotCause.counted.map { "\(name){\(labels),cause=\"\($0.rawValue)\"} \(accounts.counts[$0] ?? 0)\n" }
             .joined()

@@ -11,20 +11,33 @@ import Vocabulary
 @testable import StatusFixtures
 
 @Suite struct MetricTests {
+    /// The headings of the reference, each with the beginnings of its metrics' names. The first has all others.
+    private static let subjects: [(title: String, prefixes: [String])] = [
+        ("Production and leadership", []),
+        ("Regions", ["region", "replication_"]),
+        ("Raft and the store", ["raft_", "links_", "entries_", "snapshots_", "store_"]),
+        ("API and certificates", ["http_", "api_", "peers_certificate_"]),
+        ("nodeos", ["nodeos_", "snapshot_pause", "kept_snapshot_"]),
+        ("Signature gate", ["signatures_", "signing_"]),
+        ("p2p gate", ["p2p_"]),
+        ("Transactions", ["transaction"]),
+        ("Message queue", ["queue_"]),
+    ]
+
     @Test func theReferenceListsExactlyTheMetricsOfTheTable() throws {
-        let page = Repository.file("Documentation/reference/api.md")
-        let text = try String(contentsOf: page, encoding: .utf8)
-        let documented = try #require(text.firstMatch(of: /(?s)<!-- metrics -->\n(.*?)<!-- end -->/)).1
-        let subjects = ["region", "raft", "store", "http", "nodeos", "p2p", "transaction", "queue"]
-        let names = Dictionary(grouping: Scrape.metrics.map(\.name)) { name in
-            subjects.first { name.hasPrefix("prodha_" + $0) } ?? "general"
+        let bySubject = Dictionary(grouping: Scrape.metrics) { metric in
+            Self.subjects.firstIndex { $0.prefixes.contains { metric.name.hasPrefix("prodha_" + $0) } } ?? 0
         }
-        let list = (["general"] + subjects).map { "- \($0): `\(names[$0, default: []].joined(separator: "`, `"))`\n" }
-        if ProcessInfo.processInfo.environment["PRODHA_UPDATE_SNAPSHOTS"] == "1" {
-            return try text.replacing(documented, with: list.joined()).write(
-                to: page, atomically: true, encoding: .utf8)
+        let lines = Self.subjects.enumerated().flatMap { index, subject in
+            let rows = bySubject[index, default: []].map { metric in
+                let labels = metric.valueType.labels.map { "`\($0)`" }.joined(separator: ", ")
+                return ["`\(metric.name)`", metric.type, labels, metric.help]
+            }
+            return ["## \(subject.title)", ""] + markdownTable(["metric", "type", "labels", "meaning"], rows) + [""]
         }
-        #expect(documented == list.joined(), "PRODHA_UPDATE_SNAPSHOTS=1 writes the list anew")
+        let isUpToDate = try Repository.isUpToDate(
+            "Documentation/reference/metrics.md", section: "metrics", lines: lines)
+        #expect(isUpToDate, "PRODHA_UPDATE_SNAPSHOTS=1 writes it anew")
     }
 
     @Test func theGaugesOfChecksKeepTheirReleasedLabels() {
@@ -32,6 +45,8 @@ import Vocabulary
         status.evidence = .init(service: "prodha@main-1")
         let facts = Facts(status, others: [], now: UTCInstant(unixMilliseconds: PeerFixture.now))
         #expect(CheckGauges(facts: facts).samples("m", "l").hasPrefix("m{l,check="))
+        let sample = CheckGauges(facts: facts).samples("m", "l").prefix { $0 != "\n" }
+        #expect(sample.matches(of: /,(\w+)=/).map { String($0.1) } == CheckGauges.labels)
     }
 
     @Test func bucketsAreCumulative() {
