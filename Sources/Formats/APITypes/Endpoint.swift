@@ -9,8 +9,6 @@ public protocol AnyEndpoint: Sendable {
     var permission: Permission { get }
     /// The body may hold a block, so it may be large.
     var takesBlock: Bool { get }
-    var bodyType: Any.Type { get }
-    var answerType: Any.Type { get }
 }
 
 public enum EndpointMethod: String, Sendable {
@@ -33,9 +31,6 @@ public struct Endpoint<Body, Answer>: AnyEndpoint {
         self.permission = permission
         self.takesBlock = takesBlock
     }
-
-    public var bodyType: Any.Type { Body.self }
-    public var answerType: Any.Type { Answer.self }
 }
 
 extension AnyEndpoint {

@@ -6,30 +6,13 @@ import Repository
 import Testing
 
 @Suite struct EndpointTests {
-    private func name(_ type: Any.Type) -> String {
-        if type == NoBody.self { return "none" }
-        if type == OtherContent.self { return "not JSON" }
-        // The members that all operators' requests have are described once.
-        return "`\("\(type)".replacing("OperatorRequest<", with: "").replacing(">", with: ""))`"
-    }
-
     @Test func theReferenceListsExactlyTheDeclaredEndpoints() throws {
-        let page = Repository.file("Documentation/reference/api.md")
-        let text = try String(contentsOf: page, encoding: .utf8)
-        let documented = try #require(text.firstMatch(of: /(?s)<!-- endpoints -->\n(.*?)<!-- end -->/)).1
-        let rows = Endpoints.all.map { endpoint in
-            let cells = [
-                "`\(endpoint.path)`", endpoint.methods.map(\.rawValue).joined(separator: ", "),
-                endpoint.permission.rawValue, name(endpoint.bodyType), name(endpoint.answerType),
-            ]
-            return "| \(cells.joined(separator: " | ")) |\n"
+        let rows = Endpoints.all.map {
+            ["`\($0.path)`", $0.methods.map(\.rawValue).joined(separator: ", "), $0.permission.rawValue]
         }
-        let table = "| path | methods | permission | body | answer |\n|---|---|---|---|---|\n" + rows.joined()
-        if ProcessInfo.processInfo.environment["PRODHA_UPDATE_SNAPSHOTS"] == "1" {
-            return try text.replacingCharacters(in: documented.startIndex..<documented.endIndex, with: table)
-                .write(to: page, atomically: true, encoding: .utf8)
-        }
-        #expect(documented == table, "PRODHA_UPDATE_SNAPSHOTS=1 writes the table anew")
+        let table = markdownTable(["path", "methods", "permission"], rows)
+        let isUpToDate = try Repository.isUpToDate("Documentation/reference/api.md", section: "endpoints", lines: table)
+        #expect(isUpToDate, "PRODHA_UPDATE_SNAPSHOTS=1 writes it anew")
     }
 
     @Test func noTwoEndpointsShareAPath() {
