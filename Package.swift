@@ -180,6 +180,8 @@ let tools = folder(
 let layers = [system, formats, core, io, daemon, tools].flatMap(\.self)
 
 // The unit tests, in the same folders.
+let posixTests = folder("Tests/Unit/System", [tests("POSIXTests", uses: ["POSIX", "ScratchFiles"])])
+
 let formatsTests = folder(
     "Tests/Unit/Formats",
     [
@@ -401,7 +403,8 @@ let support = folder(
     ])
 
 let testTargets = [
-    formatsTests, coreTests, ioTests, daemonTests, toolsTests, sourcesTests, simulation, systemTests, support,
+    posixTests, formatsTests, coreTests, ioTests, daemonTests, toolsTests, sourcesTests, simulation, systemTests,
+    support,
 ].flatMap(\.self)
 
 let compiled = (layers + testTargets).filter { $0.type != .system && $0.type != .plugin }

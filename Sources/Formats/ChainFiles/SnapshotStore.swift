@@ -68,9 +68,8 @@ public struct SnapshotStore: Sendable {
             blockNum: content.block.blockNumber, blockID: content.block.hex, blockTime: content.blockTime,
             chainID: chain.description, format: content.format, bytes: writer.bytes, sha256: try writer.finish(),
             requested: isRequested)
-        guard rename(partPath, target) == 0 else { throw .cannot("write", target) }
+        try put(target) { file throws(AtomicFile.Failure) in try file.publish() }
         try replace(Self.recordPath(of: target), with: record.json())
-        guard fsync(lock) == 0 else { throw .cannot("write", target) }
         return record
     }
 
@@ -78,11 +77,21 @@ public struct SnapshotStore: Sendable {
 
     /// It also deletes what an interrupted copy has left.
     private func replace(_ path: String, with bytes: [UInt8]) throws(ChainFileError) {
-        unlink(partPath)
-        let file = try OpenFile(creating: partPath)
-        try file.write(bytes, at: 0)
-        try file.sync()
-        guard rename(partPath, path) == 0 else { throw .cannot("write", path) }
+        try put(path) { file throws(AtomicFile.Failure) in try file.write(bytes) }
+    }
+
+    private func put(_ path: String, _ body: (AtomicFile) throws(AtomicFile.Failure) -> Void) throws(ChainFileError) {
+        do {
+            try body(AtomicFile(path, temporary: partPath, mode: 0o640))
+        } catch {
+            let (verb, file) =
+                switch error.step {
+                case .create: ("open", partPath)
+                case .write: ("write", partPath)
+                case .publish, .syncFolder: ("write", path)
+                }
+            throw ChainFileError("cannot \(verb) \(file): \(error.cause)")
+        }
     }
 
     /// Deletes all but the newest `count` of those that `isCounted` selects, and any file that never got its record.

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Glibc
+import POSIX
 
 /// The directory of one peer's data. Only one process at a time can use it.
 public final class DataDirectory {
@@ -38,18 +39,11 @@ public final class DataDirectory {
             let parent = made.isEmpty ? "/" : made
             made += "/" + part
             if mkdir(made, 0o750) == 0 {
-                try sync(parent)
+                // SQLite syncs only the directory of its own files.
+                do { try syncFolder(parent) } catch { throw .cannotOpen(path: parent, reason: "\(error)") }
             } else if errno != EEXIST {
                 throw .fromErrno(path)
             }
         }
-    }
-
-    /// Makes the names in a directory durable. SQLite does this for its own files.
-    private static func sync(_ directory: String) throws(StoreError) {
-        let descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw .fromErrno(directory) }
-        defer { close(descriptor) }
-        guard fsync(descriptor) == 0 else { throw .fromErrno(directory) }
     }
 }

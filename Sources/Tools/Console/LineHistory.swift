@@ -56,20 +56,12 @@ struct LineHistory {
         defer { close(lock) }
         guard lockFile(lock) else { throw Failure(path, "another session holds its lock") }
         let text = latest(try read(path) + [line]).joinedLines
-        let temporary = path + ".new"
-        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0o600)
-        guard descriptor >= 0 else { throw Failure(path, number: errno) }
-        var failure: Failure?
-        do throws(SystemError) {
-            try StandardOutput.write(text, to: descriptor)
+        do {
+            // A session that ends waits only briefly for this, so a sync on a slow disk would cost its last lines.
+            try AtomicFile(path, isDurable: false).write(Array(TerminalText.rendered(text).utf8))
         } catch {
-            failure = Failure(path, number: error.number)
+            throw Failure(path, number: error.cause.number)
         }
-        if close(descriptor) != 0 { failure = failure ?? Failure(path, number: errno) }
-        if failure == nil, rename(temporary, path) != 0 { failure = Failure(path, number: errno) }
-        guard let failure else { return }
-        unlink(temporary)
-        throw failure
     }
 
     private static func latest(_ lines: [String]) -> [String] {

@@ -160,9 +160,8 @@ struct NodeosData {
             case .moved(let folder):
                 unlink(scratch)
                 try OpenFile(reading: path).copySparsely(to: OpenFile(creating: scratch), progress: progress)
-                guard rename(scratch, try aside(path.lastPathPart, in: folder)) == 0 else {
-                    throw CommandError.cannotWrite(scratch, number: errno)
-                }
+                let copy = AtomicFile(try aside(path.lastPathPart, in: folder), temporary: scratch)
+                do { try copy.publish() } catch { throw CommandError.cannotWrite(scratch, number: error.cause.number) }
                 fallthrough
             case .deleted: guard unlink(path) == 0 else { throw CommandError.cannotWrite(path, number: errno) }
             }

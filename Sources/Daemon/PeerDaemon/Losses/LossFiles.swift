@@ -113,13 +113,11 @@ struct LossFiles: Sendable {
 
     private func replace(_ file: String, with bytes: [UInt8]) throws {
         let draft = "draft"
-        defer { unlink(path(draft)) }
-        try withFile(draft, O_WRONLY | O_CREAT | O_TRUNC) { descriptor in
-            try write(bytes, to: descriptor, at: 0, file)
-            try require(fsync(descriptor) == 0, "write", file)
+        do {
+            try AtomicFile(path(file), temporary: path(draft)).write(bytes)
+        } catch {
+            throw failure("write", error.step == .create ? draft : error.step == .syncFolder ? "." : file, error.cause)
         }
-        try require(rename(path(draft), path(file)) == 0, "write", file)
-        try sync(".")
     }
 
     private func write(_ bytes: [UInt8], to descriptor: CInt, at offset: Int, _ file: String) throws {
@@ -132,7 +130,7 @@ struct LossFiles: Sendable {
     }
 
     private func sync(_ directory: String) throws {
-        try withFile(directory, O_RDONLY) { try require(fsync($0) == 0, "write", directory) }
+        do { try syncFolder(path(directory)) } catch { throw failure("write", directory, error) }
     }
 
     private func withFile<Value>(
@@ -147,8 +145,10 @@ struct LossFiles: Sendable {
     private func path(_ file: String) -> String { "\(folder)/\(file)" }
 
     private func require(_ hasSucceeded: Bool, _ verb: String, _ file: String) throws {
-        guard !hasSucceeded else { return }
-        let reason = errorText()
-        throw PlainError("cannot \(verb) \(path(file)): \(reason); check the disk and the directory's permissions")
+        guard hasSucceeded else { throw failure(verb, file, SystemError(number: errno)) }
+    }
+
+    private func failure(_ verb: String, _ file: String, _ cause: SystemError) -> PlainError {
+        PlainError("cannot \(verb) \(path(file)): \(cause); check the disk and the directory's permissions")
     }
 }

@@ -40,31 +40,31 @@ struct MarkerFiles {
         for name in Self.dataFiles {
             try require(rename(path(name), path("\(Self.formerFolder)/\(name)")) == 0 || errno == ENOENT, name)
         }
-        try sync(".")
+        try sync()
         try require(rename(path(Self.rejoin), path(Self.joins)) == 0, Self.joins)
-        try sync(".")
+        try sync()
     }
 
     private func path(_ name: String) -> String { "\(directory)/\(name)" }
     private func exists(_ name: String) -> Bool { access(path(name), F_OK) == 0 }
 
     private func write(_ name: String, _ text: String) throws {
-        let descriptor = open(path(name), O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
-        try require(descriptor >= 0, name)
-        defer { close(descriptor) }
-        try require(pwrite(descriptor, text, text.utf8.count, 0) == text.utf8.count && fsync(descriptor) == 0, name)
-        try sync(".")
+        do {
+            try AtomicFile(path(name)).write(Array(text.utf8))
+        } catch {
+            throw failure(error.step == .syncFolder ? "." : name, error.cause)
+        }
     }
 
-    private func sync(_ name: String) throws {
-        let descriptor = open(path(name), O_RDONLY | O_CLOEXEC)
-        try require(descriptor >= 0, name)
-        defer { close(descriptor) }
-        try require(fsync(descriptor) == 0, name)
+    private func sync() throws {
+        do { try syncFolder(directory) } catch { throw failure(".", error) }
     }
 
     private func require(_ hasSucceeded: Bool, _ name: String) throws {
-        guard !hasSucceeded else { return }
-        throw PlainError("cannot write \(path(name)): \(errorText()); check the disk and the directory's permissions")
+        guard hasSucceeded else { throw failure(name, SystemError(number: errno)) }
+    }
+
+    private func failure(_ name: String, _ cause: SystemError) -> PlainError {
+        PlainError("cannot write \(path(name)): \(cause); check the disk and the directory's permissions")
     }
 }

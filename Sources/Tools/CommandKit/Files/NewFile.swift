@@ -15,17 +15,13 @@ public enum NewFile {
 
     /// - Parameter model: has the owner and the mode that the file gets instead.
     public static func write(_ path: String, _ bytes: [UInt8], like model: stat? = nil) throws(CommandError) {
-        try create(path) { descriptor throws(CommandError) in
+        try create(path) { descriptor throws(SystemError) in
             if let model {
                 // Only root can give a file away, and any other user writes one of their own.
                 _ = fchown(descriptor, model.st_uid, model.st_gid)
-                guard fchmod(descriptor, model.st_mode & 0o777) == 0 else { throw .cannotWrite(path, number: errno) }
+                guard fchmod(descriptor, model.st_mode & 0o777) == 0 else { throw SystemError(number: errno) }
             }
-            do throws(SystemError) {
-                try StandardOutput.write(bytes, to: descriptor)
-            } catch {
-                throw .cannotWrite(path, number: error.number)
-            }
+            try writeAll(bytes, to: descriptor)
         }
     }
 
@@ -34,36 +30,25 @@ public enum NewFile {
         let new = "\(path).new"
         unlink(new)
         try write(new, bytes, like: model)
-        guard rename(new, path) == 0 else { throw .cannotWrite(path, number: errno) }
+        do {
+            try AtomicFile(path, temporary: new).publish()
+        } catch {
+            throw .cannotWrite(path, number: error.cause.number)
+        }
     }
 
     /// - Parameter body: writes to the descriptor.
-    static func create(_ path: String, _ body: (Int32) throws(CommandError) -> Void) throws(CommandError) {
+    static func create(_ path: String, _ body: (Int32) throws(SystemError) -> Void) throws(CommandError) {
         let slash = path.lastIndex(of: "/").map { path.index(after: $0) } ?? path.startIndex
         let temporary = "\(path[..<slash]).prodha-\(String(UInt64.random(in: 0 ... .max), radix: 36)).part"
         TemporaryFile.begin(temporary)
         defer { TemporaryFile.end() }
-        let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw .cannotWrite(path, number: errno) }
-        var isOpen = true
-        defer { if isOpen { close(descriptor) } }
-        try body(descriptor)
-        guard fsync(descriptor) == 0 else { throw .cannotWrite(path, number: errno) }
-        isOpen = false
-        // Some file systems report a full disk only here.
-        guard close(descriptor) == 0 else { throw .cannotWrite(path, number: errno) }
-        try publish(temporary, as: path)
-    }
-
-    /// A hard link does not replace a file, as `rename` would.
-    private static func publish(_ temporary: String, as path: String) throws(CommandError) {
-        if link(temporary, path) == 0 { return }
-        let number = errno
-        if number == EEXIST { throw .exists(path) }
-        // The file system has no hard links.
-        guard [EPERM, EOPNOTSUPP, ENOSYS, EMLINK].contains(number) else { throw .cannotWrite(path, number: number) }
-        try check(path)
-        guard rename(temporary, path) == 0 else { throw .cannotWrite(path, number: errno) }
+        do {
+            try AtomicFile(path, temporary: temporary, replaces: false).write(with: body)
+        } catch {
+            let number = error.cause.number
+            throw error.step == .publish && number == EEXIST ? .exists(path) : .cannotWrite(path, number: number)
+        }
     }
 }
 
@@ -99,8 +84,7 @@ private enum TemporaryFile {
     static func end() {
         for number in handled { signal(number, SIG_DFL) }
         handled = []
-        guard let file = path else { return }
-        unlink(file)
+        let file = path
         path = nil
         free(file)
     }

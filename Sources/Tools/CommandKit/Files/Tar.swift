@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import CZlib
 import Glibc
+import POSIX
 import Vocabulary
 
 /// Writes POSIX.1-1988 ustar archives, which every tar reads. Supports only regular files and directories.
@@ -124,12 +125,12 @@ package enum Tar {
 
 extension NewFile {
     package static func write(_ path: String, gzipping bytes: [UInt8]) throws(CommandError) {
-        try create(path) { descriptor throws(CommandError) in
+        try create(path) { descriptor throws(SystemError) in
             // zlib closes the descriptor that it is given.
-            guard let file = gzdopen(dup(descriptor), "wb") else { throw .cannotWrite(path, number: ENOMEM) }
+            guard let file = gzdopen(dup(descriptor), "wb") else { throw SystemError(number: ENOMEM) }
             var failure = gzwrite(file, bytes, UInt32(bytes.count)) == bytes.count ? 0 : errno
             if gzclose(file) != Z_OK, failure == 0 { failure = errno }
-            if failure != 0 { throw .cannotWrite(path, number: failure) }
+            if failure != 0 { throw SystemError(number: failure) }
         }
     }
 }

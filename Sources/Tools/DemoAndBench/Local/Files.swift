@@ -35,11 +35,10 @@ func temporaryDirectory(
 }
 
 func writeFile(_ text: String, to path: String, mode: mode_t = 0o644) throws(LabError) {
-    unlink(path)
-    let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode)
-    defer { if descriptor >= 0 { close(descriptor) } }
-    guard descriptor >= 0, write(descriptor, text, text.utf8.count) == text.utf8.count else {
-        throw LabError("cannot write \(path): \(errorText())")
+    do {
+        try AtomicFile(path, mode: mode).write(Array(text.utf8))
+    } catch {
+        throw LabError("cannot write \(path): \(error.cause)")
     }
 }
 

@@ -72,8 +72,11 @@ public struct SetupFolder: Sendable {
         try draft.fill(setup)
         try SetupRecord(request: setup.request.digests, services: setup.services, steps: setup.steps(in: path)).write(
             in: draft.path)
-        guard rename(draft.path, path) == 0 else {
-            throw cannotMake([EEXIST, ENOTEMPTY].contains(errno) ? "it already exists; \(Self.remedy)" : errorText())
+        do {
+            try AtomicFile(path, temporary: draft.path).publish()
+        } catch {
+            let exists = [EEXIST, ENOTEMPTY].contains(error.cause.number)
+            throw cannotMake(exists ? "it already exists; \(Self.remedy)" : "\(error.cause)")
         }
     }
 

@@ -2,6 +2,7 @@
 
 import APITypes
 import Foundation
+import POSIX
 import ScratchFiles
 import Testing
 
@@ -18,11 +19,11 @@ import Testing
         let path = folder.appending(path: "x.tar.gz").path
         struct Enough: Error {}
         #expect(throws: CommandError.self) {
-            try NewFile.create(path) { descriptor throws(CommandError) in
+            try NewFile.create(path) { descriptor throws(SystemError) in
                 #expect(write(descriptor, "half", 4) == 4)
                 let names = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
                 #expect(names.count == 1 && names.first?.hasSuffix(".part") == true, "\(names)")
-                throw .cannotWrite(path, number: ENOSPC)
+                throw SystemError(number: ENOSPC)
             }
         }
         #expect(try names(folder).isEmpty)
@@ -39,7 +40,7 @@ import Testing
         defer { try? FileManager.default.removeItem(at: folder) }
         let path = folder.appending(path: "x").path
         do throws(CommandError) {
-            try NewFile.create(path) { _ throws(CommandError) in
+            try NewFile.create(path) { _ throws(SystemError) in
                 #expect(FileManager.default.createFile(atPath: path, contents: Data("other".utf8)))
             }
             Issue.record("it was written over")
@@ -51,10 +52,10 @@ import Testing
         let dangling = folder.appending(path: "y").path
         try FileManager.default.createSymbolicLink(atPath: dangling, withDestinationPath: "/nowhere/z")
         #expect(throws: CommandError.self) { try NewFile.check(dangling) }
-        #expect(throws: CommandError.self) { try NewFile.create(dangling) { _ throws(CommandError) in } }
+        #expect(throws: CommandError.self) { try NewFile.create(dangling) { _ throws(SystemError) in } }
         #expect(try names(folder) == ["x", "y"])
         do throws(CommandError) {
-            try NewFile.create("/nowhere/x") { _ throws(CommandError) in }
+            try NewFile.create("/nowhere/x") { _ throws(SystemError) in }
         } catch {
             #expect("\(error)" == "cannot write /nowhere/x: No such file or directory")
         }
