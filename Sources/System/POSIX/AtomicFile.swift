@@ -107,7 +107,7 @@ private func syncFolder(_ path: String, with sync: (Int32) -> Int32) throws(Syst
     try require(sync(descriptor))
 }
 
-/// Writes to a regular file, and continues after a short write.
+/// Continues after a short write. The descriptor must be a blocking one.
 public func writeAll(_ bytes: [UInt8], to descriptor: Int32) throws(SystemError) {
     var rest = bytes[...]
     while !rest.isEmpty {

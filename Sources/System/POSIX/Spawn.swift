@@ -20,7 +20,7 @@ public enum ChildIsolation: Int32 {
 public func spawn(
     _ command: [String], program: String? = nil, environment: [String: String], isolation: ChildIsolation,
     input: ChildStream = .file("/dev/null", flags: O_RDONLY), output: ChildStream, errors: ChildStream? = nil
-) throws(SystemError) -> pid_t {
+) throws(SystemError) -> Child {
     var attributes = posix_spawnattr_t()
     posix_spawnattr_init(&attributes)
     defer { posix_spawnattr_destroy(&attributes) }
@@ -47,5 +47,5 @@ public func spawn(
     var pid: pid_t = 0
     let number = posix_spawnp(&pid, program ?? command[0], &actions, &attributes, arguments, variables)
     guard number == 0 else { throw SystemError(number: number) }
-    return pid
+    return Child(id: pid)
 }

@@ -25,23 +25,19 @@ struct Pager {
 
     /// Blocks until the operator has left the pager. Returns false if it has failed, and so may have shown nothing.
     func show(_ text: String) -> Bool {
-        var ends: [Int32] = [0, 0]
-        guard pipe(&ends) == 0 else { return false }
-        for end in ends { _ = fcntl(end, F_SETFD, FD_CLOEXEC) }
+        guard let input = try? makePipe() else { return false }
         // Without the trap, ^C would end the shell and leave the pager on the terminal. A pager warns on standard error,
         // and `more` reads its keys there.
         let process = try? spawn(
             ["/bin/sh", "-c", "trap : INT; " + command], environment: environment, isolation: .none,
-            input: .descriptor(ends[0]), output: .descriptor(STDOUT_FILENO), errors: .descriptor(STDERR_FILENO)
+            input: .descriptor(input.read), output: .descriptor(STDOUT_FILENO), errors: .descriptor(STDERR_FILENO)
         )
-        close(ends[0])
+        close(input.read)
         // It fails if the operator quits early.
-        try? StandardOutput.write(text, to: ends[1])
-        close(ends[1])
+        try? StandardOutput.write(text, to: input.write)
+        close(input.write)
         guard let process else { return false }
-        var status: Int32 = 0
-        while waitpid(process, &status, 0) < 0, errno == EINTR {}
         // The last two are a pager that the operator has left with ^C.
-        return [0, SIGINT, (128 + SIGINT) << 8].contains(status)
+        return [.exit(0), .unknown, .signal(SIGINT), .exit(128 + SIGINT)].contains(process.wait())
     }
 }

@@ -89,7 +89,7 @@ struct SnapshotLoader {
         let info = awaitAnswer(of: process, place: place, log: log, as: "trying the options")
         // Its data are of no use, and so neither is the wait for its orderly end.
         kill(-process.id, SIGKILL)
-        waitpid(process.id, nil, 0)
+        Child(id: process.id).wait()
         guard !Invocation.current.isStopped else { throw .refused("the command was interrupted") }
         guard info != nil else {
             throw .refused(
@@ -148,7 +148,8 @@ struct SnapshotLoader {
                 id: try spawn(
                     ["env", "--chdir=\(data)"] + command + arguments + replay, environment: environment,
                     isolation: .session,
-                    output: .file(log, flags: O_WRONLY | O_CREAT | O_EXCL, mode: 0o640)))
+                    output: .file(log, flags: O_WRONLY | O_CREAT | O_EXCL, mode: 0o640)
+                ).id)
         }
     }
 

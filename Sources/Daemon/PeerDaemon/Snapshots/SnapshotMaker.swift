@@ -54,7 +54,7 @@ final class SnapshotMaker {
             let child = try spawn(
                 command, program: "/proc/self/exe", environment: [:], isolation: .session,
                 output: .descriptor(STDERR_FILENO))
-            try startThread { waitpid(child, nil, 0) }
+            try startThread { child.wait() }
         }.hop(to: group.eventLoop).assumeIsolated().whenFailure { [self] in
             end(problem: "cannot start prodha snapshot with \(request): \($0)")
         }

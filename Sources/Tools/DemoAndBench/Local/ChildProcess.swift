@@ -36,7 +36,8 @@ package final class ChildProcess: Sendable {
                 (Self.setpriv.map { [$0, "--pdeathsig", "KILL", "--"] } ?? []) + command, environment: environment,
                 isolation: controlsTerminal ? .session : .processGroup,
                 input: .file(input, flags: controlsTerminal ? O_RDWR : O_RDONLY), output: log(output),
-                errors: errors.map(log))
+                errors: errors.map(log)
+            ).id
         } catch {
             throw LabError("cannot start \(command[0]): \(error)")
         }
@@ -56,9 +57,11 @@ package final class ChildProcess: Sendable {
     /// How the process ended, or nil while it runs.
     package var ended: Ending? {
         ending.withLockedValue { ending in
-            var status: Int32 = 0
-            if ending == nil, waitpid(pid, &status, WNOHANG) == pid {
-                ending = status & 0x7f == 0 ? .exit(status >> 8 & 0xff) : .signal(status & 0x7f)
+            guard ending == nil else { return ending }
+            switch Child(id: pid).collectIfEnded() {
+            case .exit(let code): ending = .exit(code)
+            case .signal(let number): ending = .signal(number)
+            case .unknown, nil: break
             }
             return ending
         }

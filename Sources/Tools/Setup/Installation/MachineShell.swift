@@ -7,21 +7,9 @@ import Vocabulary
 
 /// Runs the commands that setup would otherwise print for the operator.
 package enum MachineShell {
-    /// A child process that is not waited for.
-    struct Job {
-        let id: pid_t
-
-        /// Whether it has succeeded; nil while it runs. The answer comes once.
-        func result() -> Bool? {
-            var status: Int32 = -1
-            return waitpid(id, &status, WNOHANG) == 0 ? nil : status == 0
-        }
-    }
-
     /// For a command that only asks something. Any other may be waiting for nodeos, and has no limit.
     private static let questionTimeout = Duration.seconds(60)
-    private static let interval: useconds_t = 10_000
-    /// What a pipe holds. The command's output is read after its end.
+    /// In bytes. Further output is dropped.
     private static let longestOutput = 64 << 10
 
     /// Shows each command and its output on standard error, and stops at the first that fails.
@@ -32,7 +20,7 @@ package enum MachineShell {
     }
 
     /// Shows the command, and returns at once.
-    static func begin(_ command: ShellCommand) throws(CommandError) -> Job {
+    static func begin(_ command: ShellCommand) throws(CommandError) -> Child {
         Invocation.current.sink.writeError(line: "+ \(command)")
         return try start(command)
     }
@@ -43,44 +31,40 @@ package enum MachineShell {
 
     /// Nil if the command fails.
     package static func output(of command: ShellCommand) -> String? {
-        var ends: [Int32] = [-1, -1]
-        guard pipe(&ends) == 0 else { return nil }
-        defer { for end in ends { close(end) } }
-        guard fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0, fcntl(ends[1], F_SETFL, O_NONBLOCK) == 0,
-            (try? wait(for: start(command, output: ends[1]), command)) == true
+        guard let output = try? CapturedOutput(maxBytes: longestOutput),
+            (try? wait(for: start(command, output: output.stream), command, reading: output)) == true
         else { return nil }
-        var bytes = [UInt8](repeating: 0, count: longestOutput)
-        let count = read(ends[0], &bytes, longestOutput)
-        return String(decoding: bytes.prefix(max(0, count)), as: UTF8.self)
+        return output.text
     }
 
     /// The command gets a session of its own, so that neither ^C nor a logout reaches a nodeos that it starts.
-    private static func start(_ command: ShellCommand, output: Int32 = STDERR_FILENO) throws(CommandError) -> Job {
+    private static func start(_ command: ShellCommand, output: ChildStream = .descriptor(STDERR_FILENO))
+        throws(CommandError) -> Child
+    {
         do {
-            return Job(
-                id: try spawn(
-                    ["bash", "-c", command.description], environment: Invocation.current.environment,
-                    isolation: .session, output: .descriptor(output), errors: .descriptor(STDERR_FILENO)))
+            return try spawn(
+                ["bash", "-c", command.description], environment: Invocation.current.environment, isolation: .session,
+                output: output, errors: .descriptor(STDERR_FILENO))
         } catch {
             throw failure("cannot run bash: \(error)")
         }
     }
 
-    private static func wait(for job: Job, _ command: ShellCommand, atMost limit: Duration? = questionTimeout)
-        throws(CommandError) -> Bool
-    {
+    /// Returns whether the command has succeeded.
+    private static func wait(
+        for child: Child, _ command: ShellCommand, atMost limit: Duration? = questionTimeout,
+        reading output: CapturedOutput? = nil
+    ) throws(CommandError) -> Bool {
         let (begun, waiting) = (ContinuousClock.now, Waiting())
         defer { waiting.end() }
-        while true {
-            if let hasSucceeded = job.result() { return hasSucceeded }
-            let time = ContinuousClock.now - begun
-            guard limit.map({ time < $0 }) ?? true, !Invocation.current.isStopped else {
-                throw failure("`\(command)` still runs, as process \(job.id)")
-            }
+        let ending = child.wait(until: limit.map { begun + $0 }, reading: output) {
+            if Invocation.current.isStopped { return false }
             // Until then, the command's own output is not disturbed.
-            if time > .seconds(2) { waiting.show("`\(command)` still runs") }
-            usleep(interval)
+            if .now > begun + .seconds(2) { waiting.show("`\(command)` still runs") }
+            return true
         }
+        guard let ending else { throw failure("`\(command)` still runs, as process \(child.id)") }
+        return ending == .exit(0)
     }
 
     private static func failure(_ text: String) -> CommandError {

@@ -3,6 +3,7 @@
 import CommandKit
 import Configuration
 import Glibc
+import POSIX
 import Vocabulary
 
 /// Restarts this machine's nodeos for `setup --start`, `key add` and `reinit`, and judges by the nodeos that runs afterwards.
@@ -77,7 +78,7 @@ package struct NodeosRestart {
     /// Waits for the nodeos that an interrupted command has started.
     package func resume() throws(CommandError) { try watch(nil, of: "the earlier start", before: Sighting()) }
 
-    private func watch(_ job: MachineShell.Job?, of cause: String, before: Sighting) throws(CommandError) {
+    private func watch(_ job: Child?, of cause: String, before: Sighting) throws(CommandError) {
         let waiting = Waiting()
         defer { waiting.end() }
         var (hasBeenSilent, command) = (!before.answers, job == nil ? CommandState.succeeded : .running)
@@ -85,7 +86,9 @@ package struct NodeosRestart {
         var (started, ends) = (Set<pid_t>(), 0)
         while true {
             if command == .running {
-                (command, commandEnd) = (job?.result().map { $0 ? .succeeded : .failed } ?? .running, .now)
+                (command, commandEnd) = (
+                    job?.collectIfEnded().map { $0 == .exit(0) ? .succeeded : .failed } ?? .running, .now
+                )
             }
             let now = look()
             hasBeenSilent = hasBeenSilent || !now.answers

@@ -36,30 +36,27 @@ struct SpringUtil: Sendable {
     }
 
     private func run(_ arguments: [String], input text: String) throws(PlainError) -> String {
-        var (input, output): ([Int32], [Int32]) = ([-1, -1], [-1, -1])
-        defer { for end in input + output where end >= 0 { close(end) } }
-        let bytes = Array(text.utf8.prefix(Self.longestText))
-        guard pipe(&input) == 0, pipe(&output) == 0, write(input[1], bytes, bytes.count) == bytes.count,
-            close(input.removeLast()) == 0, fcntl(output[0], F_SETFL, O_NONBLOCK) == 0
-        else { throw PlainError("cannot run \(program): \(errorText())") }
-        let child: pid_t
-        do {
+        let (child, output): (Child, CapturedOutput)
+        do throws(SystemError) {
+            output = try CapturedOutput(maxBytes: Self.longestText)
+            let input = try makePipe()
+            defer { for end in [input.read, input.write] { close(end) } }
+            try writeAll(Array(text.utf8.prefix(Self.longestText)), to: input.write)
             child = try spawn(
                 [program] + arguments, environment: Invocation.current.environment, isolation: .none,
-                input: .descriptor(input[0]), output: .descriptor(output[1]))
+                input: .descriptor(input.read), output: output.stream)
         } catch {
             throw PlainError("cannot run \(program): \(error)")
         }
-        let deadline = ContinuousClock.now + Self.timeout
-        var status: Int32 = 0
-        while waitpid(child, &status, WNOHANG) == 0 {
-            if ContinuousClock.now > deadline { kill(child, SIGKILL) }
-            usleep(2000)
+        let ending = child.wait(until: .now + Self.timeout, reading: output)
+        if ending == nil {
+            kill(child.id, SIGKILL)
+            child.wait()
         }
         // Its message is left out, because it could quote a key.
-        guard status == 0 else { throw PlainError("\(program) \(arguments.joined(separator: " ")) has failed") }
-        var answer = [UInt8](repeating: 0, count: Self.longestText)
-        let count = read(output[0], &answer, answer.count)
-        return String(decoding: answer.prefix(max(count, 0)), as: UTF8.self)
+        guard ending == .exit(0) || ending == .unknown else {
+            throw PlainError("\(program) \(arguments.joined(separator: " ")) has failed")
+        }
+        return output.text
     }
 }

@@ -133,14 +133,14 @@ import Testing
         let processes = try ["eos", "wax"].map { chain -> pid_t in
             let (file, output) = (try scratch.write("\(chain)/config.ini", ""), Pipe())
             // bash runs what follows -c, and setup reads the last --config.
-            let id = try spawn(
+            let child = try spawn(
                 ["\(scratch.path)/nodeos", "-c", "echo; read", "--config", file], environment: [:], isolation: .none,
                 input: .descriptor(input.fileHandleForReading.fileDescriptor),
                 output: .descriptor(output.fileHandleForWriting.fileDescriptor))
             _ = output.fileHandleForReading.readData(ofLength: 1)
-            return id
+            return child.id
         }
-        defer { for id in processes where kill(id, SIGKILL) == 0 { waitpid(id, nil, 0) } }
+        defer { for id in processes where kill(id, SIGKILL) == 0 { Child(id: id).wait() } }
         func running(_ chain: String) throws -> [NodeosProcess] {
             try NodeosProcess.all(reading: "\(scratch.path)/\(chain)/config.ini")
         }
