@@ -18,7 +18,7 @@ package struct AgreedClock {
     /// Call this about once a second. `isOff`: this machine's clock differs from those of most peers.
     package mutating func update(wall: Int64, isOff: Bool, at now: Instant) {
         let new = wall - now.nanoseconds / 1_000_000
-        guard let base, abs(new - base) > NodeosTiming.maxClockOffset else {
+        guard let base, abs(new - base) > NodeosTiming.maxPlausibleClockSkew else {
             if !isOff { self.base = new }
             jumpedAt = nil
             return
@@ -39,7 +39,7 @@ extension NodeosGuard.Facts {
     /// Most peers' clocks differ from this machine's, whose time nodeos writes into blocks.
     package var isClockOff: Bool {
         let (bound, offsets) = (
-            Duration.milliseconds(NodeosTiming.maxClockOffset), links.lazy.compactMap(\.clockOffset)
+            Duration.milliseconds(NodeosTiming.maxPlausibleClockSkew), links.lazy.compactMap(\.clockOffset)
         )
         let agreeing = offsets.count { $0 <= bound && $0 >= .zero - bound } + 1
         return agreeing * 2 < offsets.count + 1

@@ -19,7 +19,7 @@ struct NodeosClockWatch: Sendable {
             offset = ahead
         } else if isNewBlock {
             // The block that was in progress during a stall has an old time stamp, so one late block is ignored.
-            lateHeads = -ahead > NodeosTiming.maxClockOffset ? lateHeads + 1 : 0
+            lateHeads = -ahead > NodeosTiming.maxPlausibleClockSkew ? lateHeads + 1 : 0
             offset = lateHeads > 1 ? ahead : nil
         } else if let offset, offset > 0 {
             self.offset = nil

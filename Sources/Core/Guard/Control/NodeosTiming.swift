@@ -49,7 +49,7 @@ public enum NodeosTiming {
     /// `net_plugin.cpp`, `block_from_the_future`). With a backlog, nodeos makes the last block of a turn up to 6 s early.
     public static let maxBlockLead: Int64 = 7000
     /// The largest accepted difference between two clocks, in milliseconds.
-    public static let maxClockOffset: Int64 = 5000
+    public static let maxPlausibleClockSkew: Int64 = 5000
 
     static func backoff(_ failures: Int) -> Duration {
         min(firstBackoff * (1 << min(max(failures, 1) - 1, 16)), maxBackoff)

@@ -74,7 +74,7 @@ extension NodeosAttachment {
                 "its last block is stamped ahead of this machine's clock by 7 s or more: set nodeos's clock"
         } else if facts.isClockOff {
             document.problem = "this machine's clock differs from those of the other peers by more than 5 s: set it"
-        } else if let clockOffset, abs(clockOffset) > NodeosTiming.maxClockOffset, status.condition != .well {
+        } else if let clockOffset, abs(clockOffset) > NodeosTiming.maxPlausibleClockSkew, status.condition != .well {
             let direction = clockOffset > 0 ? "ahead of" : "behind"
             document.problem =
                 "nodeos's clock is \(abs(clockOffset) / 1000) s \(direction) this machine's: set it, or restart nodeos"

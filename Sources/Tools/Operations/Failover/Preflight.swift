@@ -11,7 +11,7 @@ import Vocabulary
 public struct Preflight: Sendable {
     /// In milliseconds. A larger offset would date the new region's first block before the old one's last, or long
     /// after.
-    public static let maxClockOffset = 1000.0
+    public static let maxSwitchClockSkewMS = 1000.0
 
     /// The name of the region that is to take over.
     public let target: String
@@ -438,10 +438,10 @@ public struct Preflight: Sendable {
         if let text = versionDifference(answers, naming: enumeration) {
             add(.versionsDiffer, nil, text, "finish the update")
         }
-        if let clocks = ClockSpread(answers), clocks.apart > LiveCheck.maxClockOffset {
+        if let clocks = ClockSpread(answers), clocks.apart > LiveCheck.clockSkewWarningMS {
             add(
                 .clocksDiffer, nil, clocks.text, "synchronize their clocks",
-                as: clocks.apart > Self.maxClockOffset ? .fault : .warning)
+                as: clocks.apart > Self.maxSwitchClockSkewMS ? .fault : .warning)
         }
         for region in others where region.name != from?.label && region.up == 0 {
             add(

@@ -9,7 +9,7 @@ import Vocabulary
 public struct LiveCheck: Hashable, Sendable {
 
     /// The tolerated clock difference, in milliseconds. nodeos timestamps its blocks, and a slot lasts 500 ms.
-    public static let maxClockOffset = Margin.clock.value
+    public static let clockSkewWarningMS = Margin.clock.value
 
     public var region: String
     public var findings: [Finding] = []
@@ -63,7 +63,7 @@ public struct LiveCheck: Hashable, Sendable {
         if let text = versionDifference(answers.map { ($0.id, $0) }, naming: peerNames) {
             add(.versionsDiffer, nil, text, "finish the update")
         }
-        if let clocks = ClockSpread(answers.map { ("peer \($0.id)", $0) }), clocks.apart > Self.maxClockOffset {
+        if let clocks = ClockSpread(answers.map { ("peer \($0.id)", $0) }), clocks.apart > Self.clockSkewWarningMS {
             add(.clocksDiffer, nil, clocks.text, "synchronize their clocks")
         }
         compareState(answers, configuration)

@@ -61,7 +61,8 @@ import Testing
 
     @Test func aBacklogsEarlyBlocksAreNoSignOfAWrongClock() {
         #expect(
-            turn < .milliseconds(NodeosTiming.maxBlockLead) && NodeosTiming.maxClockOffset < NodeosTiming.maxBlockLead)
+            turn < .milliseconds(NodeosTiming.maxBlockLead)
+                && NodeosTiming.maxPlausibleClockSkew < NodeosTiming.maxBlockLead)
     }
 
     @Test func anActivationOutlastsItsWaits() {
