@@ -75,7 +75,7 @@ public struct KeptSnapshots {
             guard let claim = try? account.perform(store.claim) else { throw error }
             defer { close(claim) }
             var run = try SnapshotRun(configuration.nodeos, store: store, as: account)
-            run.refuse(because: error)
+            run.record(error)
             throw error
         }
         defer { close(claim) }

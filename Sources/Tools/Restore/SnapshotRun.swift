@@ -40,9 +40,6 @@ struct SnapshotRun {
         if nodeos != nil, discardFiles() { attempt.order = nil }
     }
 
-    /// Notes a run that has not asked nodeos.
-    mutating func refuse(because error: CommandError) { record(error) }
-
     /// - Parameter isHopeful: see `SnapshotAttempt.estimate`.
     mutating func make(isRequested: Bool, isHopeful: Bool) throws(CommandError) -> KeptSnapshot {
         defer { waiting.end() }
@@ -70,7 +67,8 @@ struct SnapshotRun {
         }
     }
 
-    private mutating func record(_ error: CommandError) {
+    /// Notes why the run has failed, or why it has not asked nodeos.
+    mutating func record(_ error: CommandError) {
         attempt.fail(
             String(error.description.trimmingPrefix(CommandError.unchanged)),
             isRefusal: error.exitCode == OutcomeKind.refused.exitCode)

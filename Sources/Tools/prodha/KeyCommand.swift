@@ -31,11 +31,7 @@ struct KeyCommand: ParsableCommand {
 }
 
 struct KeyOptions: ParsableArguments {
-    @Option(
-        help: ArgumentHelp(
-            "The file that nodeos reads. Default: the one that setup has found, or /etc/nodeos/config.ini.",
-            valueName: "file"),
-        completion: .file(extensions: ["ini"]))
+    @Option(help: .nodeosConfig, completion: .file(extensions: ["ini"]))
     var nodeosConfig: String?
 
     @Option(

@@ -59,10 +59,7 @@ struct ReinitCommand: ClientCommand {
     @Option(help: ArgumentHelp("A node that you trust, to verify blocks that no peer has.", valueName: "url"))
     var nodeosUrl: String?
 
-    @Option(
-        help: ArgumentHelp(
-            "The file that nodeos reads. Default: the one that setup has found, or /etc/nodeos/config.ini.",
-            valueName: "file"), completion: .file(extensions: ["ini"]))
+    @Option(help: .nodeosConfig, completion: .file(extensions: ["ini"]))
     var nodeosConfig: String?
 
     @Option(
@@ -71,10 +68,7 @@ struct ReinitCommand: ClientCommand {
             valueName: "command"))
     var nodeosCommand: String?
 
-    @Option(
-        help: ArgumentHelp(
-            "The shell command that stops nodeos. Default: systemctl stop for a unit, else SIGTERM.",
-            valueName: "command"))
+    @Option(help: .stopNodeos)
     var stop: String?
 
     @Option(

@@ -46,16 +46,10 @@ struct RestartCommand: ClientCommand {
     @Flag(help: "Restart even if that costs blocks or votes. It still hands over if it can.")
     var force = false
 
-    @Option(
-        help: ArgumentHelp(
-            "The file that nodeos reads. Default: the one that setup has found, or /etc/nodeos/config.ini.",
-            valueName: "file"), completion: .file(extensions: ["ini"]))
+    @Option(help: .nodeosConfig, completion: .file(extensions: ["ini"]))
     var nodeosConfig: String?
 
-    @Option(
-        help: ArgumentHelp(
-            "The shell command that stops nodeos. Default: systemctl stop for a unit, else SIGTERM.",
-            valueName: "command"))
+    @Option(help: .stopNodeos)
     var stop: String?
 
     @Option(
