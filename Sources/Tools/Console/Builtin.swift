@@ -2,6 +2,7 @@
 import APITypes
 import CommandKit
 import NIOConcurrencyHelpers
+import Operations
 
 /// The commands that exist only in the console.
 enum Builtin: String, CaseIterable {
@@ -62,7 +63,7 @@ extension Session {
             throw .usage("\(builtin.rawValue) takes \(most == 0 ? "nothing" : "one word"), not \(words.count)")
         }
         switch builtin {
-        case .connect: try connect(words.first)
+        case .connect: try connect(words.first.map { PeerName($0) })
         case .peers: try listPeers()
         case .watch: return displayBuiltin(isPaged: false) { () throws(CommandError) in try watch(words) }
         case .follow: return displayBuiltin(isPaged: false) { () throws(CommandError) in try follow() }

@@ -65,7 +65,7 @@ extension Session {
 
     /// The region that the question must name: that of the named peer, of `--region`, or of the session.
     private func regionName(of peer: PeerName?, given: String?) throws(CommandError) -> String? {
-        guard let peer, Int(peer) == nil else { return given ?? region }
+        guard let peer, !peer.isNumber else { return given ?? region }
         let view = try inspector().survey()
         return try view.regionName(of: peer, given: given) ?? region
     }

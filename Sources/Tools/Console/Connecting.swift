@@ -38,7 +38,7 @@ extension Session {
         guard let report, let status = report.answer?.status else {
             let why = report?.failure?.message ?? "stopped waiting"
             throw CommandError(
-                "\(printable(report?.target.label ?? name)) does not answer (\(printable(why))); still connected to "
+                "\(printable(report?.target.label ?? name.text)) does not answer (\(printable(why))); still connected to "
                     + state.withLockedValue { $0.connected.label }, name: "unreachable", exitCode: 69)
         }
         return state.withLockedValue { state in
@@ -82,8 +82,9 @@ extension Session {
 
     /// An API that no peer knows of, such as the near end of a tunnel. Nil if the name is no address.
     private static func target(at name: PeerName) -> PeerTarget? {
-        let choice = TargetChoice(peer: name)
-        guard choice.peerName == nil, let targets = try? choice.source(environment: [:]).targets else { return nil }
+        guard name.isAddress, let targets = try? TargetChoice(peer: name).source(environment: [:]).targets else {
+            return nil
+        }
         return targets.count == 1 ? targets[0] : nil
     }
 

@@ -179,7 +179,8 @@ struct GroupSight {
 
     /// Finds a peer by its id, `REGION/ID`, address or host. This machine's region comes first.
     func member(named name: String) -> Member? {
-        members.first { $0.region.peer(named: name) == $0.id }
+        let name = PeerName(name)
+        return members.first { $0.region.peer(named: name) == $0.id }
     }
 
     /// - Parameter outside: a nodeos that the operator trusts.

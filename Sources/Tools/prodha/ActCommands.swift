@@ -197,10 +197,10 @@ struct TransferCommand: ActCommand {
             "The new leader: 2, west/2, west-2 or an address. Default: the healthy peer with the least lag.",
             valueName: "peer"),
         completion: .peers)
-    var peer: String?
+    var peer: PeerName?
 
     @Option(help: ArgumentHelp("Another way to name the new leader.", valueName: "peer"), completion: .peers)
-    var to: String?
+    var to: PeerName?
 
     @Option(help: ArgumentHelp("Choose the best peer of this site.", valueName: "site"), completion: .sites)
     var site: String?
@@ -241,7 +241,7 @@ struct MaintenanceCommand: ActCommand {
     var state: Switch
 
     @Argument(help: ArgumentHelp("The peer: 2, west/2, west-2 or an address.", valueName: "peer"), completion: .peers)
-    var peer: String
+    var peer: PeerName
 
     @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false

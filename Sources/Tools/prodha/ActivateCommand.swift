@@ -131,7 +131,7 @@ struct RejoinCommand: ClientCommand, SessionCommand {
         help: ArgumentHelp(
             "The peer: 2, west/2, west-2 or an address. Default: each superseded peer that answers.", valueName: "peer"),
         completion: .peers)
-    var peer: String?
+    var peer: PeerName?
 
     @Option(help: ArgumentHelp("How long to wait for the vote, up to 300s.", valueName: "time"))
     var wait = Timeout(.seconds(60))

@@ -31,7 +31,7 @@ struct ConsoleCommand: ClientCommand {
         help: ArgumentHelp(
             "The peer to connect to: 2, west/2, west-2 or an address. Default: the leader.", valueName: "peer"),
         completion: .peers)
-    var to: String?
+    var to: PeerName?
 
     @Option(
         name: [.customShort("c"), .customLong("command")],
@@ -61,13 +61,12 @@ struct ConsoleCommand: ClientCommand {
         let isSourceGiven =
             choice != TargetChoice() || ["PRODHA_CONFIG", "PRODHA_PEER"].contains { environment[$0]?.isEmpty == false }
         guard !isSourceGiven, let to else { return try choice.source(environment: environment) }
-        let named = TargetChoice(peer: to)
-        if named.peerName == nil, let usual = try? choice.source(environment: environment),
+        if to.isAddress, let usual = try? choice.source(environment: environment),
             (try? target.inspector(for: usual).locate(to)) != nil
         {
             return usual
         }
-        return try named.source(environment: environment)
+        return try TargetChoice(peer: to).source(environment: environment)
     }
 
     func execute() throws {

@@ -58,7 +58,7 @@ struct LogCommand: ClientCommand, SessionCommand {
         help: ArgumentHelp(
             "Read from this peer (2, west/2, west-2 or an address), not from the leader.", valueName: "peer"),
         completion: .peers)
-    var peer: String?
+    var peer: PeerName?
 
     @Option(help: ArgumentHelp("Read a stopped peer's data instead.", valueName: "directory"), completion: .directory)
     var dataDir: String?

@@ -156,7 +156,7 @@ struct MemberRemoveCommand: ActCommand {
             """)
 
     @Argument(help: ArgumentHelp("The peer: 2, west/2, west-2 or an address.", valueName: "peer"), completion: .peers)
-    var peer: String
+    var peer: PeerName
 
     @Flag(help: "Remove it even if the group gets weaker. Without a reachable quorum, production stops.")
     var force = false
@@ -190,7 +190,7 @@ struct MemberReplaceCommand: ActCommand {
     @Argument(
         help: ArgumentHelp("The peer to be removed: 2, west/2, west-2 or an address.", valueName: "peer"),
         completion: .peers)
-    var old: String
+    var old: PeerName
 
     @OptionGroup var new: NewMemberOptions
 
@@ -220,7 +220,7 @@ struct MemberSetCommand: ActCommand {
         discussion: "The peer keeps its id, its data and its vote. A leader hands over before it becomes a witness.")
 
     @Argument(help: ArgumentHelp("The peer: 2, west/2, west-2 or an address.", valueName: "peer"), completion: .peers)
-    var peer: String
+    var peer: PeerName
 
     @Option(help: ArgumentHelp("The peer's site; '' for none.", valueName: "site"), completion: .sites)
     var site: String?

@@ -35,13 +35,15 @@ struct TargetOptions: ParsableArguments {
     @Flag(help: "No colours. (environment: NO_COLOR)")
     var noColor = false
 
-    var choice: TargetChoice { TargetChoice(config: config, peer: peers.isEmpty ? nil : peers.joined(separator: ",")) }
+    var choice: TargetChoice {
+        TargetChoice(config: config, peer: peers.isEmpty ? nil : PeerName(peers.joined(separator: ",")))
+    }
 
     /// The peers to call.
     func source() throws(CommandError) -> PeerSource {
         let (choice, invocation) = (choice, Invocation.current)
         let source: PeerSource
-        if config == nil, choice.peer == choice.peerName, let known = invocation.peers.defaultSource {
+        if config == nil, choice.peer?.isAddress != true, let known = invocation.peers.defaultSource {
             source = known
         } else {
             source = try choice.source(environment: invocation.environment)
@@ -131,6 +133,10 @@ struct WaitingTime: ExpressibleByArgument {
 }
 
 extension OutputFormat: ExpressibleByArgument {}
+
+extension PeerName: ExpressibleByArgument {
+    public init?(argument: String) { self.init(argument) }
+}
 
 /// The TLS options: the trusted authority and the client certificate.
 struct CredentialOptions: ParsableArguments {

@@ -64,5 +64,5 @@ extension Act {
     public func question(region: String) -> ActQuestion { question(about: printable(region, limit: 80)) }
 
     /// "peer 2", for a question.
-    func named(_ peer: PeerName) -> String { "peer \(printable(peer, limit: 80))" }
+    func named(_ peer: PeerName) -> String { "peer \(printable(peer.text, limit: 80))" }
 }

@@ -6,44 +6,23 @@ import Vocabulary
 
 // The one way in which all commands and the console find the peer that an operator names.
 
-/// A peer as the operator names it: `2`, `west/2`, `west-2`, its API, the address of its peer port, or their host.
-public typealias PeerName = String
-
 extension PeerTarget {
     /// `east/2`, or the API while region and id are not known.
     public var label: String {
         guard let region, let id else { return api?.place ?? "?" }
         return "\(region)/\(id)"
     }
-
-    /// Whether this is `REGION/ID`, or `REGION-ID` as setup calls its archives. The region's case is ignored.
-    fileprivate func hasLabel(_ name: PeerName) -> Bool {
-        guard let region, let id else { return false }
-        return ["/", "-"].contains { "\(region)\($0)\(id)".lowercased() == name.lowercased() }
-    }
-}
-
-extension ServiceURL {
-    func isCalled(_ name: PeerName) -> Bool { [description, place, host].contains { $0.isSameHost(as: name) } }
-}
-
-extension StringProtocol {
-    /// As in the DNS, case and the final dot of a host name do not count.
-    func isSameHost(as name: PeerName) -> Bool {
-        let forms = [lowercased(), name.lowercased()].map { $0.hasSuffix(".") ? $0.dropLast() : $0[...] }
-        return forms[0] == forms[1]
-    }
 }
 
 extension RegionView {
     /// An id or a label takes precedence over a host of the same name, and a whole host name over its first part.
     fileprivate func peers(named name: PeerName) -> [PeerView] {
-        let labelled = peers.filter { $0.id.map(String.init) == name || $0.report.target.hasLabel(name) }
+        let labelled = peers.filter { name.id != nil && $0.id == name.id || name.isLabel(of: $0.report.target) }
         guard labelled.isEmpty else { return labelled }
         let placed = peers.filter { $0.id != nil && $0.isAt(name) }
         // A number is an id, and never the first part of an IP address.
-        guard placed.isEmpty, Int(name) == nil else { return placed }
-        return peers.filter { $0.id != nil && $0.host?.prefix { $0 != "." }.isSameHost(as: name) == true }
+        guard placed.isEmpty, !name.isNumber else { return placed }
+        return peers.filter { $0.id != nil && $0.host.map { host in name.isPlace(host.prefix { $0 != "." }) } == true }
     }
 
     /// Returns nil unless exactly one peer has this name.
@@ -54,7 +33,7 @@ extension RegionView {
 
     func id(ofPeer name: PeerName) throws(CommandError) -> Int {
         if let id = peer(named: name) { return id }
-        let (shown, matches) = (printable(name, limit: 80), peers(named: name).compactMap(\.id))
+        let (shown, matches) = (printable(name.text, limit: 80), peers(named: name).compactMap(\.id))
         // Only a peer can tell who the members are.
         guard up > 0 else { throw .unreachable("whether there is a peer \(shown) is unknown: \(synopsis)") }
         let ids = enumeration(
@@ -76,19 +55,16 @@ extension ClusterView {
     /// - Parameter given: the value of `--region`.
     /// - Returns: `given` if the name does not tell.
     public func regionName(of name: PeerName?, given: String?) throws(CommandError) -> String? {
-        guard let name, Int(name) == nil, region(named: given)?.peers(named: name).isEmpty != false else {
+        guard let name, !name.isNumber, region(named: given)?.peers(named: name).isEmpty != false else {
             return given
         }
         let names = regions.compactMap(\.name) + regions.flatMap { $0.heard ?? [] }.map(\.name)
-        let prefix = name.lastIndex { "/-".contains($0) }.flatMap { mark in
-            Int(name[mark...].dropFirst()) == nil ? nil : name[..<mark].lowercased()
-        }
         let found =
-            regions.first { !$0.peers(named: name).isEmpty }?.name ?? names.first { $0.lowercased() == prefix }
+            regions.first { !$0.peers(named: name).isEmpty }?.name ?? names.first { $0.lowercased() == name.region }
         guard let found else { return given }
         if let given, given.lowercased() != found.lowercased() {
             throw .usage(
-                "\(printable(name, limit: 80)) is in \(printable(found)), and --region is \(printable(given)); leave one out"
+                "\(printable(name.text, limit: 80)) is in \(printable(found)), and --region is \(printable(given)); leave one out"
             )
         }
         return found
@@ -97,7 +73,7 @@ extension ClusterView {
     /// The peer to connect to. A region's name stands for its leader, or else for another peer that answers.
     public func peer(toAsk name: PeerName) throws(CommandError) -> PeerView {
         do { return try peer(named: name) } catch {
-            let region = regions.first { $0.name?.lowercased() == name.lowercased() }
+            let region = regions.first { $0.name?.lowercased() == name.text.lowercased() }
             guard let peer = region?.respondents.first ?? region?.peers.first else { throw error }
             return peer
         }
@@ -122,7 +98,7 @@ extension Inspector {
         let home = targets.first?.region
         let listed = targets.first { target in
             guard let id = target.id else { return false }
-            return target.hasLabel(name) || target.region == home && String(id) == name || target.api?.place == name
+            return name.isLabel(of: target) || target.region == home && id == name.id || target.api?.place == name.text
         }
         let peer: PeerTarget
         if let listed {

@@ -78,8 +78,9 @@ public struct PeerView: Hashable, Sendable {
     var host: String? { addresses.lazy.compactMap { try? ServiceURL(parsing: $0).host }.first ?? api?.host }
 
     /// Whether `place` is this peer's Raft address, its API address, or the host of either.
-    func isAt(_ place: String) -> Bool {
-        [report.target.api, ownAPI].contains { $0?.isCalled(place) == true }
-            || addresses.contains { $0.isSameHost(as: place) || $0.prefix { $0 != ":" }.isSameHost(as: place) }
+    func isAt(_ name: PeerName) -> Bool {
+        let ofAPIs = [report.target.api, ownAPI].compactMap(\.self).flatMap { [$0.description, $0.place, $0.host] }
+        return ofAPIs.contains { name.isPlace($0) }
+            || addresses.contains { name.isPlace($0) || name.isPlace($0.prefix { $0 != ":" }) }
     }
 }

@@ -9,15 +9,15 @@ import Vocabulary
 /// The options `--config` and `--peer`, which select the peers that a command calls.
 public struct TargetChoice: Hashable, Sendable {
     public var config: String?
-    public var peer: String?
+    public var peer: PeerName?
 
-    public init(config: String? = nil, peer: String? = nil) {
+    public init(config: String? = nil, peer: PeerName? = nil) {
         self.config = config
         self.peer = peer
     }
 
     /// The value of `--peer` if it is no address. Such a peer is looked up among those that `source` finds without it.
-    public var peerName: PeerName? { peer.flatMap { $0.contains(":") || $0.contains(",") ? nil : $0 } }
+    public var peerName: PeerName? { peer?.isAddress == false ? peer : nil }
 
     /// Finds the peers. The precedence is: options, `PRODHA_CONFIG` (which lists more peers than the next),
     /// `PRODHA_PEER`, this machine's configuration file, this machine's API.
@@ -30,7 +30,7 @@ public struct TargetChoice: Hashable, Sendable {
             throw Self.usage(
                 "--config and --peer are both given; give --config to ask every peer, or --peer to begin with one")
         case (let file?, nil): return try Self.read(file, environment)
-        case (nil, let peer?): return try Self.seeds(peer, from: "--peer")
+        case (nil, let peer?): return try Self.seeds(peer.text, from: "--peer")
         case (nil, nil):
             if let file = variable("PRODHA_CONFIG") { return try Self.read(file, environment) }
             if let peer = variable("PRODHA_PEER") { return try Self.seeds(peer, from: "PRODHA_PEER") }
@@ -42,8 +42,8 @@ public struct TargetChoice: Hashable, Sendable {
             }
             if let file { return try Self.read(file, environment) }
             guard machine.hasAPI() else {
-                if let peerName, peerName.last?.isNumber == false || peerName.contains(".") {
-                    return try Self.seeds(peerName, from: "--peer")
+                if let peerName, peerName.looksLikeHost {
+                    return try Self.seeds(peerName.text, from: "--peer")
                 }
                 throw Self.usage(
                     "it is not known which peers to ask: there is no \(UsualFile.places), and no peer's API on this "

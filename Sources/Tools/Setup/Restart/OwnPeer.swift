@@ -128,7 +128,7 @@ struct RunningOwnPeer: OwnPeer {
             operation: "\(purpose.rawValue)-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: who,
             reason: purpose.command + (isOn ? "; if it has ended, repeat it" : ""))
         let outcome = ActRunner(inspector, progress: progress).carryOut(
-            MaintenanceAct("\(id)", isOn: isOn), region: nil, metadata)
+            MaintenanceAct(PeerName(id: id), isOn: isOn), region: nil, metadata)
         guard outcome.kind.exitCode == 0 else {
             throw CommandError(
                 outcome.message, name: outcome.reason ?? outcome.kind.rawValue, exitCode: outcome.kind.exitCode)

@@ -11,8 +11,10 @@ import Vocabulary
 @testable import StatusFixtures
 
 @Suite struct PeerNameTests {
-    private func found(_ name: PeerName, in region: String? = nil, _ view: ClusterView = TwoRegions().view) -> String {
-        do { return try view.peer(named: name, in: region).report.target.label } catch { return "\(error.exitCode)" }
+    private func found(_ name: String, in region: String? = nil, _ view: ClusterView = TwoRegions().view) -> String {
+        do { return try view.peer(named: PeerName(name), in: region).report.target.label } catch {
+            return "\(error.exitCode)"
+        }
     }
 
     @Test func everyFormOfANameFindsItsPeer() {
@@ -21,6 +23,10 @@ import Vocabulary
         }
         for name in ["west/2", "west-2", "10.1.0.2", "10.1.0.2:9988"] { #expect(found(name) == "west/2", "\(name)") }
         #expect(found("2", in: "west") == "west/2" && found("west-2", in: "WEST") == "west/2")
+    }
+
+    @Test func anIDHasOneSpelling() {
+        for name in ["02", "+2", "east/02", "east-+2", "east/", ""] { #expect(found(name) == "64", "\(name)") }
     }
 
     @Test func aHostIsFoundInAnyCaseAndByItsFirstPart() {

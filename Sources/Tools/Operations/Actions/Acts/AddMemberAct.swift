@@ -146,13 +146,13 @@ extension ActRunner {
         guard added.hasVote else {
             added.kind = .failed
             added.reason = "no_vote_yet"
-            added.message += ". Peer \(printable(old)) stays until then: give the same command again to continue"
+            added.message += ". Peer \(printable(old.text)) stays until then: give the same command again to continue"
             return added
         }
         let (view, region) = (inspector.clusterView(), added.region ?? region)
         if let region = view.region(named: region), region.leaderStatus != nil, region.peer(named: old) == nil {
             added.message =
-                "peer \(new.id) has its vote, and there is no peer \(printable(old)) in \(region.label); nothing was done"
+                "peer \(new.id) has its vote, and there is no peer \(printable(old.text)) in \(region.label); nothing was done"
             added.kind = .unchanged
             return added
         }
@@ -160,7 +160,7 @@ extension ActRunner {
             RemoveMemberAct(old), region: region, metadata.with(suffix: "remove"), isNow: isNow, isConfirmed: true)
         if removed.kind.exitCode != 0 {
             removed.message =
-                "peer \(new.id) has its vote, and peer \(printable(old)) was not removed: \(removed.message)"
+                "peer \(new.id) has its vote, and peer \(printable(old.text)) was not removed: \(removed.message)"
         }
         return removed
     }

@@ -52,8 +52,8 @@ public struct RemoveMemberAct: Act {
         return ActQuestion(
             text:
                 "If too few of the other peers answer, \(region) stops producing until more of them are back. Type the "
-                + "name of the peer (\(printable(peer, limit: 80))) to remove it all the same: ",
-            expected: peer)
+                + "name of the peer (\(printable(peer.text, limit: 80))) to remove it all the same: ",
+            expected: peer.text)
     }
 
     public func objectionToHandOver(in region: RegionView, _ run: ActRun) -> ActOutcome? {
@@ -71,7 +71,7 @@ public struct RemoveMemberAct: Act {
     {
         run.outcome(
             .done,
-            "peer \(printable(peer)) is removed from \(region.label) and its process ends: disable its service "
+            "peer \(printable(peer.text)) is removed from \(region.label) and its process ends: disable its service "
                 + "(systemctl disable); \(document.text)",
             document.facts)
     }

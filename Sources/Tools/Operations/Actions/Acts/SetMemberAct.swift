@@ -53,7 +53,7 @@ public struct SetMemberAct: Act {
         let member = document.members.first { $0.id == region.peer(named: peer) }
         return run.outcome(
             .done,
-            "peer \(printable(peer)) is \(member?.placement ?? "changed") now; for the files, prodha validate --live prints the lines",
+            "peer \(printable(peer.text)) is \(member?.placement ?? "changed") now; for the files, prodha validate --live prints the lines",
             document.facts)
     }
 }
