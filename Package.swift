@@ -288,7 +288,7 @@ let toolsTests = folder(
     [
         tests(
             "CommandKitTests",
-            uses: ["APITypes", "CommandKit", "Configuration", "Operations", "ScratchFiles", "Vocabulary"]),
+            uses: ["APITypes", "CommandKit", "Configuration", "Operations", "POSIX", "ScratchFiles", "Vocabulary"]),
         tests(
             "OperationsTests",
             uses: [
