@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-"""Whether strangers can cost a group an election or a slot, beside a plain nodeos as the control.
+"""Whether unauthenticated clients or unlisted nodes can cost a group an election or a slot, beside a plain nodeos as the control.
 
 Starts a group of three from the files of `prodha setup`, which makes all blocks of its chain, and a plain producer of
 another chain. One thread then sends each kind of input as fast as it can to all three peers, and in the end all kinds at

@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from harness.p2p import Stranger, kept_alive
+from harness.p2p import UnlistedNode, kept_alive
 from harness.slots import SLOT_SECONDS, slot_in, time_in
 from harness.usage import cpu_seconds, megabytes
 
@@ -106,7 +106,7 @@ def crowd(chain: Chain, rounds: int) -> list[Row]:
     leader = chain.group.leader()
     pids = leader.pid, chain.plain.pid
     crowds = [
-        [Stranger(target, chain.outside.info(), number) for number in range(CROWD)]
+        [UnlistedNode(target, chain.outside.info(), number) for number in range(CROWD)]
         for target in (leader.gate, chain.plain.p2p)]
     with kept_alive(crowds[0] + crowds[1]):
         with cpu_percentages(pids) as quiet_cpu:

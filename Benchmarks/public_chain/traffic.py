@@ -13,7 +13,7 @@ from harness import antelope
 from harness.antelope import sized
 from harness.keys import sha256
 from harness.nodeos import Nodeos
-from harness.p2p import TRANSACTION, Stranger, frame, kept_alive
+from harness.p2p import TRANSACTION, UnlistedNode, frame, kept_alive
 
 from .genesis import transfer
 
@@ -55,7 +55,7 @@ class Transfers:
 def traffic(node: Nodeos, rate: int, padding: int = 0) -> Iterator[None]:
     """`rate` transfers a second, each with `padding` more bytes. Raises afterwards if the link broke."""
     info = node.info()
-    transfers, peer, done = Transfers(info, padding), Stranger(node.p2p, info, only_transactions=True), threading.Event()
+    transfers, peer, done = Transfers(info, padding), UnlistedNode(node.p2p, info, only_transactions=True), threading.Event()
 
     def send() -> None:
         start, sent = time.monotonic(), 0

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from typing import Any
 
-from harness.p2p import Stranger
+from harness.p2p import UnlistedNode
 from harness.workspace import Address
 
 VOTE = 9
@@ -11,7 +11,7 @@ VOTE = 9
 SAVANNA_NETWORK_VERSION = 1214
 
 
-class VoteListener(Stranger):
+class VoteListener(UnlistedNode):
     def __init__(self, target: Address, info: Any) -> None:
         super().__init__(target, info, number=1, version=SAVANNA_NETWORK_VERSION)
         self.unread = b''

@@ -14,7 +14,7 @@ public struct Facts: Sendable {
         public var silentPeers: [SilentPeer] = []
         public var agreement: [Symptom] = []
         public var timings: [Symptom] = []
-        public var abandonedBlock: [Symptom] = []
+        public var orphanedBlock: [Symptom] = []
         public var regions: [Symptom] = []
         public var silentRegions: [SilentRegion] = []
         /// Those that have given a status.

@@ -69,7 +69,7 @@ extension Check {
             remedy:
                 "bring back the peer that made the committed block; only if it is lost, on the machine of this nodeos: prodha reinit",
             alert: nil
-        ) { $0.withSurvey(\.abandonedBlock) },
+        ) { $0.withSurvey(\.orphanedBlock) },
         regionsAnswer, regionSwitch,
     ]
 
@@ -77,8 +77,8 @@ extension Check {
         "safety", .critical, label: "alarm", promise: "one peer at most may produce, and nobody else has the key",
         remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's", alert: nil
     ) { facts in
-        let stranger = SecondSigner(seenBy: facts.all, at: facts.now).map { [Symptom($0.text, remedy: $0.remedy)] }
-        return Outcome((facts.survey?.alarms ?? []) + (stranger ?? []))
+        let secondSigner = SecondSigner(seenBy: facts.all, at: facts.now).map { [Symptom($0.text, remedy: $0.remedy)] }
+        return Outcome((facts.survey?.alarms ?? []) + (secondSigner ?? []))
     }
 
     /// Its symptom involves the peers that could be to blame.

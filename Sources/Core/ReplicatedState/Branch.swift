@@ -34,30 +34,31 @@ public struct Branch: Sendable {
         _ change: BranchChange, id: (UInt32) throws(Failure) -> BlockID?
     ) throws(Failure) -> UInt32? {
         lostFrom = change.lostFrom ?? lostFrom
-        let lost = change.discardsOrphans ? lostFrom : nil
+        let orphaned = change.discardsOrphans ? lostFrom : nil
         if change.discardsOrphans { lostFrom = nil }
-        guard let base = change.base, let block = try? BlockHeader(parsingPrefixOf: base) else { return lost }
+        guard let base = change.base, let block = try? BlockHeader(parsingPrefixOf: base) else { return orphaned }
         let below = block.previous.blockNumber
         defer { (head, blindBase) = (block.number, change.isBlind ? block.number : nil) }
-        guard let head else { return lost }
+        guard let head else { return orphaned }
         guard below <= head else {
             defer { givenFrom = block.number }
             // The blocks between the head and the new base are unknown. Only the other regions can say where they begin,
-            // and they say nothing of an earlier base, which may be of a branch that they have given up.
-            return [lost ?? (change.isBlind ? 0 : nil), givenFrom].compactMap(\.self).min()
+            // and they say nothing of an earlier base, which may be of an orphaned branch.
+            return [orphaned ?? (change.isBlind ? 0 : nil), givenFrom].compactMap(\.self).min()
         }
         let (own, parent) = (try id(block.number), try id(below))
         // The region continues its own branch, so the blocks that another one had left out are the chain's again. A standby
-        // continues nothing: say east has lost blocks 101 to 105, and is rebased onto its 105. West's chain still lacks them.
+        // continues nothing: say east's blocks 101 to 105 are orphaned, and it is rebased onto its 105. West's chain
+        // still lacks them.
         if change.isActive, own == block.id, block.number == head { return block.number }
         if own != block.id { givenFrom = min(givenFrom ?? .max, block.number) }
-        if own == block.id || parent == block.previous { return min(lost ?? .max, block.number) }
+        if own == block.id || parent == block.previous { return min(orphaned ?? .max, block.number) }
         // The other region may have been rebased below the recorded fork since.
         let firstKnownRival = parent == nil ? block.number : below
-        if let lost, lost <= firstKnownRival {
+        if let orphaned, orphaned <= firstKnownRival {
             // A recorded loss begins above the region's base, which it takes for the other region's block. But if an operator
-            // rebased this region onto a block 102 that the other one had abandoned, that block is not on the chain either.
-            return blindBase.flatMap { $0 &+ 1 == lost ? $0 : nil } ?? lost
+            // rebased this region onto a block 102 that the other one had orphaned, that block is not on the chain either.
+            return blindBase.flatMap { $0 &+ 1 == orphaned ? $0 : nil } ?? orphaned
         }
         // The base is on another branch, and nobody knows where that branch begins.
         return 0

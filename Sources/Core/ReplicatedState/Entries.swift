@@ -141,7 +141,8 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
             isBlind: isForced || activity != .active || followsForcedSwitch, isActive: activity == .active)
     }
 
-    /// This planned switch skips the epoch of a forced one. The region may never have heard which of its blocks were lost then.
+    /// This planned switch skips the epoch of a forced one. The region may never have heard which of its blocks were
+    /// orphaned then.
     private var followsForcedSwitch: Bool { switchID != nil && epoch.includesForcedSwitch(after: expects) }
 
     /// The oldest format that can hold this change. Version 2 added the operator, and version 3 other regions.

@@ -209,7 +209,7 @@ public struct GroupState: Hashable, Sendable {
         region.epoch = change.epoch
         region.activity = change.activity
         region.isPaused = change.isPaused
-        // When an active region is reactivated, its head does not show what either region lost.
+        // When an active region is reactivated, its head does not show which blocks of either region are orphaned.
         let isBase = change.base != nil || change.givenUp != nil && !wasActive
         let base = isBase ? region.base?.blockNumber : nil
         let event = History.Event.region(change.activity, isPaused: change.isPaused, base: base)
@@ -247,7 +247,7 @@ public struct GroupState: Hashable, Sendable {
 
     func hasBlocksBeyondFork(of report: RegionReport) -> Bool {
         guard let head = lastBlock, let fork = report.inherited else { return false }
-        // Blocks up to `inherited` came from another region, so they cannot be lost here.
+        // Blocks up to `inherited` came from another region, so they cannot be orphaned here.
         let hasOwnBlocks = head.block.number > region.inherited?.blockNumber ?? 0
         let hasSameHead = head.block.id == report.head
         guard hasOwnBlocks, !wasRebased, !hasSameHead else { return false }

@@ -12,7 +12,7 @@ import Vocabulary
 // Rule "late block": a block is provisional if a region that was activated later lacks it, or if it is older than the
 // return gate and may be from before the region was away. It is released on the same evidence that lets a leader
 // produce (`Replica.releaseLateBlocksOnProof`). Without that evidence it is never shown, and after a take-over it
-// counts as orphaned (`Replica.mayHaveLost`).
+// counts as orphaned (`Replica.mayHaveOrphaned`).
 //
 // Say east loses its power while block 51e is on the disks of peers 1 and 2, but not known to be committed. West is
 // forced from 50 and makes 51w. An hour later east starts, peer 1 is elected, and Raft commits 51e with the first entry
@@ -52,13 +52,13 @@ struct ReleaseQueue: Sendable {
 
 extension Replica {
     /// Whether another region has gone on without the log's block of this height, or may have.
-    public func mayHaveLost(height: UInt32) -> Bool {
+    public func mayHaveOrphaned(height: UInt32) -> Bool {
         state.region.superseded?.mayCover(height: height, logHas: blocks.contains) ?? false
     }
 
     /// Whether the log's block of this height, if it has one, may be called committed.
     public func hasCommitted(height: UInt32) -> Bool {
-        state.head.map { height <= $0.block.number } == true && !mayHaveLost(height: height)
+        state.head.map { height <= $0.block.number } == true && !mayHaveOrphaned(height: height)
     }
 
     /// Applies the entry to the state and to the index of blocks, and reports it and its effect on provisional blocks.
@@ -121,7 +121,7 @@ extension Replica {
         if isVouchedFor || isAnswered || regions.isConfirmed(region, raft.term) { release() }
     }
 
-    /// A later region that does not name this leader's late block, while no entry says that the block may be lost. Its
+    /// A later region that does not name this leader's late block, while no entry says that the block may be orphaned. Its
     /// fork point can lie above the block, if it is the second to take over.
     var successorWithoutLateBlock: RegionReport? {
         guard let last = releaseQueue.blocks.last, let proposed, proposed.head == last else { return nil }

@@ -28,7 +28,7 @@ struct ProvisionalBlock: Hashable, Sendable {
         func isDecided(by entry: Entry) -> Bool {
             switch self {
             case .survival: entry.kind == .block || entry.branchChange?.discardsOrphans == true
-            // A block that is lost is then kept from clients and nodes like the others: see `Replica.mayHaveLost`.
+            // A block that is orphaned is then kept from clients and nodes like the others: see `Replica.mayHaveOrphaned`.
             case .lateCommit: entry.branchChange.map { $0.base != nil || $0.lostFrom != nil } ?? false
             }
         }

@@ -32,7 +32,7 @@ public struct RegionState: Hashable, Sendable {
 
     /// Whether a forced switch, a rebase or `survive` may lie in the region's past. Each raises the epoch, but so do a pause and
     /// an activation. So this is the usual case: it is true of every group from `prodha setup` once that is activated.
-    public var mayHaveGivenUpBlocks: Bool { epoch > .first }
+    public var mayHaveOrphanedBlocks: Bool { epoch > .first }
 
     /// Records that another region took over.
     public struct Superseded: Hashable, Sendable {

@@ -82,7 +82,7 @@ extension Replica {
         // The lost peers may have committed these entries.
         for entry in raft.entriesInMemory(from: state.index + 1, through: raft.lastIndex) { _ = next.apply(entry) }
         next.unsettle(to: state.head, as: .survival)
-        // The head remains a lost block, even if an uncommitted entry has replaced it.
+        // The head remains an orphaned block, even if an uncommitted entry has replaced it.
         if next.provisional != nil { next.region.superseded = next.region.superseded ?? state.region.superseded }
         // An uncommitted removal of this peer does not keep it from going on.
         let members = next.members.flatMap { $0[raft.id] == nil ? nil : $0 } ?? groupMembers

@@ -102,23 +102,23 @@ package struct AppliedBlocks {
     /// has committed a payment in 51e, and west is forced from 50. If east's index kept 51e, a client that sends the
     /// payment again would be told that it is committed, although the chain lacks it.
     private mutating func follow(_ change: BranchChange, _ facts: Facts) -> [Action] {
-        let isLost = change.lostFrom != nil
+        let isOrphaned = change.lostFrom != nil
         guard let base = change.base, let header = try? BlockHeader(parsingPrefixOf: base) else {
-            return isLost ? [breakOff(.forget)] : []
+            return isOrphaned ? [breakOff(.forget)] : []
         }
         if awaitsFinality {
             let isKept =
                 !change.isBlind || facts.keepsFinalBlocksAtBase(facts.lastKnown?.blockNumber ?? .max, header.id)
-            return isKept && !isLost ? [] : [breakOff(.forget)]
+            return isKept && !isOrphaned ? [] : [breakOff(.forget)]
         }
-        let last = isLost ? nil : lastUnparsed ?? facts.lastKnown
+        let last = isOrphaned ? nil : lastUnparsed ?? facts.lastKnown
         if header.id == last { return [] }
         return header.previous == last ? [parse(base)] : [breakOff(.forget), parse(base)]
     }
 
     private mutating func restored(_ facts: Facts) -> [Action] {
         if awaitsFinality { return facts.keepsFinalBlocksAfterSnapshot(facts.state) ? [] : [breakOff(.forget)] }
-        let broken = breakOff(facts.state.region.mayHaveGivenUpBlocks ? .forget : .pass(.gap))
+        let broken = breakOff(facts.state.region.mayHaveOrphanedBlocks ? .forget : .pass(.gap))
         return [broken] + begin(with: facts.state)
     }
 }

@@ -50,8 +50,8 @@ extension CommittedBlock {
         self.init(block.header, block)
     }
 
-    /// The most receipts of a copy that is checked. It bounds the hashing with which a stranger can delay the question
-    /// to nodeos. A block with the default limits has at most 2000.
+    /// The most receipts of a copy that is checked. It bounds the hashing with which an unlisted node can delay the
+    /// question to nodeos. A block with the default limits has at most 2000.
     static let mostReceiptsOfCopy = 8192
 
     /// Reads bytes from anybody. Nil unless the id, which must come from nodeos, proves that they have the block's

@@ -55,7 +55,7 @@ public struct IrreversibleBlocks: Sendable {
     }
 
     /// nodeos's last report may be that of an earlier process. Nothing is wanted until the next one, because nodeos
-    /// vouches only for blocks that it has applied: it also shows a stranger's copy that waits in its fork database.
+    /// vouches only for blocks that it has applied: it also shows an unlisted node's copy that waits in its fork database.
     public mutating func nodeosLost() { (nodeos, wanted) = (nil, nil) }
 
     /// Takes a block from nodeos, from the group's log, or from a copy that its id proves.

@@ -8,9 +8,9 @@ import Vocabulary
 // How a `LossRecord` is compared with the continued chain.
 //
 // Heights prove nothing. West may report block 19 as its base, and then adopt east's block 20 from one of its nodeos.
-// So a block is lost only if the chain has a final block with another id at its height, or at that of an ancestor.
+// So a block is orphaned only if the chain has a final block with another id at its height, or at that of an ancestor.
 //
-// A lost block does not prove that its transactions are lost. nodeos applies those of an abandoned branch again, and
+// An orphaned block does not prove that its transactions are lost. nodeos applies those of an orphaned branch again, and
 // clients send theirs again. Whoever signs such a transaction anew has it executed twice. So a transaction needs a new
 // signature only if no block of the chain has it, from the first that could to the first after its expiration.
 
@@ -80,7 +80,7 @@ extension LossRecord {
         var version: ContinuedChain.Version?
         /// The highest block of the chain that was read. While the chain has it, all verdicts hold.
         var anchor: BlockID?
-        /// The chain's block on which the oldest lost one was built.
+        /// The chain's block on which the oldest orphaned one was built.
         var fork: BlockID?
         var continuedAt: UTCInstant?
         /// It begins when all blocks are decided.
@@ -105,10 +105,10 @@ extension LossRecord {
         var isOver: Bool { lastExpiration.map(hasPassed) ?? true }
     }
 
-    /// Whether each block is known to be lost.
+    /// Whether each block is known to be orphaned.
     public var isDecided: Bool { blocks.allSatisfy(\.isLost) }
 
-    /// A sole producer's last block that is not lost, as far as the comparison has come. Nil while that is unknown.
+    /// A sole producer's last block that is not orphaned, as far as the comparison has come. Nil while that is unknown.
     public var lastSharedBlock: BlockID? {
         guard isOfSoleProducer, !isTruncated else { return nil }
         return blocks.last?.previous ?? superseded.head.flatMap { BlockID(hex: $0.blockID) }
@@ -180,16 +180,16 @@ extension LossRecord {
     }
 
     /// No block repeats a transaction of its ancestors, so the search begins after the fork. Where unknown blocks lie
-    /// between the chain and a lost one, it begins after the reference block of each transaction.
+    /// between the chain and an orphaned one, it begins after the reference block of each transaction.
     private func newSearch() -> Search {
-        let lost = Set(blocks.map { UnpackedTransaction.ReferenceBlock($0.id) })
+        let orphaned = Set(blocks.map { UnpackedTransaction.ReferenceBlock($0.id) })
         var search = Search(next: .max, missing: [:])
         var linked = verdicts.fork
         for block in blocks.reversed() {
             let fork = block.previous == linked ? verdicts.fork : nil
             linked = fork == nil ? nil : block.id
             for transaction in block.transactions {
-                guard let reference = transaction.reference, !lost.contains(reference) else { continue }
+                guard let reference = transaction.reference, !orphaned.contains(reference) else { continue }
                 search.missing[transaction.id] = transaction.expiration
                 let before = fork?.blockNumber ?? reference.height(atMost: block.previous.blockNumber)
                 search.next = min(search.next, before + 1)
@@ -215,14 +215,14 @@ extension LossRecord {
     }
 
     /// What has become of a transaction of this record.
-    public func fate(of transaction: Transaction) -> LostTransaction {
-        LostTransaction(
+    public func fate(of transaction: Transaction) -> OrphanedTransaction {
+        OrphanedTransaction(
             id: transaction.id.description, state: state(of: transaction),
             expiration: transaction.expiration.map(UTCInstant.init(seconds:)),
             inBlock: verdicts.search?.found[transaction.id])
     }
 
-    public func state(of transaction: Transaction) -> LostTransaction.State {
+    public func state(of transaction: Transaction) -> OrphanedTransaction.State {
         guard let expiration = transaction.expiration else { return .deferred }
         guard let search = verdicts.search else { return .pending }
         if search.found[transaction.id] != nil { return .inChain }

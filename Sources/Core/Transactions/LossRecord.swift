@@ -6,11 +6,11 @@ import Raft
 import ReplicatedState
 import Vocabulary
 
-/// The blocks that a region may have lost when another one took over, and what the continued chain says about them. A
-/// value without clock or I/O: `LossComparison.swift` has its rules. A peer stores it as JSON, so the names of its
-/// properties are a stored format.
+/// The blocks of a region that may have been orphaned when another one took over, and what the continued chain says
+/// about them. A value without clock or I/O: `LossComparison.swift` has its rules. A peer stores it as JSON, so the
+/// names of its properties are a stored format.
 public struct LossRecord: Document {
-    /// The bounds of one record. It takes the newest blocks, because among other producers only those are lost.
+    /// The bounds of one record. It takes the newest blocks, because among other producers only those are orphaned.
     public struct Limits: Sendable {
         /// More than a log has by default.
         public var blocks = 20_000
@@ -48,11 +48,11 @@ public struct LossRecord: Document {
     public let isOfSoleProducer: Bool
     /// Newest first. Blocks that turn out to be in the chain leave at the end.
     public internal(set) var blocks: [Block] = []
-    /// Older blocks than these may be lost, too.
+    /// Older blocks than these may be orphaned, too.
     public internal(set) var isTruncated = true
     var verdicts = Verdicts()
 
-    /// The height below which the region has lost nothing.
+    /// The height below which no block of the region is orphaned.
     private let lostFrom: UInt32
     private var byteCount = 0
     private var transactionCount = 0

@@ -18,9 +18,9 @@ package struct PendingReply {
     /// While this stays the same, each block that the gate signs is the next one to be committed.
     package struct Run: Equatable {
         let term: Term
-        let givenUpBlocks: UInt64
+        let orphanedBlocks: UInt64
 
-        package init(term: Term, givenUpBlocks: UInt64) { (self.term, self.givenUpBlocks) = (term, givenUpBlocks) }
+        package init(term: Term, orphanedBlocks: UInt64) { (self.term, self.orphanedBlocks) = (term, orphanedBlocks) }
     }
 
     package struct Facts {

@@ -64,7 +64,7 @@ extension TransactionTracker {
     /// refused the transaction if one of them contained it.
     ///
     /// Its trace names a height, but no id. That suffices where the log has all blocks: below its head, which the group
-    /// may have abandoned, a nodeos has only committed ones. Among other producers it may be on any branch.
+    /// may have orphaned, a nodeos has only committed ones. Among other producers it may be on any branch.
     func hasBlocksBeforeIndex(nodeosOf reply: NodeosReply) -> Bool {
         guard source == .wholeLog, let first = index.first, let pending = reply.blockNumber else { return false }
         return pending > first.number

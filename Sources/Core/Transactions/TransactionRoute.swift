@@ -45,7 +45,7 @@ public enum TransactionRoute: Hashable, Sendable {
     ///   - arrival: of the transaction at this peer.
     ///   - hops: how many regions have passed it on.
     public init(_ facts: Facts, arrival: Instant, hops: Int) {
-        // A region that was activated before this one has been superseded, and its blocks would be lost.
+        // A region that was activated before this one has been superseded, and its blocks would be orphaned.
         let active = facts.neighbours.filter { $0.activation.map { $0 > facts.activation } ?? false }
         if facts.isServing {
             self = .here

@@ -14,7 +14,7 @@ import Raft
 ///   be sent any number of times, to any nodeos.
 /// - A block never contains a transaction that expired before the block's time, and the times of blocks only grow.
 /// - A paused nodeos answers nothing, and may execute a transaction much later.
-/// - A nodeos keeps the transactions of an abandoned block, and executes them again when it next produces. So once any
+/// - A nodeos keeps the transactions of an orphaned block, and executes them again when it next produces. So once any
 ///   nodeos may hold a transaction, only a block decides about it: no refusal is final until it has expired.
 public struct TransactionTracker: Sendable {
     typealias Key = UInt64

@@ -11,7 +11,8 @@ public enum Endpoints {
     // MARK: - The peer and its group
 
     static let reads: [any AnyEndpoint] = [
-        status, group, members, history, log, events, region, loss, lostBlocks, transaction, configuration, daemonLog,
+        status, group, members, history, log, events, region, loss, orphanedBlocks, transaction, configuration,
+        daemonLog,
         metrics, regionRefusals,
     ]
 
@@ -27,7 +28,7 @@ public enum Endpoints {
     /// A region that takes over the queue must not execute these messages. It has no token, and gets only digests and codes.
     public static let regionRefusals = ReadEndpoint<OtherContent>([.get], "/v1/prodha/region/refusals", needs: .nothing)
     public static let loss: ReadEndpoint<LossDocument> = .read("/v1/prodha/loss")
-    public static let lostBlocks: ReadEndpoint<LostBlocksDocument> = .read("/v1/prodha/loss/blocks")
+    public static let orphanedBlocks: ReadEndpoint<OrphanedBlocksDocument> = .read("/v1/prodha/loss/blocks")
     public static let transaction: ReadEndpoint<TransactionDocument> = .read("/v1/prodha/transaction")
     public static let configuration: ReadEndpoint<ConfigurationDocument> = .read(
         "/v1/prodha/configuration", needs: .inspecting)
@@ -50,7 +51,7 @@ public enum Endpoints {
     public static let waitBlock: ReadEndpoint<WaitBlockDocument> = .read("/v1/prodha/wait_block")
     /// These blocks are broadcast to the chain anyway, and a superseded region serves none.
     public static let regionHead = ReadEndpoint<OtherContent>([.get], "/v1/prodha/region/head", needs: .nothing)
-    /// A region that has lost blocks compares them with these. It has no token for this region, and gets only ids.
+    /// A region that has orphaned blocks compares them with these. It has no token for this region, and gets only ids.
     public static let regionOutline = ReadEndpoint<BlockOutlineDocument>(
         [.get], "/v1/prodha/region/outline", needs: .nothing)
 

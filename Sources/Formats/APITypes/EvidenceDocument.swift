@@ -110,7 +110,8 @@ extension StatusDocument {
         /// A status lists this many at most.
         public static let limit = 24
 
-        /// The part of a node's id that is the same on all its links. The gate overwrites the rest if a stranger dials in.
+        /// The part of a node's id that is the same on all its links. The gate overwrites the rest if an unlisted node
+        /// dials in.
         public static func identity(_ nodeID: String) -> Substring { nodeID.prefix(8) }
 
         public var nodeID: String

@@ -9,7 +9,7 @@ public struct LossDocument: Document {
     public var region: String
     /// Null if no region has superseded this one, or if the region is active again and keeps no record of it.
     @Nullable public var superseded: Superseded?
-    /// The blocks that are lost or may be, oldest first.
+    /// The blocks that are orphaned or may be, oldest first.
     public var blocks: [Block]
     /// If false, this region lacks the other region's base, and `blocks` lists every block that may be orphaned.
     public var forkKnown: Bool
@@ -73,11 +73,11 @@ public struct LossDocument: Document {
 public struct LossRecordDocument: Codable, Hashable, Sendable {
     public var superseded: LossDocument.Superseded
     public var blockCount: Int
-    /// Each of its blocks was compared with the continued chain, and is lost.
+    /// Each of its blocks was compared with the continued chain, and is orphaned.
     public var decided: Bool
-    /// Older blocks may be lost, too: the record reached its limit, or they had left the log.
+    /// Older blocks may be orphaned, too: the record reached its limit, or they had left the log.
     public var truncated: Bool
-    /// The chain's block on which the first lost one was built, once the chain has shown that.
+    /// The chain's block on which the first orphaned one was built, once the chain has shown that.
     @Nullable public var fork: BlockReference?
     /// The time of the chain's block after `fork`.
     @Nullable public var continuedAt: UTCInstant?
@@ -106,7 +106,7 @@ public struct LossRecordDocument: Codable, Hashable, Sendable {
 }
 
 /// The answer of `loss/blocks`: a page of a record's blocks, oldest first.
-public struct LostBlocksDocument: Document {
+public struct OrphanedBlocksDocument: Document {
     public var schemaVersion = SchemaVersion.current
     public var blocks: [Block]
     /// The `from` of the next page, or null after the last one.
@@ -115,11 +115,11 @@ public struct LostBlocksDocument: Document {
     public struct Block: Codable, Hashable, Sendable {
         public var blockNum: UInt32
         public var blockID: String
-        /// If false, it may be lost: the chain has not shown its own block of this height yet.
+        /// If false, it may be orphaned: the chain has not shown its own block of this height yet.
         public var lost: Bool
-        public var transactions: [LostTransaction]
+        public var transactions: [OrphanedTransaction]
 
-        public init(blockNum: UInt32, blockID: String, lost: Bool, transactions: [LostTransaction]) {
+        public init(blockNum: UInt32, blockID: String, lost: Bool, transactions: [OrphanedTransaction]) {
             self.blockNum = blockNum
             self.blockID = blockID
             self.lost = lost
@@ -133,8 +133,8 @@ public struct LostBlocksDocument: Document {
     }
 }
 
-/// A transaction of a lost block, and what has become of it.
-public struct LostTransaction: Codable, Hashable, Sendable {
+/// A transaction of an orphaned block, and what has become of it.
+public struct OrphanedTransaction: Codable, Hashable, Sendable {
     public var id: String
     public var state: State
     /// Null for a deferred transaction.
@@ -158,7 +158,7 @@ public struct LostTransaction: Codable, Hashable, Sendable {
         public static let pending: Self = "pending"
         /// The chain has passed its expiration without it.
         public static let expired: Self = "expired"
-        /// Its reference block (TaPoS) is lost, so the chain can never accept it.
+        /// Its reference block (TaPoS) is orphaned, so the chain can never accept it.
         public static let invalid: Self = "invalid"
         /// The block has only its id. The chain schedules such transactions itself.
         public static let deferred: Self = "deferred"

@@ -16,8 +16,8 @@ package struct JSONScanner {
 
     /// Reads an object, and calls `member` for each member with its name. `member` must read or skip the value. A
     /// repeated name is an error.
-    /// - Parameter hasPlainNames: for a stranger's request to nodeos. Long names are costly, and nodeos reads `\u0078` as
-    ///   `u0078`.
+    /// - Parameter hasPlainNames: for an unauthenticated request to nodeos. Long names are costly, and nodeos reads
+    ///   `\u0078` as `u0078`.
     package mutating func object(
         hasPlainNames: Bool = false, _ member: (inout JSONScanner, String) throws(InvalidJSON) -> Void
     ) throws(InvalidJSON) {

@@ -7,7 +7,7 @@ public struct SwitchKind: Word {
 
     /// Nothing is lost: the old region stops first.
     public static let planned: Self = "planned"
-    /// The old region is unreachable, so its last blocks may be lost.
+    /// The old region is unreachable, so its last blocks may be orphaned.
     public static let forced: Self = "forced"
     /// A planned switch and a switch back, as a rehearsal.
     public static let drill: Self = "drill"

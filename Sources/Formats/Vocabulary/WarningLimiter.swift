@@ -7,8 +7,8 @@ public struct WarningLimiter {
         var suppressed = 0
     }
 
-    /// Different warnings that are remembered. All others share one record, because strangers can cause any number of
-    /// them.
+    /// Different warnings that are remembered. All others share one record, because unauthenticated clients and
+    /// unlisted nodes can cause any number of them.
     public static let maxKinds = 64
     private static let overflow = "anything else"
 

@@ -34,7 +34,7 @@ public struct ChannelSecurity {
 public final class HTTPServer {
     /// Called instead of the handler if a client has sent a whole request and then closed the connection.
     public var onAbandonedRequest: (Request) -> Void = { _ in }
-    /// Whether the head of a request proves that its sender is no stranger. See `Request.isTrusted`.
+    /// Whether the head of a request authenticates its sender. See `Request.isTrusted`.
     public var isTrusted: (Request) -> Bool = { _ in false }
     /// A lane of this server's loop, in which clients' bytes are decrypted and parsed until a request is trusted. Nil
     /// does that at once.

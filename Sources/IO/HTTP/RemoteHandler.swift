@@ -27,7 +27,7 @@ public struct RemoteHandler: Sendable {
     /// Passes a request to the handler. Fails with `HTTPRefusal.tooManyRequests` if the lane has no room; the handler
     /// has not seen the request then.
     /// - Parameters:
-    ///   - lane: of the handler's loop. Nil passes the request on at once, for a caller that cannot be a stranger.
+    ///   - lane: of the handler's loop. Nil passes the request on at once, for a caller that is always authenticated.
     ///   - topic: see `Sender`.
     ///   - serverLoop: the loop of the caller and of the result.
     ///   - ended: called once if the request gets its turn, with the response and the time since then.

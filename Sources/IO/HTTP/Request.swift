@@ -21,8 +21,8 @@ public struct Request: Sendable {
     public var clientUser: UInt32?
     /// The application's own proof of who the caller is, for a request that it created itself, such as a forwarded one.
     public var voucher: (any Sendable)?
-    /// `HTTPServer.isTrusted` has accepted the request's head, so strangers cannot use up the room for it. This permits
-    /// nothing: the handler still checks the caller.
+    /// `HTTPServer.isTrusted` has accepted the request's head, so unauthenticated clients cannot use up the room for
+    /// it. This permits nothing: the handler still checks the caller.
     public var isTrusted = false
     /// Numbers a server's connections from 1. 0 outside a server.
     public var connection: UInt64

@@ -54,7 +54,7 @@ final class Acceptor {
         on queue: WorkQueue, arrivals: Lane, context: NIOSSLContext?, members: MemberOrigins, limits: LinkLimits,
         logger: Logger, adopt: @escaping Adopt
     ) {
-        lanes = (queue.lane(limits.strangersLane), queue.lane(limits.strangersLane))
+        lanes = (queue.lane(limits.unauthenticatedLane), queue.lane(limits.unauthenticatedLane))
         self.arrivals = arrivals
         self.context = context
         self.members = members
@@ -77,9 +77,9 @@ final class Acceptor {
         let handshake = Handshake(from: channel.remoteAddress, reads: reads, tls: tls, acceptor: self)
         try channel.pipeline.syncOperations.addHandlers(reads, tls, handshake)
         handshakes.append(handshake)
-        guard handshakes.count > limits.maxStrangers else { return }
+        guard handshakes.count > limits.maxUnauthenticatedConnections else { return }
         members.displaced(among: handshakes, origin: \.origin)?
-            .fail("more than \(limits.maxStrangers) connections wait to greet")
+            .fail("more than \(limits.maxUnauthenticatedConnections) connections wait to greet")
     }
 
     /// Gives the channel's socket a new channel on the loop of the links. The caller closes the old one.
@@ -108,7 +108,8 @@ final class Acceptor {
     func failed(from address: String, reason: String, wasSilent: Bool) {
         guard !isStopped else { return }
         guard !wasSilent else { return logger.debug("a silent connection from \(address) ended: \(reason)") }
-        logger.log(.warning, kind: "stranger", "a connection from \(address) is closed: \(reason)", within: &warnings)
+        logger.log(
+            .warning, kind: "unauthenticated", "a connection from \(address) is closed: \(reason)", within: &warnings)
     }
 
     /// Closes the connections that have not moved.

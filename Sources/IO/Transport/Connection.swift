@@ -396,7 +396,7 @@ final class Connection: ChannelInboundHandler {
         schedule(after: limits.refusalTimeout) { $0.end($0.failure ?? "refused") }
         if wasUp, let peer {
             calls.end(reason)
-            links.addStranger(self)
+            links.addUnauthenticated(self)
             links.lost(self, to: peer, reason: "refused: \(reason)")
         }
     }

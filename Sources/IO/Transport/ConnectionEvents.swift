@@ -12,7 +12,7 @@ extension PeerLinks {
 
     func forget(_ connection: Connection) {
         connections[ObjectIdentifier(connection)] = nil
-        strangers.removeAll { $0 === connection }
+        unauthenticated.removeAll { $0 === connection }
     }
 
     func connected(_ connection: Connection) {
@@ -20,17 +20,17 @@ extension PeerLinks {
             connection.shut()
             return
         }
-        addStranger(connection)
+        addUnauthenticated(connection)
     }
 
-    /// Counts an incoming connection that is not a link against `maxStrangers`.
-    func addStranger(_ connection: Connection) {
+    /// Counts an incoming connection that is not a link against `maxUnauthenticatedConnections`.
+    func addUnauthenticated(_ connection: Connection) {
         guard connection.role == .accepted else { return }
-        strangers.append(connection)
-        guard strangers.count > settings.limits.maxStrangers else { return }
-        guard let displaced = memberOrigins.displaced(among: strangers, origin: \.origin) else { return }
-        strangers.removeAll { $0 === displaced }
-        displaced.end("more than \(settings.limits.maxStrangers) connections wait to greet")
+        unauthenticated.append(connection)
+        guard unauthenticated.count > settings.limits.maxUnauthenticatedConnections else { return }
+        guard let displaced = memberOrigins.displaced(among: unauthenticated, origin: \.origin) else { return }
+        unauthenticated.removeAll { $0 === displaced }
+        displaced.end("more than \(settings.limits.maxUnauthenticatedConnections) connections wait to greet")
     }
 
     /// An incoming greeting does not fit. One with this group's data comes from a member all the same.
@@ -43,7 +43,7 @@ extension PeerLinks {
 
     /// Both sides have accepted the greetings.
     func linked(_ connection: Connection, to peer: PeerID, greeting: Greeting) {
-        strangers.removeAll { $0 === connection }
+        unauthenticated.removeAll { $0 === connection }
         // The peer may be a leader that joined with an entry that this peer does not have yet.
         if remotes[peer] == nil { add(peer, HostPort(host: connection.remoteAddress, port: 0)) }
         guard let remote = remotes[peer] else { return }
@@ -92,7 +92,7 @@ extension PeerLinks {
         } else if wasSilent {
             logger.debug("a silent connection from \(from) ended: \(reason)")
         } else {
-            logThrottled(.warning, kind: "stranger", "a connection from \(from) is closed: \(reason)")
+            logThrottled(.warning, kind: "unauthenticated", "a connection from \(from) is closed: \(reason)")
         }
     }
 

@@ -10,7 +10,8 @@ import Vocabulary
 
 /// Opens outgoing connections, with name look-ups and a growing pause between failed attempts.
 extension PeerLinks {
-    /// Connects to a peer, or learns from where it will connect, so that its handshake need not wait among strangers'.
+    /// Connects to a peer, or learns from where it will connect, so that its handshake need not wait among
+    /// unauthenticated connections.
     func begin(with remote: RemotePeer) {
         guard !remote.isDialed else { return dial(remote) }
         guard remote.isNamed else { return }

@@ -84,11 +84,13 @@ public struct LinkLimits: Sendable {
     public var maxQueuedBytes = 32 << 20
     /// Incoming connections in their TLS handshake, and as many between that and the greeting. One more closes the oldest
     /// of the address that has the most, and those from a member's address last.
-    public var maxStrangers = 64
+    public var maxUnauthenticatedConnections = 64
     /// The time for their handshakes: once for members' addresses, and once for all others. The loop of the links has the
     /// same for taking them over.
-    public var strangersShare = TimeShare(oneIn: 10, burst: .milliseconds(25))
-    var strangersLane: Lane.Limits { Lane.Limits(jobs: 2 * maxStrangers, share: strangersShare) }
+    public var unauthenticatedShare = TimeShare(oneIn: 10, burst: .milliseconds(25))
+    var unauthenticatedLane: Lane.Limits {
+        Lane.Limits(jobs: 2 * maxUnauthenticatedConnections, share: unauthenticatedShare)
+    }
     /// For the TLS handshake, and for the greeting.
     public var greetingTimeout: Duration = .seconds(3)
     public var connectTimeout: Duration = .seconds(1)

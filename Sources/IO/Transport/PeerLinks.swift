@@ -69,7 +69,7 @@ public final class PeerLinks {
     private(set) var server: (any Channel)?
     var connections: [ObjectIdentifier: Connection] = [:]
     /// Incoming connections that have not greeted or were refused, the oldest first.
-    var strangers: [Connection] = []
+    var unauthenticated: [Connection] = []
 
     var isRunning: Bool { server != nil }
 
@@ -84,11 +84,11 @@ public final class PeerLinks {
         let limits = settings.limits
         precondition((LinkLimits.maxGreetingBytes...1 << 30).contains(limits.maxFrameBytes), "maxFrameBytes")
         precondition(limits.maxFrameBytes > LinkLimits.maxReportBytes, "maxFrameBytes below a report's size")
-        precondition(limits.maxQueuedBytes >= limits.maxFrameBytes && limits.maxStrangers > 0)
+        precondition(limits.maxQueuedBytes >= limits.maxFrameBytes && limits.maxUnauthenticatedConnections > 0)
         precondition(limits.pingInterval > .zero && limits.silenceTimeout > limits.pingInterval)
         precondition(limits.redialPause.lowerBound > .zero)
         self.eventLoop = eventLoop
-        arrivals = (queue ?? WorkQueue(eventLoop: eventLoop, beside: nil)).lane(limits.strangersLane)
+        arrivals = (queue ?? WorkQueue(eventLoop: eventLoop, beside: nil)).lane(limits.unauthenticatedLane)
         acceptor = .makeEmptyBox(valueType: Acceptor.self, eventLoop: listenerLoop ?? eventLoop)
         self.settings = settings
         self.owner = owner
@@ -237,7 +237,7 @@ public final class PeerLinks {
             ends.append(server.closeFuture)
             server.close(mode: .all, promise: nil)
         }
-        strangers = []
+        unauthenticated = []
         ends.append(
             acceptor.eventLoop.flatSubmit { [acceptor] in
                 .andAllComplete(acceptor.value.take()?.stop() ?? [], on: acceptor.eventLoop)

@@ -132,10 +132,10 @@ struct GroupSight {
     }
 
     /// The heights at which a forced switch may have orphaned blocks of each member's region, by that member's records.
-    func lostHeights(of asked: [Member], _ inspector: Inspector) -> [RestoreFacts.Peer: LostHeights] {
+    func orphanedHeights(of asked: [Member], _ inspector: Inspector) -> [RestoreFacts.Peer: OrphanedHeights] {
         let suspects = asked.filter { $0.region.superseded != nil || $0.status.production.keptLosses != nil }
         let answers = inspector.ask(Endpoints.loss, of: suspects.map(\.peer.target))
-        return Dictionary(zip(suspects, answers).map { ($0.peer, LostHeights(try? $1.get().records)) }) { $1 }
+        return Dictionary(zip(suspects, answers).map { ($0.peer, OrphanedHeights(try? $1.get().records)) }) { $1 }
     }
 
     /// Whether the schedule has other producers. Nil if no nodeos can tell.

@@ -8,9 +8,9 @@ enum LocalBranch: Equatable {
     /// The log has no block that can be read.
     case absent
     case proved
-    /// Nobody vouches for the blocks above `proved`, and the region has lost none at the log's last height.
+    /// Nobody vouches for the blocks above `proved`, and the region has no orphaned block at the log's last height.
     case unchallenged(proved: UInt32)
-    /// The same, but the region may have lost them.
+    /// The same, but they may be orphaned.
     case unknown(proved: UInt32)
     case orphaned(at: UInt32)
 }
@@ -35,7 +35,7 @@ extension RestoreFacts {
             break
         }
         return proved == last
-            ? .proved : lostHeights.contains(last) ? .unknown(proved: proved) : .unchallenged(proved: proved)
+            ? .proved : orphanedHeights.contains(last) ? .unknown(proved: proved) : .unchallenged(proved: proved)
     }
 
     /// Why what nodeos has derived from its blocks cannot stay. Nil if it can.

@@ -217,7 +217,7 @@ public struct Reinit {
             } else {
                 own.nodeosFault.map { .faulty($0) } ?? .healthy
             }
-        let lostHeights = sight.lostHeights(of: [own], inspector)[own.peer] ?? LostHeights()
+        let orphanedHeights = sight.orphanedHeights(of: [own], inspector)[own.peer] ?? OrphanedHeights()
         let outsideHeight = outside.flatMap { try? RunningNodeos.info(at: $0) }?.irreversible.blockNumber
         var known: [UInt32: [RestoreFacts.Testimony]] = [:]
         return RestoreFacts(
@@ -225,8 +225,8 @@ public struct Reinit {
             hasLastBlocks: !isAmongOthers && sight.hasLastBlocks && !hasEnded, isAmongOthers: isAmongOthers,
             hasOtherProducers: sight.hasOtherProducers,
             isAlone: !sight.hasActiveRegion && sight.irreversibleHeight == 0 && outside == nil,
-            isSuspect: own.isOffTheChain || own.region.superseded != nil && !lostHeights.ranges.isEmpty,
-            isBranchUndecided: own.region.superseded != nil && !sight.hasActiveRegion, lostHeights: lostHeights,
+            isSuspect: own.isOffTheChain || own.region.superseded != nil && !orphanedHeights.ranges.isEmpty,
+            isBranchUndecided: own.region.superseded != nil && !sight.hasActiveRegion, orphanedHeights: orphanedHeights,
             chainHeight: sight.chainHeight,
             irreversibleHeight: max(sight.irreversibleHeight, outsideHeight ?? 0),
             newestFormat: site.version?.family == .leap ? Self.newestFormatOfLeap : nil, blockLog: data.blockLog,

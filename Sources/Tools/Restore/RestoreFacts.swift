@@ -53,7 +53,7 @@ struct RestoreFacts {
         var format: UInt32
         /// Nil for a file without a record.
         var sha256: String?
-        /// A peer has kept it, whose region has lost no block of that height.
+        /// A peer has kept it, whose region has no orphaned block of that height.
         var isFinal = false
         /// Where it came from, if it is the copy of an earlier run.
         var origin: String?
@@ -97,7 +97,7 @@ struct RestoreFacts {
     /// A forced switch has superseded this region, and no region is known to be active.
     var isBranchUndecided = false
     /// Those of this machine's region.
-    var lostHeights = LostHeights()
+    var orphanedHeights = OrphanedHeights()
     /// The highest block that the continued chain is known to have.
     var chainHeight: UInt32 = 0
     /// The highest one for which another nodeos vouches.
@@ -119,13 +119,13 @@ struct RestoreFacts {
 }
 
 /// The heights at which forced switches may have orphaned blocks of a region.
-struct LostHeights: Equatable {
+struct OrphanedHeights: Equatable {
     var ranges: [ClosedRange<UInt32>] = []
 
     func contains(_ height: UInt32) -> Bool { ranges.contains { $0.contains(height) } }
 }
 
-extension LostHeights {
+extension OrphanedHeights {
     /// - Parameter records: nil if the peer has had a loss, and does not say more.
     init(_ records: [LossRecordDocument]?) {
         guard let records, !records.isEmpty else {

@@ -60,8 +60,8 @@ struct SnapshotSupply {
                     "--from \(origin) is neither a file that can be read, nor a peer that serves snapshots\(hint)")
             }
         }
-        // With nodeos.producers the group may still be the only producer, and have given up blocks in a forced switch.
-        let losses = sight.lostHeights(of: sources.filter { !$1.snapshots.isEmpty }.map(\.0), inspector)
+        // With nodeos.producers the group may still be the only producer, and have orphaned blocks from a forced switch.
+        let losses = sight.orphanedHeights(of: sources.filter { !$1.snapshots.isEmpty }.map(\.0), inspector)
         let offers = sources.flatMap { member, list in
             list.snapshots.filter { $0.chainID == chain.description }.compactMap {
                 Self.offer(of: $0, at: member.peer, isFinal: losses[member.peer]?.contains($0.blockNum) != true)

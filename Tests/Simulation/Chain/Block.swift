@@ -18,15 +18,15 @@ final class Block: CustomStringConvertible {
     let irreversible: Block?
     private(set) var signature = Signature.zero
     private(set) var bytes: [UInt8]
-    /// It has the producer's signature, and not a stranger's.
+    /// It has the producer's signature, and not a forged one.
     private(set) var isGenuine = false
     /// Whether a signature gate of the group has signed it, and whether another nodeos has. Empty blocks can be equal.
-    var signers = (gate: false, outsider: false)
+    var signers = (gate: false, otherNodeos: false)
     /// It is the group's. An uncommitted block that another nodeos has made, too, is that one's to publish.
-    var isSignedByGate: Bool { signers.gate && (isCommitted || !signers.outsider) }
+    var isSignedByGate: Bool { signers.gate && (isCommitted || !signers.otherNodeos) }
     var committedAt: Time?
     /// A forced switch has given up the region that made it, and no node that the new region could reach had it.
-    var isGivenUp = false
+    var isOrphaned = false
     /// The form in which the transaction tracker takes it.
     private(set) lazy var receipts = CommittedBlock(packed: bytes)
     /// What a gate keeps of it.
@@ -41,7 +41,7 @@ final class Block: CustomStringConvertible {
         (claim, irreversible) = (finality.claim, finality.irreversible)
     }
 
-    /// A stranger's copy, which has the same id and another signature.
+    /// An unlisted node's copy, which has the same id and another signature.
     init(forging block: Block) {
         (serial, bytes, header) = (block.serial, block.bytes, block.header)
         (parent, transactions) = (block.parent, block.transactions)
@@ -79,7 +79,7 @@ final class Block: CustomStringConvertible {
 }
 
 extension Signature {
-    /// Stands for the signature of a digest with one of the producer's keys, or with a stranger's.
+    /// Stands for the signature of a digest with one of the producer's keys, or with a foreign key.
     init(of digest: Checksum256, key: Int) {
         self = Signature(k1: [31] + digest.bytes + [UInt8](repeating: UInt8(key + 1), count: 32)) ?? .zero
     }
@@ -93,7 +93,7 @@ extension Signature {
 final class Vote {
     /// The key that stands for the finalizers of all other producers, who are a quorum.
     static let keyOfOthers: UInt8 = 100
-    static let keyOfStranger: UInt8 = 200
+    static let foreignKey: UInt8 = 200
 
     let block: Block
     let key: UInt8

@@ -12,7 +12,7 @@ final class Chain {
 
     let plan: ChainPlan
     let timeline: Timeline
-    /// Only for transactions and strangers. Nothing that both runs of a seed have in common is random.
+    /// Only for transactions and unlisted nodes. Nothing that both runs of a seed have in common is random.
     var random: SplitMix64
     let first: Block
     var nodes: [Nodeos] = []

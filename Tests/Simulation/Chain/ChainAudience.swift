@@ -33,10 +33,10 @@ final class ChainAudience {
 
     /// A plain nodeos with the producer's key is outside, too, and knows the blocks that it has made itself.
     func see(_ block: Block, _ how: Sighting) {
-        guard block.isGenuine, !block.isGivenUp else { return }
-        if how == .sent, highest.map({ $0.isGivenUp || block.number > $0.number }) ?? true { highest = block }
-        guard block.header.producer == ChainPlan.ownProducer, !block.signers.outsider else { return }
-        for case let other? in [bySlot[block.slot], byHeight[block.number]] where !other.block.isGivenUp {
+        guard block.isGenuine, !block.isOrphaned else { return }
+        if how == .sent, highest.map({ $0.isOrphaned || block.number > $0.number }) ?? true { highest = block }
+        guard block.header.producer == ChainPlan.ownProducer, !block.signers.otherNodeos else { return }
+        for case let other? in [bySlot[block.slot], byHeight[block.number]] where !other.block.isOrphaned {
             check(
                 other.block === block, "one public block",
                 "\(block) \(how.rawValue), and \(other.block) \(other.how.rawValue)")
@@ -53,7 +53,7 @@ final class ChainAudience {
     /// Call this at the end of the run.
     /// - Parameter hasOneBranch: a sole producer's chain ends at the highest block that was sent. The network can lack it:
     ///   the block may be under way, or follow one that nobody can send again.
-    /// - Returns: how many confirmed transactions a forced switch has given up.
+    /// - Returns: how many confirmed transactions a forced switch has orphaned.
     @discardableResult
     func checkAnswers(on chain: Chain, hasOneBranch: Bool) -> Int {
         let networkHead = chain.network.head
@@ -62,11 +62,11 @@ final class ChainAudience {
         for block in sequence(first: end, next: \.parent) {
             for transaction in block.transactions { places[transaction.id] = block }
         }
-        var givenUp = 0
+        var orphaned = 0
         for (transaction, answer) in answers {
             let block = places[transaction.id]
-            if case .committed(let id) = answer, block?.id != id, chain.block(id)?.isGivenUp == true {
-                givenUp += 1
+            if case .committed(let id) = answer, block?.id != id, chain.block(id)?.isOrphaned == true {
+                orphaned += 1
                 continue
             }
             check(
@@ -74,7 +74,7 @@ final class ChainAudience {
                 answer == .inNoBlock ? "refused is never committed" : "committed stays committed",
                 "transaction \(transaction.number) is in \(block?.description ?? "no block")")
         }
-        return givenUp
+        return orphaned
     }
 
     private func check(_ holds: Bool, _ checker: String, _ facts: @autoclosure () -> String) {

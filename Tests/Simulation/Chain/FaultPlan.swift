@@ -20,7 +20,7 @@ enum ChainFault: Sendable {
     case allNodeosStall(length: Time)
     /// A load under which whichever nodeos produces stalls for a second in every fourth slot.
     case overload(length: Time)
-    /// Strangers send forged blocks and votes, and old blocks, and close their links.
+    /// Unlisted nodes send forged blocks and votes, and old blocks, and close their links.
     case strangers(length: Time, atLeaderOnly: Bool)
 }
 

@@ -31,7 +31,7 @@ extension GuardedRun {
         switch planned.kind {
         case .chain(.strangers(let length, let atLeaderOnly)):
             let victims = atLeaderOnly ? group.leader.map { [machines[$0]] } ?? [] : machines
-            sendStrangers(to: victims.compactMap { $0 }, until: timeline.time + length)
+            sendFromUnlistedNodes(to: victims.compactMap { $0 }, until: timeline.time + length)
         case .chain: break
         case .machine(let fault, let hitsLeader):
             let victims = peers.filter { ($0 == group.leader) == hitsLeader }
@@ -139,29 +139,29 @@ extension GuardedRun {
         inject(fault, into: machine, successors: [])
     }
 
-    // MARK: - Strangers
+    // MARK: - Unlisted nodes
 
-    private func sendStrangers(to victims: [Machine], until end: Time) {
+    private func sendFromUnlistedNodes(to victims: [Machine], until end: Time) {
         guard timeline.time < end else { return }
-        timeline.after(chain.random.milliseconds(50...500)) { [self] in sendStrangers(to: victims, until: end) }
+        timeline.after(chain.random.milliseconds(50...500)) { [self] in sendFromUnlistedNodes(to: victims, until: end) }
         for machine in victims {
             let nodeos = machine.nodeos
             switch Int.random(in: 0..<5, using: &chain.random) {
             case 0:
-                let key = chain.random.pick([1, Vote.keyOfOthers, Vote.keyOfStranger])
+                let key = chain.random.pick([1, Vote.keyOfOthers, Vote.foreignKey])
                 // Votes come only at first, so that they also seem to end.
                 guard end - timeline.time > milliseconds(12_000) else { continue }
-                machine.strangerPort.arrive(.vote(Vote(for: nodeos.head, key: key, isStrong: true, isGenuine: false)))
+                machine.unlistedPort.arrive(.vote(Vote(for: nodeos.head, key: key, isStrong: true, isGenuine: false)))
             case 1, 2:
                 // The header may be just the one that nodeos makes next.
                 let slot = BlockTimestamp(slot: nodeos.head.slot.slot + chain.random.pick([1, 1, 2, 30]))
                 let block = chain.makeBlock(
                     by: nodeos, slot: slot, transactions: [], finality: nodeos.finalityOfNextBlock)
                 block.sign(with: Signature(of: block.id.checksum, key: 9), isGenuine: false)
-                machine.strangerPort.arrive(.block(block))
+                machine.unlistedPort.arrive(.block(block))
             case 3:
                 let head = chain.network.head
-                machine.strangerPort.arrive(.block(head.ancestor(at: head.number - chain.random.pick([1, 5, 40]))))
+                machine.unlistedPort.arrive(.block(head.ancestor(at: head.number - chain.random.pick([1, 5, 40]))))
             // The gate takes a closed link for a sign that nodeos may have ended.
             default: machine.peer?.whenRunning { $0.handle(.p2p(.linksLost)) }
             }

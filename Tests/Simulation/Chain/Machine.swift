@@ -19,8 +19,8 @@ final class Machine {
     var peer: Peer?
     /// Nil if the group is the only region.
     weak var region: Region?
-    /// The link of strangers.
-    let strangerPort: Port
+    /// The link of unlisted nodes.
+    let unlistedPort: Port
     /// The link of a node that reads only now and then.
     let slowPort: Port
     /// How long the key takes for a signature, as behind a keosd.
@@ -34,7 +34,7 @@ final class Machine {
 
     init(host: Int, nodeos: Nodeos, group: SimulatedGroup) {
         (self.host, self.nodeos, self.group) = (host, nodeos, group)
-        strangerPort = Port(of: nodeos, delay: 0)
+        unlistedPort = Port(of: nodeos, delay: 0)
         slowPort = Port(of: nodeos, delay: 0)
         nodeos.machine = self
     }

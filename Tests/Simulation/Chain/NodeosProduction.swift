@@ -161,7 +161,7 @@ extension Nodeos {
     private func accept(own block: Block, signature: Signature) {
         let block = chain.register(block, signature: signature)
         machine?.region?.made(block)
-        if machine == nil { block.signers.outsider = true } else { block.signers.gate = true }
+        if machine == nil { block.signers.otherNodeos = true } else { block.signers.gate = true }
         if machine == nil, producer == ChainPlan.ownProducer { chain.lastBlockOfPlainNodeos = block }
         note { "makes \(block) on \(head)" }
         if handicap == .endsTurnsLate, Int(block.slot.slot) % Turn.slots == Turn.slots - 3 {

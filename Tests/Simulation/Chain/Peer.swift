@@ -143,7 +143,7 @@ final class Peer {
     }
 
     func judge(incoming block: Block, over port: Port) -> P2PIncomingVerdict {
-        nodeosGuard.judgeIncoming(block.header, signature: block.signature, isFromStranger: port.far == nil, facts)
+        nodeosGuard.judgeIncoming(block.header, signature: block.signature, isFromUnlistedNode: port.far == nil, facts)
     }
 
     /// After each step of the replica. Most steps are heartbeats, and change nothing but the time. To save work, these

@@ -193,7 +193,7 @@ extension Peer {
 
     private var replyFacts: PendingReply.Facts {
         PendingReply.Facts(
-            run: .init(term: machine.replica.raft.term, givenUpBlocks: nodeosGuard.givenUpBlocks),
+            run: .init(term: machine.replica.raft.term, orphanedBlocks: nodeosGuard.orphanedBlocks),
             committedSlot: machine.replica.state.head?.block.slot,
             isBlockOpen: nodeosGuard.mayHaveOpenBlock, hasOtherProducers: !run.plan.expectsAllBlocks,
             mayProduce: { [self] in nodeosGuard.obstacleToProducing(facts) == nil })

@@ -21,7 +21,7 @@ final class Port {
 
     let number: UInt64
     unowned let nodeos: Nodeos
-    /// Nil for a stranger, who runs no nodeos.
+    /// Nil for an unlisted node, which runs no nodeos.
     private(set) weak var far: Port?
     private let delay: Time
     private var session = 0
@@ -62,7 +62,7 @@ final class Port {
         for end in [self, far] { end.nodeos.send(.handshake(head: end.nodeos.head), over: end) }
     }
 
-    /// A stranger connects.
+    /// An unlisted node connects.
     func accept() { if nodeos.acceptsLinks { isUp = true } }
 
     func close() {

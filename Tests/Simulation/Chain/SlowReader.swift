@@ -3,7 +3,7 @@
 import Antelope
 import Simulation
 
-// A stranger is linked to each machine for the whole run, and tries to get a block that the group has not committed.
+// An unlisted node is linked to each machine for the whole run, and tries to get a block that the group has not committed.
 // It needs no fault of its own: it waits for those of the group.
 
 extension GuardedRun {
@@ -12,7 +12,7 @@ extension GuardedRun {
         forgeCopies(for: machine)
     }
 
-    /// Between two reads, a block can be abandoned, its rival can become irreversible, and nodeos can forget both.
+    /// Between two reads, a block can be orphaned, its rival can become irreversible, and nodeos can forget both.
     private func readNowAndThen(_ machine: Machine) {
         timeline.after(chain.random.milliseconds(1000...20_000)) { [self] in readNowAndThen(machine) }
         let (port, nodeos) = (machine.slowPort, machine.nodeos)
@@ -28,7 +28,7 @@ extension GuardedRun {
         for block in blocks.reversed() { nodeos.send(.block(block), over: port) }
     }
 
-    /// The stranger predicts the header of nodeos's uncommitted block, but cannot sign it.
+    /// The unlisted node predicts the header of nodeos's uncommitted block, but cannot sign it.
     private func forgeCopies(for machine: Machine) {
         timeline.after(chain.random.milliseconds(200...1000)) { [self] in forgeCopies(for: machine) }
         let head = machine.nodeos.head

@@ -48,7 +48,7 @@ extension GuardedRun {
         /// Spring protects a producer that may be cut off. A restarted peer has never seen votes, and so overrides that.
         case lackOfVotes = "standstills in which Spring waits for votes"
         /// nodeos leaves its own block only for a longer branch, and no running nodeos can make one.
-        case abandonedBlock = "standstills on an abandoned block"
+        case orphanedBlock = "standstills on an abandoned block"
     }
 
     func runLastingFaults() {
@@ -98,7 +98,7 @@ extension GuardedRun {
             let own = machine.nodeos.head
             return own.isSignedByGate && !own.isCommitted && !own.descends(from: head)
         }
-        return running.allSatisfy(holdsRival) ? .abandonedBlock : nil
+        return running.allSatisfy(holdsRival) ? .orphanedBlock : nil
     }
 
     private func advance(by length: Time, until isDone: () -> Bool = { false }) {

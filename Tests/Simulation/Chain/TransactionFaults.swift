@@ -5,7 +5,7 @@ import NodeosFaults
 import Simulation
 import Transactions
 
-// What clients, strangers and nodeos do to make an answer about a transaction wrong. None of it concerns blocks or
+// What clients, unlisted nodes and nodeos do to make an answer about a transaction wrong. None of it concerns blocks or
 // leadership, so it happens in every run, and needs no plan.
 
 /// Bytes that claim to be a block.
@@ -26,7 +26,7 @@ extension Chain {
 }
 
 extension GuardedRun {
-    /// The first copy of a block that reaches a gate. A stranger may be nearer to the producer than the gate's links.
+    /// The first copy of a block that reaches a gate. An unlisted node may be nearer to the producer than the gate's links.
     func firstCopy(of block: Block) -> BlockCopy {
         guard !block.transactions.isEmpty, chain.random.chance(1, in: 2),
             let bytes = chain.random.pick(Alteration.allCases).apply(to: block.bytes)

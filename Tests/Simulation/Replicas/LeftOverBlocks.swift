@@ -59,11 +59,11 @@ struct LeftOverBlocks {
     /// A report of the other region has arrived.
     /// - Parameter delay: how old its content can be.
     mutating func heardOtherRegion(_ world: World, delay: Int64) {
-        var lostAbove = UInt32.max
+        var orphanedAbove = UInt32.max
         if let takeOver, takeOver.epoch > world.checkers.region.activatedEpoch, world.time - takeOver.at > delay {
-            lostAbove = takeOver.height
+            orphanedAbove = takeOver.height
         }
-        unshown.removeAll { $0.lastSlot != nil && $0.block.number <= lostAbove }
+        unshown.removeAll { $0.lastSlot != nil && $0.block.number <= orphanedAbove }
     }
 
     /// Must be called after each event.
@@ -97,7 +97,7 @@ struct LeftOverBlocks {
             let (state, number) = (replica.state, left.block.number)
             let isAtHeight = state.head?.block == left.block || replica.blocks.index(ofHeight: number) == index
             if isAtHeight, replica.hasCommitted(height: number) { return "by its height at peer \(host + 1)" }
-            // Once the log records the switch, it names the lost blocks, too.
+            // Once the log records the switch, it names the orphaned blocks, too.
             if state.region.superseded == nil, state.lastShownIndex >= index { return "in peer \(host + 1)'s log" }
         }
         return nil

@@ -245,7 +245,7 @@ final class RegionCheckers {
         previous[base.id] = base.previous
         guard !isPlanned, let head = heads[region], !isBelow(head, base.id) else { return }
         if byHand { takenBack = max(takenBack, base.number, 1 + (heads.compactMap { $0?.blockNumber }.max() ?? 0)) }
-        // Nobody tells a region of its lost blocks where the regions do not know each other.
+        // Nobody tells a region of its orphaned blocks where the regions do not know each other.
         if followFiles { doubtful[region] = max(doubtful[region], base.number) }
         // A region that was overtaken relies on the fork that it noted then, and does not learn of a later rebase below it.
         if base.number > head.blockNumber + 1 || wasOvertaken && !byHand {

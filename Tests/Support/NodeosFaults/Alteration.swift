@@ -2,7 +2,7 @@
 
 import Antelope
 
-/// What a stranger can do to a block without changing its id.
+/// What an unlisted node can do to a block without changing its id.
 public enum Alteration: CaseIterable, Sendable {
     /// Each transaction is replaced by its digest, as an id. The root stays right.
     case idsForAll

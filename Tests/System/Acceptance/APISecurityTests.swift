@@ -68,9 +68,9 @@ extension Acceptance {
                 // Requests without credentials, or with a certificate of another authority, are refused.
                 let denied = try await run(["pause"] + config, cluster)
                 try #require(denied.ending == .exit(77), "\(denied)")
-                let stranger = try await run(["pause"] + config + mallory, cluster)
-                try #require(stranger.ending == .exit(69), "\(stranger)")
-                try #require(stranger.everything.contains("does not take this certificate"), "\(stranger)")
+                let foreign = try await run(["pause"] + config + mallory, cluster)
+                try #require(foreign.ending == .exit(69), "\(foreign)")
+                try #require(foreign.everything.contains("does not take this certificate"), "\(foreign)")
                 // A certificate, a token and the unix socket are each accepted.
                 let byCertificate = try await run(["pause", "--reason", "one"] + config + alice, cluster)
                 try #require(byCertificate.ending == .exit(0), "\(byCertificate)")

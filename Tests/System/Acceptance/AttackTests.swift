@@ -16,7 +16,7 @@ extension Acceptance {
         init() { OpenFiles.raise() }
 
         @Test(arguments: [false, true])
-        func thePeerPortSurvivesStrangers(isSecure: Bool) async throws {
+        func thePeerPortSurvivesUnauthenticatedClients(isSecure: Bool) async throws {
             try await withCluster(.calm) { cluster in
                 let certificates = try await TestCertificates()
                 if isSecure { try await cluster.secure(with: certificates) }
@@ -24,13 +24,14 @@ extension Acceptance {
                 try await underAttack(cluster) { attack in
                     for peer in cluster.peers {
                         try await attack("garbage for peer \(peer.id)") {
-                            try await Strangers.talk(garbage(), to: peer.peerPort)
+                            try await HostileClients.talk(garbage(), to: peer.peerPort)
                         }
                         try await attack("oversized frames for peer \(peer.id)") {
-                            try await Strangers.talk(oversized, to: peer.peerPort)
+                            try await HostileClients.talk(oversized, to: peer.peerPort)
                         }
                         try await attack("half open connections to peer \(peer.id)") {
-                            try await Strangers.crowd(Self.crowd, at: peer.peerPort, saying: [[], [0], [0x16, 3, 1]])
+                            try await HostileClients.crowd(
+                                Self.crowd, at: peer.peerPort, saying: [[], [0], [0x16, 3, 1]])
                         }
                     }
                 }
@@ -62,7 +63,7 @@ extension Acceptance {
                 try await dialler.startAndServe()
                 try await underAttack(cluster) { attack in
                     try await attack("a greeting said again") {
-                        for _ in 0..<30 { try await Strangers.talk([greeting], to: cluster.peers[0].peerPort) }
+                        for _ in 0..<30 { try await HostileClients.talk([greeting], to: cluster.peers[0].peerPort) }
                     }
                 }
                 try await eventually("peer \(dialler.id) is linked to peer 1") {
@@ -89,9 +90,9 @@ extension Acceptance {
                         return true
                     }
                     // The peer knows its group's ID, although no block has been written yet.
-                    let stranger = try #require(other.peers.last)
-                    _ = try await stranger.terminate()
-                    try stranger.edit { document in
+                    let foreignPeer = try #require(other.peers.last)
+                    _ = try await foreignPeer.terminate()
+                    try foreignPeer.edit { document in
                         var entries = try #require(document["peers"]?.array)
                         for (at, peer) in cluster.peers.enumerated().dropLast() {
                             entries[at]["address"] = .string("127.0.0.1:\(peer.peerPort)")
@@ -100,19 +101,19 @@ extension Acceptance {
                     }
                     try await underAttack(cluster) { attack in
                         try await attack("a peer of another group") {
-                            try await stranger.start()
+                            try await foreignPeer.start()
                             for peer in cluster.peers.dropLast() { try await peer.says("has the data of group") }
-                            try await stranger.says("has the data of group")
+                            try await foreignPeer.says("has the data of group")
                         }
                     }
-                    let peers = try await stranger.status()["peers"]?.array ?? []
+                    let peers = try await foreignPeer.status()["peers"]?.array ?? []
                     try #require(peers.count == 2 && peers.allSatisfy { $0["connected"]?.bool == false })
                 }
             }
         }
 
         @Test(arguments: [false, true])
-        func theAPISurvivesStrangers(isSecure: Bool) async throws {
+        func theAPISurvivesUnauthenticatedClients(isSecure: Bool) async throws {
             try await withCluster(.calm) { cluster in
                 let certificates = try await TestCertificates()
                 let file = certificates.file("tokens")
@@ -149,12 +150,12 @@ extension Acceptance {
                     Array((head + "Origin: https://evil.example\r\n\r\n").utf8),
                 ]
                 try await underAttack(cluster, by: cluster.others(than: victim)) { attack in
-                    try await attack("garbage") { try await Strangers.talk(garbage(), to: victim.apiPort) }
+                    try await attack("garbage") { try await HostileClients.talk(garbage(), to: victim.apiPort) }
                     try await attack("requests that are too much") {
-                        try await Strangers.talk(requests, to: victim.apiPort)
+                        try await HostileClients.talk(requests, to: victim.apiPort)
                     }
                     try await attack("requests that do not end") {
-                        try await Strangers.crowd(
+                        try await HostileClients.crowd(
                             Self.crowd, at: victim.apiPort,
                             saying: [[], Array("GET /".utf8), Array(head.utf8), [0x16, 3, 1]])
                     }
@@ -241,7 +242,7 @@ extension Acceptance {
 }
 
 /// Hostile clients of a port.
-private enum Strangers {
+private enum HostileClients {
     /// Sends each text on its own connection, and briefly waits for an answer or a disconnect.
     static func talk(_ texts: [[UInt8]], to port: Int) async throws {
         try await offload {

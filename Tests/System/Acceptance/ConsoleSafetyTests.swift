@@ -71,10 +71,10 @@ extension Acceptance {
         /// Two groups have the same region name. The next command must not go to the wrong one.
         @Test func aPeerOfAnotherGroupIsRefused() async throws {
             try await withEast { cluster, leader, _ in
-                try await withEast { other, stranger, _ in
+                try await withEast { other, foreignPeer, _ in
                     let session = try await ConsoleSession.start(cluster)
                     try await session.prompt { $0.head != nil || $0.role != nil }
-                    let shown = try await session.run("connect 127.0.0.1:\(stranger.apiPort)")
+                    let shown = try await session.run("connect 127.0.0.1:\(foreignPeer.apiPort)")
                     #expect(shown.contains { $0.contains("of another group") }, "\(shown)")
                     let peer = try #require(cluster.others(than: leader).first)
                     let joined = try await session.run("connect 127.0.0.1:\(peer.apiPort)")

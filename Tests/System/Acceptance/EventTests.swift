@@ -113,9 +113,9 @@ extension Acceptance {
                 let start = try #require(Int(pause.id.split(separator: "-")[1]))
                 try #require(numbers == Array(start + 1..<start + 1 + numbers.count), "\(numbers) after \(start)")
                 // A reader whose last ID is from another run of the process gets a `missed` event.
-                let stranger = EventReader(follower, lastID: "nobody-7")
-                let missed = try await stranger.has("that some are missing") { $0.type == "missed" }
-                try #require(try stranger.events().first == missed)
+                let staleReader = EventReader(follower, lastID: "nobody-7")
+                let missed = try await staleReader.has("that some are missing") { $0.type == "missed" }
+                try #require(try staleReader.events().first == missed)
 
                 let wrong = try await follower.get("/v1/prodha/events?types=weather")
                 try #require(wrong.status == 400, "\(wrong)")

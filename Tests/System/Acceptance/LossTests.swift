@@ -95,9 +95,9 @@ extension Acceptance {
                 let late = try transfer(by: "dave", expiring: 100)
                 let base = try block(on: nil, at: 1)
                 let kept = try block(on: base, at: 2, [adopted])
-                let lost = try block(on: kept, at: 3, [resent, expired, late])
-                try await commit([base, kept, lost], in: east)
-                try await east.allReach(lost.number)
+                let orphaned = try block(on: kept, at: 3, [resent, expired, late])
+                try await commit([base, kept, orphaned], in: east)
+                try await east.allReach(orphaned.number)
                 // This peer hears of the loss and of the failback at once.
                 let absent = try #require(try await east.followers().first { $0.id != east.peers[0].id })
                 try await absent.kill()
@@ -117,12 +117,12 @@ extension Acceptance {
                 for part in [
                     "west continued from block 1001, epoch 1000000; 1 block with 2 transactions exists only here",
                     "block 1002 is from 2000-01-01T00:01:00.000Z", "1 transaction expired", "must be signed anew",
-                    lost.id,
+                    orphaned.id,
                     id(expired), "token::transfer by carol@active",
                 ] { try #require(text.contains(part), "\(part): \(text)") }
                 let listed = try await east.leader().get("/v1/prodha/loss").document()["blocks"]
                 let older = String(describing: try #require(listed))
-                try #require(older.contains(lost.id) && older.contains(id(expired)), "\(older)")
+                try #require(older.contains(orphaned.id) && older.contains(id(expired)), "\(older)")
                 for part in [kept.id, id(adopted), id(resent)] {
                     try #require(!(text + older).contains(part), "\(part)")
                 }
@@ -130,7 +130,7 @@ extension Acceptance {
                 try await failBack(regions, from: chain[1], epoch: 1_000_010)
                 try await absent.startAndServe()
                 try await keeps([1_000_000], east.peers)
-                // The search continues in east's own blocks, which also push the lost one out of the log.
+                // The search continues in east's own blocks, which also push the orphaned one out of the log.
                 for second: UInt32 in 61..<121 {
                     chain.append(try block(on: chain.last, at: second, second == 70 ? [late] : []))
                 }
@@ -144,9 +144,9 @@ extension Acceptance {
                 for peer in regions.peers { try await peer.kill() }
                 try await east.start()
                 for peer in east.peers {
-                    let found = try await peer.get("/v1/prodha/block?id=\(lost.id)").document()
-                    try #require(found["block"]?.string == lost.hex)
-                    try #require(try await peer.block(lost.number) == nil)
+                    let found = try await peer.get("/v1/prodha/block?id=\(orphaned.id)").document()
+                    try #require(found["block"]?.string == orphaned.hex)
+                    try #require(try await peer.block(orphaned.number) == nil)
                 }
                 try await west.start()
                 try await eventually("the command has the same verdicts") {
@@ -164,7 +164,7 @@ extension Acceptance {
                 try #require(try await run(regions, "history", "--loss").contains("Kept by peer \(absent.id) until"))
                 try await run(regions, "discard-loss", "1000000", "--yes")
                 try await keeps([], east.peers)
-                try await absent.get("/v1/prodha/block?id=\(lost.id)").error(404, "block_not_found")
+                try await absent.get("/v1/prodha/block?id=\(orphaned.id)").error(404, "block_not_found")
             }
         }
 

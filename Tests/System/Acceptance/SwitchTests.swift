@@ -180,7 +180,7 @@ extension Acceptance {
             }
         }
 
-        /// East is suspended and west is forced active. East then resumes, fences itself, and lists its lost blocks.
+        /// East is suspended and west is forced active. East then resumes, fences itself, and lists its orphaned blocks.
         @Test func aLostRegionIsGivenUpAndFencesItselfOnReturn() async throws {
             try await withRegions { regions in
                 try await regions.start()
@@ -203,7 +203,7 @@ extension Acceptance {
                     try #require(forced.ending == .exit(0), "\(forced)")
                     try #require(forced.errors.contains(/peer \d of east: .*; peer \d of west heard it [\d.]+ m?s ago/))
                     try await load.advances(by: 2)
-                    // Until east can list its lost blocks, the commands show what west's log recorded about it.
+                    // Until east can list its orphaned blocks, the commands show what west's log recorded about it.
                     func printed(_ arguments: String...) async throws -> String {
                         let printed = try await Program.run(
                             arguments + ["--config", file, "--timeout", "500ms"], in: regions.west.directory)

@@ -350,7 +350,7 @@ extension Acceptance {
                 try #require(loss["blocks"]?.array?.map { $0["block_id"]?.string } == [shared[3].id], "\(loss)")
                 try #require(loss["truncated"]?.bool == false && loss["fork_known"]?.bool == true)
                 try #require(loss["superseded.base.block_id"]?.string == shared[2].id)
-                // No peer reports the lost block as committed any more, even after a restart.
+                // No peer reports the orphaned block as committed any more, even after a restart.
                 let restarted = try #require(try await regions.east.followers().first)
                 try await restarted.kill()
                 try await restarted.startAndServe()

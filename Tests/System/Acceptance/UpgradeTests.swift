@@ -63,23 +63,23 @@ extension Acceptance {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
                 try await cluster.underLoad { load in
-                    let stranger = try #require(try await cluster.followers().first)
-                    _ = try await stranger.terminate()
-                    try await stranger.start(
+                    let upgraded = try #require(try await cluster.followers().first)
+                    _ = try await upgraded.terminate()
+                    try await upgraded.start(
                         environment: ["PRODHA_CLAIM": claim], program: try Program.nextVersion())
                     let reason =
-                        "peer \(stranger.id) speaks wire version \(version) and peer .* 3 to 8: update the older one|"
-                        + "peer .* speaks wire version 3 to 8 and peer \(stranger.id) \(version): update the older one"
+                        "peer \(upgraded.id) speaks wire version \(version) and peer .* 3 to 8: update the older one|"
+                        + "peer .* speaks wire version 3 to 8 and peer \(upgraded.id) \(version): update the older one"
                     for peer in cluster.peers { try await peer.says(reason) }
                     try await load.advances(by: 20)
-                    let links = try await stranger.status()["peers"]?.array ?? []
+                    let links = try await upgraded.status()["peers"]?.array ?? []
                     try #require(links.count == 2 && links.allSatisfy { $0["connected"]?.bool == false })
                     try #require(load.doubts == 0)
                     // A version that knows both formats is admitted again.
-                    _ = try await stranger.terminate()
-                    try await stranger.start(program: try Program.nextVersion())
-                    try await stranger.serves()
-                    try await stranger.reaches(load.committed)
+                    _ = try await upgraded.terminate()
+                    try await upgraded.start(program: try Program.nextVersion())
+                    try await upgraded.serves()
+                    try await upgraded.reaches(load.committed)
                 }
             }
         }

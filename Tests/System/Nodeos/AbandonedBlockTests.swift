@@ -9,9 +9,9 @@ import Testing
 extension Guarded {
     /// A nodeos keeps a block that it signed and the group never committed. An outside node that is linked only to its
     /// gate must never get that block, even after prodha has lost track of it.
-    @Suite struct AbandonedBlockTests {
+    @Suite struct OrphanedBlockTests {
         /// Kills the halted prodha, and returns the signed block that its nodeos still holds.
-        private func abandoned(_ machine: Machine) async throws -> (number: Int, id: String) {
+        private func orphaned(_ machine: Machine) async throws -> (number: Int, id: String) {
             try await eventually("prodha stands still") { machine.peer.isStopped }
             try await machine.kill(.prodha)
             return try await value("nodeos has its own block") {
@@ -36,12 +36,12 @@ extension Guarded {
                 let irreversible = try await machine.nodeos.info()["last_irreversible_block_num"]?.int
                 return try await client.head().number >= irreversible ?? .max
             }
-            try await always("it does not get the abandoned block") {
+            try await always("it does not get the orphaned block") {
                 try await client.head().id != block.id
             }
         }
 
-        @Test func anAbandonedBlockStaysPrivateAfterASnapshot() async throws {
+        @Test func anOrphanedBlockStaysPrivateAfterASnapshot() async throws {
             // The outside node alone is linked to the gates.
             func unlinked(_ chain: GuardedChain) throws {
                 for machine in chain.machines { try machine.configure(dialling: []) }
@@ -49,7 +49,7 @@ extension Guarded {
             let settings = GroupSettings(keys: ["snapshot_distance": 10])
             try await withGuardedChain(settings, environment: HaltStep.held.environment, prepare: unlinked) { chain in
                 let machine = try await chain.haltLeader()
-                let block = try await abandoned(machine)
+                let block = try await orphaned(machine)
                 try await chain.producer(among: chain.others(than: machine))
                 try await chain.advances(by: 30)
                 try isolate(machine)
@@ -62,7 +62,7 @@ extension Guarded {
             }
         }
 
-        @Test func anAbandonedBlockStaysPrivateWhenTheRegionBecomesStandby() async throws {
+        @Test func anOrphanedBlockStaysPrivateWhenTheRegionBecomesStandby() async throws {
             try await withCluster { cluster in
                 let machines = try cluster.peers.map { peer in
                     try Machine(peer, environment: HaltStep.held.environment(for: peer))
@@ -84,7 +84,7 @@ extension Guarded {
                 // Kill the other nodeos, so that none can produce a replacement block.
                 for other in others { try await other.kill(.nodeos) }
                 try Data().write(to: machine.peer.haltTrigger)
-                let block = try await abandoned(machine)
+                let block = try await orphaned(machine)
                 try await outside.kill()
                 for machine in machines { try machine.peer.edit { $0["is_active_raft_cluster"] = false } }
                 for other in others { other.peer.send(SIGHUP) }
@@ -103,7 +103,7 @@ extension Guarded {
                 try await eventually("the node has the irreversible blocks") {
                     try await client.head().number >= block.number - 1
                 }
-                try await always("it does not get the abandoned block") { try await client.head().id != block.id }
+                try await always("it does not get the orphaned block") { try await client.head().id != block.id }
                 try #require(try await machine.nodeos.head().id == block.id)
             }
         }

@@ -6,8 +6,8 @@ import Testing
 @testable import Harness
 
 extension Guarded {
-    /// Neither a stranger nor an error of nodeos makes a final answer about a transaction wrong. The answers are compared
-    /// with the blocks of a node outside the group.
+    /// Neither an unlisted node nor an error of nodeos makes a final answer about a transaction wrong. The answers are
+    /// compared with the blocks of a node outside the group.
     @Suite struct FinalAnswerTests {
         @Test func answersStayTrueWhenErrorsComeBeforeAndAfterTheEffect() async throws {
             let errors = ErrorProxies(oneIn: 2)

@@ -55,7 +55,7 @@ extension Guarded {
                 try await other.resume()
                 try await Task.sleep(for: .seconds(3))
                 one.send(SIGCONT)
-                // Spring gives up two blocks of its own for another branch, and not more.
+                // Spring orphans two blocks of its own for another branch, and not more.
                 try await Task.sleep(for: .seconds(4))
                 try? await one.pause()
                 try await Task.sleep(for: .seconds(3))

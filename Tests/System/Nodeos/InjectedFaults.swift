@@ -158,9 +158,9 @@ struct InjectedFault: Sendable {
             "a node dials nodeos itself", ["p2p_gate"], needsFollower: true,
             remedy: [.repair("stop a node that dials it")]
         ) { scene, machine in
-            let stranger = try Nodeos(.nobody)
-            try await stranger.startAndServe(.usual, ["--p2p-peer-address", "127.0.0.1:\(machine.nodeos.p2p)"])
-            scene.later { try await stranger.kill() }
+            let otherNode = try Nodeos(.nobody)
+            try await otherNode.startAndServe(.usual, ["--p2p-peer-address", "127.0.0.1:\(machine.nodeos.p2p)"])
+            scene.later { try await otherNode.kill() }
         },
     ]
 

@@ -8,7 +8,7 @@ import Testing
 
 extension Guarded {
     /// What other nodes get from the gates. The checks use only what those nodes see.
-    @Suite struct OutsiderTests {
+    @Suite struct OtherNodeTests {
         /// After a restart, a peer remembers nothing of the blocks that its log has compacted.
         @Test func aNodeThatSyncsGetsEveryOldBlockInOrder() async throws {
             try await withGuardedChain(GroupSettings(keys: ["snapshot_distance": 10])) { chain in

@@ -46,8 +46,8 @@ extension Machine {
         }
     }
 
-    /// - Parameter info: an answer of `get_info`, whose blocks the stranger says that it has.
-    func receiveFromStranger(_ blocks: [[UInt8]], claiming info: JSON) async throws {
+    /// - Parameter info: an answer of `get_info`, whose blocks the unlisted node says that it has.
+    func receiveFromUnlistedNode(_ blocks: [[UInt8]], claiming info: JSON) async throws {
         let (port, session) = (gatePort, try RawLink.handshake(info) + blocks.flatMap { RawLink.frame(7, $0) })
         try await offload {
             let link = try RawLink(port: port)
@@ -65,7 +65,7 @@ extension Nodeos {
 }
 
 extension SignedBlock {
-    /// All that a stranger could predict.
+    /// All that an unlisted node could predict.
     var unsignedCopy: [UInt8] {
         var copy = bytes
         copy.replaceSubrange(header.packedSize..<header.packedSize + 66, with: Signature.zero.packed)

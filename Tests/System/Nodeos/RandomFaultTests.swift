@@ -18,9 +18,9 @@ extension Guarded {
     @Suite struct RandomFaultTests {
         private let seed = ProcessInfo.processInfo.environment["PRODHA_SEED"].flatMap(UInt64.init) ?? 1
 
-        /// In each round a leader's gate gets a backlog, a leader is cut off with a block for which a client waits, and a
-        /// stranger sends false copies. The two leaders are the same unless the first cut strands no client. After some
-        /// rounds, all peers are flooded.
+        /// In each round a leader's gate gets a backlog, a leader is cut off with a block for which a client waits, and an
+        /// unlisted node sends false copies. The two leaders are the same unless the first cut strands no client. After
+        /// some rounds, all peers are flooded.
         @Test func aSoleProducersChainHasNoRivalAndNoWrongAnswer() async throws {
             let faults = try LastingFaults()
             defer { faults.stop() }
@@ -87,8 +87,8 @@ private final class LastingFaults {
 
 private struct RandomRivalFaults {
     enum Fault: CaseIterable {
-        case abandonedBlock
-        /// A stranger is nearer to the rival than one follower is.
+        case orphanedBlock
+        /// An unlisted node is nearer to the rival than one follower is.
         case alteredCopies
         case flood
     }
@@ -100,7 +100,7 @@ private struct RandomRivalFaults {
     mutating func play(_ fault: Fault) async throws {
         print("random faults: \(fault)")
         switch fault {
-        case .abandonedBlock: try await chain.abandonBlockBehindBacklog(by: network)
+        case .orphanedBlock: try await chain.orphanBlockBehindBacklog(by: network)
         case .alteredCopies: try await sendAlteredCopiesFirst()
         case .flood:
             try await Flood.costsNoElection(in: chain.group) { [chain] in try await chain.rivalBuildsOnNewBlock() }
@@ -181,7 +181,7 @@ private struct RandomFaults {
             let forged = try await machine.nodeos.block(try await machine.nodeos.head().id).unsignedCopy
             let altered = Alteration.allCases.randomElement(using: &random)?.apply(to: real)
             for copy in [forged, altered].compactMap(\.self) {
-                try await machine.receiveFromStranger([copy], claiming: info)
+                try await machine.receiveFromUnlistedNode([copy], claiming: info)
             }
         }
     }

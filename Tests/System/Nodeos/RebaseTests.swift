@@ -7,7 +7,7 @@ import Testing
 @testable import Harness
 
 extension Guarded {
-    /// A group that names its producer, and has the chain to itself, gives up its last blocks.
+    /// A group that names its producer, and has the chain to itself, orphans its last blocks.
     @Suite(.enabled("Spring's finalizers stay on the blocks that they have voted for") { try await !Nodeos.isSpring() })
     struct RebaseTests {
         private func nameTheProducer(_ chain: GuardedChain) throws {
@@ -20,7 +20,7 @@ extension Guarded {
             }
         }
 
-        @Test(arguments: [false, true]) func givenUpBlocksStayOutOfTheLogAndConfirmNothing(isOnStandby: Bool)
+        @Test(arguments: [false, true]) func orphanedBlocksStayOutOfTheLogAndConfirmNothing(isOnStandby: Bool)
             async throws
         {
             try await withGuardedChain(mayFork: true, prepare: nameTheProducer) { chain in
@@ -39,7 +39,7 @@ extension Guarded {
                 let first = try await source.peer.post("/v1/chain/send_transaction", transaction)
                 try #require(first.status == 202, "\(first)")
                 try await eventually("eight blocks follow") { try await source.nodeos.head().number >= fork + 8 }
-                let givenUp = try await source.nodeos.id(at: fork + 1)
+                let orphaned = try await source.nodeos.id(at: fork + 1)
 
                 // The leader's nodeos is not restored.
                 let leader = try await chain.producer()
@@ -62,7 +62,7 @@ extension Guarded {
 
                 let successor = try await chain.producer(among: restored)
                 try await eventually("the group continues") { try await successor.nodeos.head().number > fork + 1 }
-                #expect(try await successor.nodeos.id(at: fork + 1) != givenUp)
+                #expect(try await successor.nodeos.id(at: fork + 1) != orphaned)
                 for machine in chain.machines {
                     let reported = try await machine.peer.get("/v1/prodha/transaction?id=\(id)").document()
                     #expect(reported["state"]?.string != "committed", "peer \(machine.peer.id): \(reported)")

@@ -89,14 +89,16 @@ extension Guarded {
 
         /// Leap treats its own blocks as irreversible at once, so it never rejoins the chain by itself. The status
         /// reports this.
-        private func expectEastStaysDiverged(_ chain: GuardedRegions, _ base: Int, _ lost: [Int: String]) async throws {
+        private func expectEastStaysDiverged(_ chain: GuardedRegions, _ base: Int, _ orphaned: [Int: String])
+            async throws
+        {
             let east = chain.machines(of: "east")
-            for (number, id) in lost {
+            for (number, id) in orphaned {
                 for machine in east { try #require(try await machine.nodeos.id(at: number) == id) }
             }
             try await chain.advances(by: 8)
             for machine in east {
-                try #require(try await machine.nodeos.id(at: base + 1) == lost[base + 1])
+                try #require(try await machine.nodeos.id(at: base + 1) == orphaned[base + 1])
                 let status = try await machine.status()
                 try #require(status["condition"]?.string == "diverged")
                 try #require(status["problem"]?.string?.contains("west continued without") == true, "\(status)")
@@ -109,7 +111,7 @@ extension Guarded {
             try #require(back.ending == .exit(3) && back.output.contains("0 nodeos of east stand ready"), "\(back)")
         }
 
-        @Test func nodeosWithLostBlocksIsBroughtBack() async throws {
+        @Test func nodeosWithOrphanedBlocksIsBroughtBack() async throws {
             try await withGuardedRegions { chain in
                 let east = chain.machines(of: "east")
                 try await chain.isReady("west")
@@ -121,19 +123,21 @@ extension Guarded {
                 try await chain.isStandby("east")
                 try #require(try await chain.producers() == ["west"])
 
-                let (base, lost) = try await loss(chain)
-                try #require(lost.count >= 2)
-                for number in lost.keys { try #require(try await chain.outside.id(at: number) != lost[number]) }
+                let (base, orphaned) = try await loss(chain)
+                try #require(orphaned.count >= 2)
+                for number in orphaned.keys { try #require(try await chain.outside.id(at: number) != orphaned[number]) }
                 if try await Nodeos.isSpring() {
-                    // East alone had no quorum of finalizers, so its nodeos abandon their blocks by themselves.
+                    // East alone had no quorum of finalizers, so its nodeos orphan their blocks by themselves.
                     try await isOnTheChain(east.map(\.nodeos), chain, since: base)
                 } else {
-                    try await expectEastStaysDiverged(chain, base, lost)
+                    try await expectEastStaysDiverged(chain, base, orphaned)
                 }
                 // None of its blocks gets out any more.
                 try await withClient(of: east[0], chain, "client") { client in
                     try await eventually("the node has the chain's blocks") { try await client.head().number >= base }
-                    try await always("it gets no lost block") { try await client.id(at: base + 1) != lost[base + 1] }
+                    try await always("it gets no orphaned block") {
+                        try await client.id(at: base + 1) != orphaned[base + 1]
+                    }
                 }
 
                 // Rebuild the nodes one after another, as Documentation/reference/regions.md describes.
@@ -154,7 +158,7 @@ extension Guarded {
                 try #require(done.ending == .exit(0), "\(done)")
                 try await chain.settles(since: first)
                 try #require(try await chain.producers() == ["east"])
-                // Neither the gates nor the log serve the lost blocks to any node.
+                // Neither the gates nor the log serve the orphaned blocks to any node.
                 try await withClient(of: east[0], chain, "client-2") { client in
                     try await isOnTheChain([client], chain, since: base)
                 }

@@ -12,17 +12,18 @@ import Testing
 // Faults that need other producers. The checks use only what outside nodes and clients see.
 
 extension RivalChain {
-    // MARK: An abandoned block
+    // MARK: An orphaned block
 
-    /// The leader's gate has a backlog for a slow node, and the leader is cut off at a random slot of its turn. A stranger
-    /// sends the abandoned block without its signature. The node catches up after that height has become irreversible.
+    /// The leader's gate has a backlog for a slow node, and the leader is cut off at a random slot of its turn. An
+    /// unlisted node sends the orphaned block without its signature. The node catches up after that height has become
+    /// irreversible.
     /// - Parameter network: the lease must outlast a slot, or the leader signs nothing once it is cut off.
-    func abandonBlockBehindBacklog(by network: Network) async throws {
+    func orphanBlockBehindBacklog(by network: Network) async throws {
         for _ in 0..<4 {
             let leader = try await group.producer()
             let (slow, fast) = try await leader.watchWithBacklog(beside: group.others(than: leader)[0])
             defer { for link in [slow, fast] { link.stop() } }
-            guard let height = try await abandonBlock(of: leader, by: network) else { continue }
+            guard let height = try await orphanBlock(of: leader, by: network) else { continue }
             try await eventually("that height is irreversible", within: Self.patience) {
                 try await leader.nodeos.info()["last_irreversible_block_num"]?.int ?? 0 > height + 1
             }
@@ -34,12 +35,12 @@ extension RivalChain {
             }
             return try check([slow.seen, fast.seen], from: height - 1, to: goal)
         }
-        Issue.record("no block was abandoned")
+        Issue.record("no block was orphaned")
     }
 
     /// Returns the height of the block that the leader has signed after it was cut off, or nil if the chain has
     /// that block after all.
-    private func abandonBlock(of leader: Machine, by network: Network) async throws -> Int? {
+    private func orphanBlock(of leader: Machine, by network: Network) async throws -> Int? {
         let place = Int.random(in: 0..<4)
         try await eventually("the group's turn has begun", within: Self.patience) {
             let info = try await leader.nodeos.info()
@@ -57,7 +58,7 @@ extension RivalChain {
         }
         let forged = try await leader.nodeos.block(head.id).unsignedCopy
         try await group.producer(among: group.others(than: leader))
-        try await leader.receiveFromStranger([forged], claiming: try await rival.info())
+        try await leader.receiveFromUnlistedNode([forged], claiming: try await rival.info())
         let kept = try await value("the chain has that height") { try await rival.id(at: head.number) }
         try network.join()
         return kept == head.id ? nil : head.number

@@ -7,7 +7,7 @@ import Testing
 @testable import Harness
 
 /// Well-formed p2p sessions from a node that has no key and sends false data.
-private struct Stranger {
+private struct UnlistedNode {
     private var state: UInt64
 
     init(seed: UInt64) { state = seed }
@@ -51,12 +51,12 @@ private struct Stranger {
 }
 
 extension Guarded {
-    /// Nothing that a stranger sends decides whether the group produces.
-    @Suite struct StrangerTests {
+    /// Nothing that an unlisted node sends decides whether the group produces.
+    @Suite struct UnlistedNodeTests {
         @Test(arguments: [false, true]) func productionGoesOnDuringHostileSessions(isSole: Bool) async throws {
             try await RivalChain.run(isGuardingAll: isSole) { chain in
                 if !isSole { try await chain.elect([RivalChain.name, "eosio"]) }
-                var stranger = Stranger(seed: 1)
+                var node = UnlistedNode(seed: 1)
                 for round in 0..<rounds {
                     let leader = try await chain.group.producer()
                     let goal = try await leader.peer.committedHeight() + 14
@@ -66,7 +66,7 @@ extension Guarded {
                         let info = try await chain.rival.info()
                         for machine in chain.machines {
                             let link = try RawLink(port: machine.gatePort)
-                            try link.send(try stranger.session(info))
+                            try link.send(try node.session(info))
                             _ = try link.isClosed(within: .milliseconds(100))
                             sessions += 1
                         }

@@ -35,7 +35,7 @@ struct Stranded {
 extension GuardedChain {
     /// Stops the followers, and repeats that until the leader's uncommitted block has the client's transaction.
     func strandLeader(by network: Network) async throws -> Stranded {
-        try await value("the leader abandons a block with the client's transaction", within: .seconds(180)) {
+        try await value("the leader orphans a block with the client's transaction", within: .seconds(180)) {
             let leader = try await producer()
             let transaction = try NewAccount.transaction(try await leader.nodeos.info(), lifetime: 600)
             for other in others(than: leader) { other.send(SIGSTOP, to: .prodha) }

@@ -10,7 +10,7 @@ extension Guarded {
     /// A leader is cut off while it has a signed block that the group never commits. prodha must not reveal that block,
     /// its ID, or the state that results from it.
     @Suite struct WaysOutTests {
-        private struct Abandoned {
+        private struct OrphanedBlock {
             let number: Int
             let id: String
             let signature: String
@@ -24,7 +24,9 @@ extension Guarded {
 
         /// Cuts off a leader that has stopped with a signed block, and waits until its nodeos rests on that block. Nil if
         /// the successor made the very same block.
-        private func abandon(_ machine: Machine, _ chain: GuardedChain, _ network: Network) async throws -> Abandoned? {
+        private func orphanBlock(_ machine: Machine, _ chain: GuardedChain, _ network: Network) async throws
+            -> OrphanedBlock?
+        {
             network.separate([machine.peer], by: try #require(Network.Manner.allCases.first))
             machine.send(SIGCONT, to: .prodha)
             let successor = try await chain.producer(among: chain.others(than: machine))
@@ -35,12 +37,12 @@ extension Guarded {
             try await successor.peer.reaches(head.number + 2)
             guard try await successor.nodeos.id(at: head.number) != head.id else { return nil }
             let block = try await machine.nodeos.ask("/v1/chain/get_block", body(head.id))
-            return Abandoned(
+            return OrphanedBlock(
                 number: head.number, id: head.id, signature: try #require(block["producer_signature"]?.string),
                 transactions: block["transactions"]?.array?.compactMap { $0["trx.id"]?.string } ?? [])
         }
 
-        private func checkReads(of peer: Peer, _ block: Abandoned) async throws {
+        private func checkReads(of peer: Peer, _ block: OrphanedBlock) async throws {
             for call in ["get_block", "get_raw_block", "get_block_header", "get_block_header_state"] {
                 for name in ["\(block.number)", block.id, block.id.uppercased()] {
                     let answer = try await peer.post("/v1/chain/\(call)", body(name), within: .seconds(60))
@@ -50,7 +52,7 @@ extension Guarded {
             }
         }
 
-        private func checkOwnRoutes(of peer: Peer, _ block: Abandoned) async throws {
+        private func checkOwnRoutes(of peer: Peer, _ block: OrphanedBlock) async throws {
             let own = [
                 "status?group=true", "group", "can_produce", "log", "history", "events?once=true", "daemon_log", "loss",
                 "region", "members", "configuration", "block?num=\(block.number)",
@@ -68,7 +70,7 @@ extension Guarded {
 
         private func hookOutput(_ peer: Peer) -> URL { peer.directory.appending(path: "on-change.log") }
 
-        private func checkOtherWays(of peer: Peer, _ block: Abandoned) async throws {
+        private func checkOtherWays(of peer: Peer, _ block: OrphanedBlock) async throws {
             for id in block.transactions {
                 let answer = try await peer.get("/v1/prodha/transaction?id=\(id)")
                 #expect(!block.isShown(in: answer.text), "\(id): \(answer)")
@@ -80,7 +82,7 @@ extension Guarded {
             #expect(hooked.contains("PRODHA") && !block.isShown(in: hooked))
         }
 
-        private func checkBundle(of peer: Peer, _ block: Abandoned) async throws {
+        private func checkBundle(of peer: Peer, _ block: OrphanedBlock) async throws {
             let archive = peer.directory.appending(path: "bundle.tar.gz").path
             _ = try await Program.run(
                 ["bundle", "--config", peer.configurationFile.path, "--file", archive], in: peer.directory,
@@ -104,7 +106,7 @@ extension Guarded {
                 let network = try #require(network)
                 for _ in 0..<10 {
                     let machine = try await chain.haltLeader()
-                    guard let block = try await abandon(machine, chain, network) else {
+                    guard let block = try await orphanBlock(machine, chain, network) else {
                         try network.join()
                         try await chain.settles()
                         continue

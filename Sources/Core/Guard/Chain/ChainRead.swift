@@ -37,7 +37,7 @@ extension NodeosGuard {
     /// applied the latter. Say peer 1 signed 101a, which was never committed, and its paused Spring keeps that block
     /// above its head, 100. If only the head were checked, a client that asks for block 101 would get 101a.
     ///
-    /// If `mayGetLostBlocks` above nodeos's head, this must hold again after the read.
+    /// If `mayGetOrphanedBlocks` above nodeos's head, this must hold again after the read.
     /// - Parameters:
     ///   - info: read anew, because the status may be older than nodeos's last block.
     ///   - unappliedProducer: of `info.unapplied`; nil if it is not known.

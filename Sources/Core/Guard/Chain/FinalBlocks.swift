@@ -39,6 +39,6 @@ extension NodeosGuard {
 
     /// The same after a snapshot, which may hide a forced switch or a rebase.
     package func keepsFinalBlocks(afterSnapshotOf state: GroupState) -> Bool {
-        state.region.superseded == nil && (isAmongOthers || !state.region.mayHaveGivenUpBlocks)
+        state.region.superseded == nil && (isAmongOthers || !state.region.mayHaveOrphanedBlocks)
     }
 }

@@ -14,8 +14,8 @@ enum ShownBlocks {
         case _ where block.record == .committed || block.isForeign || block.isInPublicChain: true
         case (nil, _): false
         case (.emptyLog, _): true
-        // After a rebase or a `rejoin`, lost blocks can lie above the head. Only a p2p gate can show that nodeos has left
-        // them, so a superseded region without one would never show a block again.
+        // After a rebase or a `rejoin`, orphaned blocks can lie above the head. Only a p2p gate can show that nodeos
+        // has left them, so a superseded region without one would never show a block again.
         case (.tooHigh, .suspect(.superseded)) where !hasP2PGate: true
         // Rule "after a loss": after a recorded loss or a rebase, the API shows a head that could be orphaned only once
         // nodeos has had a block from outside. Say a standby's log ended at 55, and an operator has rebased it onto 50.

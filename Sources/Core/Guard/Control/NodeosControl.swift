@@ -246,7 +246,7 @@ public struct NodeosControl: Sendable {
         case .atGroupHead, .followsChain: return .well
         case .behind where !isForked:
             return .behind(by: max(1, committed.blockNumber - min(head.blockNumber, committed.blockNumber)))
-        case .behind, .uncommittedHead, .abandonedHead, nil: break
+        case .behind, .uncommittedHead, .orphanedHead, nil: break
         }
         if isForked || head.blockNumber >= committed.blockNumber { return .diverged(head) }
         return .behind(by: committed.blockNumber - head.blockNumber)

@@ -67,7 +67,7 @@ extension NodeosControl {
                 let isFar =
                     head.blockNumber < committed.blockNumber
                     && committed.blockNumber - head.blockNumber > Self.farBehind
-                // nodeos's own head may have been abandoned. Then the group's block of that height comes first.
+                // nodeos's own head may have been orphaned. Then the group's block of that height comes first.
                 let first = headIsOurs ? head.blockNumber : head.blockNumber + 1
                 step = isFar ? .idle(until: now + Self.retryDelay) : .push(min(first, committed.blockNumber))
             } else if head.blockNumber > committed.blockNumber {

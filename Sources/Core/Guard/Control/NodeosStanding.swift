@@ -19,7 +19,7 @@ public enum NodeosStanding: Hashable, Sendable {
     /// The head is a block of a guarded producer that the group could still commit.
     case uncommittedHead
     /// The head is a block of a guarded producer that the group can no longer commit.
-    case abandonedHead
+    case orphanedHead
     /// The next block would have a height or a slot that the group has used.
     case behind
 
@@ -44,7 +44,7 @@ public enum NodeosStanding: Hashable, Sendable {
         } else if height < usedHeight {
             self = .behind
         } else if isGuarded {
-            self = height > usedHeight && head.slot > committed.slot ? .uncommittedHead : .abandonedHead
+            self = height > usedHeight && head.slot > committed.slot ? .uncommittedHead : .orphanedHead
         } else {
             // nodeos takes the first slot after both its head and its clock (`calculate_pending_block_time`).
             let nextSlotIsUnused = max(head.slot.unixMilliseconds, wallClock) >= committed.slot.unixMilliseconds

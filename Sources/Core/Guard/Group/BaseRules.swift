@@ -18,7 +18,7 @@ package enum StartMode: Hashable {
     case namedBase
     /// From the end of the chain as its nodeos or the logs show it: `prodha activate`, edited files, or a new group.
     case byHand
-    /// The same, but the operator gives up the blocks of other regions.
+    /// The same, but the operator orphans the blocks of other regions.
     case forced
 
     fileprivate var rules: [BaseRule] {
@@ -94,7 +94,7 @@ package enum BaseVerdict: Hashable {
 }
 
 package enum BaseObjection: Hashable {
-    /// The start would give up this committed block of the region.
+    /// The start would orphan this committed block of the region.
     case discardsOwnBlock(BlockID)
     /// The same for a block of another region.
     case discardsOtherRegionsBlock(BlockID)
@@ -175,7 +175,7 @@ extension Replica {
         // Blocks that have replaced it may be on their way.
         guard end.isAtRest else { return .notYet }
         if end.id == block.id || end.id == block.previous { return .provisional(provisional) }
-        // Any other block of that height may be one that this machine signed and abandoned.
+        // Any other block of that height may be one that this machine signed and then orphaned.
         let isReplaced = end.id.blockNumber == block.number && end.isFromOutside
         return isReplaced ? chainEnd : .refused(.rivalsProvisionalBlock(height: block.number))
     }

@@ -5,8 +5,8 @@ import Raft
 /// Decides how long a leader that has returned lets its nodeos fetch blocks of a possible survivor.
 ///
 /// Blocks that the gate has dropped before prove nothing, but they can stall nodeos: Spring starts no new request for 5 s
-/// after one that went unanswered (`net_plugin.cpp`, `sync_recently_active`). So they cause more rounds. A stranger can
-/// delay a return by these, and no further.
+/// after one that went unanswered (`net_plugin.cpp`, `sync_recently_active`). So they cause more rounds. An unlisted
+/// node can delay a return by these, and no further.
 struct ChainListening {
     /// Time for connections, handshakes and one request.
     static let round = Duration.seconds(3)
@@ -29,7 +29,7 @@ struct ChainListening {
     /// Somebody has sent a block above the group's head, with the name of one of its producers.
     mutating func wasOffered(height: UInt32, at now: Instant) {
         let recent = offer.flatMap { now - $0.at < Self.memory ? $0 : nil }
-        // A stranger's higher offer must not make a later, real one expire early.
+        // An unlisted node's higher offer must not make a later, real one expire early.
         offer = (max(height, recent?.height ?? 0), now)
     }
 

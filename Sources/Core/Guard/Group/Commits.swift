@@ -110,7 +110,7 @@ extension NodeosGuard {
     private mutating func restored(_ facts: Facts) {
         committedIDs.removeAll()
         // A base may lie in between.
-        if facts.state.region.mayHaveGivenUpBlocks { publicBlocks.forgetProofs() }
+        if facts.state.region.mayHaveOrphanedBlocks { publicBlocks.forgetProofs() }
         signedElsewhere.logJumped(to: facts.state.head?.block.number ?? 0)
         noteHeadOfState(facts)
         guard let head = facts.state.head, let signature = (try? FeedBlock(head.bytes))?.signature else { return }

@@ -52,8 +52,8 @@ extension NodeosGuard {
         }
     }
 
-    /// Of two heads of one height, one may be a block that its nodeos signed and abandoned. So the one wins that another region
-    /// has reported as committed, then the one that more nodeos have, and then the first.
+    /// Of two heads of one height, one may be a block that its nodeos signed and then orphaned. So the one wins that
+    /// another region has reported as committed, then the one that more nodeos have, and then the first.
     private func bestHead(of all: [UsableNodeos], _ facts: Facts) -> BlockID? {
         let reported = facts.replica.regions.heard.values.compactMap(\.report.head)
         func rank(_ head: BlockID) -> (UInt32, Int, Int) {
@@ -74,8 +74,8 @@ extension NodeosGuard {
     mutating func awaitsBlocks(beyond base: BlockID, _ facts: Facts) -> Bool {
         let usable = usableNodeos(facts)
         let best = bestHead(of: usable, facts) ?? base
-        let isOnLostBranch = !usable.isEmpty && !usable.contains { $0.peer == facts.id }
-        if isOnLostBranch || !peersWithBetterNodeos(facts).isEmpty {
+        let isOnOrphanedBranch = !usable.isEmpty && !usable.contains { $0.peer == facts.id }
+        if isOnOrphanedBranch || !peersWithBetterNodeos(facts).isEmpty {
             baseSearch.hindrance = .leaderLacksBlock(height: best.blockNumber)
             return true
         }

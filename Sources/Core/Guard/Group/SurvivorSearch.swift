@@ -118,7 +118,7 @@ extension NodeosGuard {
             return survivorSearch.listening.stop()
         }
         let announced = makesAllBlocks(facts) ? announcedHead(above: height, at: facts.now) : nil
-        // The blocks may be slow, or reach only a follower, or nodeos may have asked a stranger for them.
+        // The blocks may be slow, or reach only a follower, or nodeos may have asked an unlisted node for them.
         guard hasListened(expecting: isWhole ? announced : nil, facts) else { return }
         // An announcement proves no block. It holds production only if a member is absent, which may have made that block.
         if let announced, !isWhole {

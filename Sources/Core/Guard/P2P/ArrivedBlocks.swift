@@ -21,7 +21,7 @@ struct ArrivedBlocks {
         /// The block is of a guarded producer, and the group's log contradicted it or had not reached its height.
         var wasUncommitted = false
         /// Its link has no reserved place.
-        var isFromStranger = true
+        var isFromUnlistedNode = true
     }
 
     private struct Signed: Hashable {
@@ -32,13 +32,13 @@ struct ArrivedBlocks {
     private var arrivals: [BlockID: (arrival: Arrival, isVerified: Bool)] = [:]
     private var order: Deque<BlockID> = []
     /// Kept apart, so that a flood cannot push out the signatures that the group and the configured peers have sent.
-    private var signedByStrangers = RecentIDs<Signed>(limit: signatureCapacity)
+    private var signedByUnlisted = RecentIDs<Signed>(limit: signatureCapacity)
     private var signedByKnown = RecentIDs<Signed>(limit: signatureCapacity)
 
     /// - Parameter signature: of a guarded producer's block.
     mutating func insert(_ arrival: Arrival, signature: Signature?) {
         if let signed = signature.map({ Signed(id: arrival.id, signature: $0) }) {
-            if arrival.isFromStranger { signedByStrangers.insert(signed) } else { signedByKnown.insert(signed) }
+            if arrival.isFromUnlistedNode { signedByUnlisted.insert(signed) } else { signedByKnown.insert(signed) }
         }
         guard arrivals[arrival.id] == nil else { return }
         arrivals[arrival.id] = (arrival, false)
@@ -50,11 +50,11 @@ struct ArrivedBlocks {
 
     func isOfOtherProducer(_ id: BlockID) -> Bool { arrivals[id]?.arrival.isGuarded == false }
 
-    /// Whether an outside node had the block with this very signature. A stranger can predict the header of an empty
+    /// Whether an outside node had the block with this very signature. An unlisted node can predict the header of an empty
     /// block, but not its signature.
     func contains(_ id: BlockID, signedWith signature: Signature) -> Bool {
         let signed = Signed(id: id, signature: signature)
-        return signedByKnown.contains(signed) || signedByStrangers.contains(signed)
+        return signedByKnown.contains(signed) || signedByUnlisted.contains(signed)
     }
 
     /// Returns the arrived ancestors of nodeos's head, each once, the latest first. The head must be proved.

@@ -31,7 +31,7 @@ package enum P2PStanding: Hashable, Sendable {
     case proved
     /// It stays, unless a proved block links to it or nodeos's irreversible chain has its id.
     case unproved
-    /// The same, but nodeos may have made an abandoned branch irreversible. So its irreversible block must be proved, too.
+    /// The same, but nodeos may have made an orphaned branch irreversible. So its irreversible block must be proved, too.
     case doubtful
     /// It stays, whatever nodeos says.
     case barred

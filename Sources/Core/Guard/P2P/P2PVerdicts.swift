@@ -40,7 +40,7 @@ extension NodeosGuard {
 
     /// Decides about a block from outside, and remembers it if it passes. This causes no action, so it is no `Event`.
     package mutating func judgeIncoming(
-        _ block: BlockHeader, signature: @autoclosure () -> Signature?, isFromStranger: Bool, _ facts: Facts
+        _ block: BlockHeader, signature: @autoclosure () -> Signature?, isFromUnlistedNode: Bool, _ facts: Facts
     )
         -> P2PIncomingVerdict
     {
@@ -48,9 +48,9 @@ extension NodeosGuard {
         noteOffer(of: block.number, facts)
         let isGuarded = producers.contains(block.producer)
         var arrival = ArrivedBlocks.Arrival(id: block.id, previous: block.previous, isGuarded: isGuarded)
-        arrival.isFromStranger = isFromStranger
+        arrival.isFromUnlistedNode = isFromUnlistedNode
         let provenance = provenance(of: block.id, isForeign: !isGuarded, facts)
-        let canBeProof = isGuarded && !provenance.mayBeLost
+        let canBeProof = isGuarded && !provenance.mayBeOrphaned
         if !isAmongOthers, admitsUncommittedBlocks(facts), production == .paused {
             publicBlocks.received(arrival, signature: canBeProof ? signature() : nil)
             return .pass

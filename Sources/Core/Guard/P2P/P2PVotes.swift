@@ -31,7 +31,7 @@ package struct P2PVotes {
     private struct Vote: Hashable {
         var block: BlockID
         var key: [UInt8]
-        /// Only the key's owner can make the signature, so a stranger cannot announce a vote before nodeos casts it.
+        /// Only the key's owner can make the signature, so an unlisted node cannot announce a vote before nodeos casts it.
         var signatureEnd: UInt64
     }
 

@@ -16,8 +16,8 @@ package struct ProofQueue {
     /// A link has one run at a time, and one id is named by all links.
     static let maxRuns = 4096
     static let maxNames = 256
-    /// Strangers choose how many runs there are, so the questions about them keep this distance on average, and a longer
-    /// one after a long run, whose blocks must all be judged. No node applies blocks that fast.
+    /// Unlisted nodes choose how many runs there are, so the questions about them keep this distance on average, and a
+    /// longer one after a long run, whose blocks must all be judged. No node applies blocks that fast.
     static let runPace = Duration.milliseconds(2)
     static let blockPace = Duration.microseconds(20)
     /// Unused time that may be caught up on.
@@ -74,7 +74,7 @@ extension NodeosGuard {
 
     /// Takes the id that a vote or a block notice of nodeos names.
     mutating func submit(naming id: BlockID, _ ticket: ProofQueue.Ticket, _ facts: Facts) {
-        // nodeos names only blocks that it has, so the oldest ids are those of abandoned blocks.
+        // nodeos names only blocks that it has, so the oldest ids are those of orphaned blocks.
         if proofs.names.count == ProofQueue.maxNames {
             let oldest = proofs.names.removeFirst()
             actions.append(.verdict(.named(oldest.ticket, mayLeave: false)))

@@ -4,7 +4,7 @@ import Antelope
 
 /// Blocks that are known to be part of the chain, whichever region made them: the group's head, heads that
 /// nodeos accepted from outside, and their ancestors. The log lacks other regions' blocks. As long as
-/// nodeos can undo them, nothing else distinguishes them from abandoned ones.
+/// nodeos can undo them, nothing else distinguishes them from uncommitted, orphaned ones.
 struct PublicBlocks {
     /// nodeos stops 3600 blocks above its last irreversible one.
     static let capacity = 8192

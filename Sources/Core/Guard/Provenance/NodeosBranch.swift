@@ -21,7 +21,7 @@ package enum NodeosBranch: Hashable, Sendable {
 
     /// If several hold, the first one counts.
     package enum Reason: Hashable, Sendable, CaseIterable {
-        /// The region has given up blocks by a rebase, and nothing has shown since that nodeos has left them.
+        /// A rebase has orphaned blocks of the region, and nothing has shown since that nodeos has left them.
         case rebased
         /// The same after another region has taken over. On standby, nodeos counts as healthy by its height alone.
         case superseded
@@ -42,12 +42,12 @@ extension NodeosGuard {
     func branch(_ facts: Facts) -> NodeosBranch {
         let (region, wasRebased) = (facts.state.region, facts.state.wasRebased)
         let isOffItsBase = wasRebased && status.head != region.base
-        let hasLostBlocks = isOffItsBase || region.activity != .active && region.superseded != nil
-        if hasLostBlocks, !publicBlocks.hasFollowedOthers { return .suspect(wasRebased ? .rebased : .superseded) }
+        let hasOrphanedBlocks = isOffItsBase || region.activity != .active && region.superseded != nil
+        if hasOrphanedBlocks, !publicBlocks.hasFollowedOthers { return .suspect(wasRebased ? .rebased : .superseded) }
         if productionTest.mayHaveRival { return .suspect(.rivalFromTest) }
         if status.isDiverged { return .suspect(.diverged) }
         if !hasSignatureGate { return .suspect(.noSignatureGate) }
-        let hasChanged = region.activatedEpoch.isSet && region.mayHaveGivenUpBlocks
+        let hasChanged = region.activatedEpoch.isSet && region.mayHaveOrphanedBlocks
         let needsComparison = hasChanged && (!isAmongOthers || !facts.replica.regions.others.isEmpty)
         let isCompared = status.condition == .well && region.superseded == nil
         return needsComparison && !isCompared ? .suspect(.notCompared) : .verified

@@ -43,9 +43,9 @@ package struct Provenance: Hashable, Sendable {
     package var isReceived = false
     /// This peer's gate has signed it, and waits for its commit.
     package var isJustSigned = false
-    /// It may be among the blocks that the region has given up. The nodes that followed the region have those, too, so its
+    /// It may be among the region's orphaned blocks. The nodes that followed the region have those, too, so its
     /// arrival from outside would prove nothing.
-    package var mayBeLost = false
+    package var mayBeOrphaned = false
     /// The group makes all blocks, and this one is above `highestOwnHeight`.
     package var isTooHigh = false
     /// Nil unless the region is on standby.

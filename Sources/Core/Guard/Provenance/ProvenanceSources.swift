@@ -40,7 +40,7 @@ extension NodeosGuard {
         found.isReceived = publicBlocks.cameFromOutside(id)
         // With Savanna, the signed digest is the block's id.
         found.isJustSigned = id.checksum == outstandingDigest
-        found.mayBeLost = mayBeLost(id, found.record, facts)
+        found.mayBeOrphaned = mayBeOrphaned(id, found.record, facts)
         let last = facts.state.lastBlock?.block.number ?? 0
         found.isTooHigh = producers == .all && id.blockNumber > Provenance.highestOwnHeight(above: last)
         found.signOfOtherRegion = signOfOtherRegion(id, at: slot, isTooHigh: found.isTooHigh, facts)
@@ -72,17 +72,17 @@ extension NodeosGuard {
     /// log is at 90, and a nodeos of east is restored at 50. The API node, which never left its fork, sends it 51e.
     /// That block has come from outside with a valid signature, but if that counted as a proof, the gate would spread
     /// an orphaned block.
-    private func mayBeLost(_ id: BlockID, _ record: Provenance.Record, _ facts: Facts) -> Bool {
+    private func mayBeOrphaned(_ id: BlockID, _ record: Provenance.Record, _ facts: Facts) -> Bool {
         if record == .maybeOrphaned { return true }
-        guard record != .committed, mayGetLostBlocks(above: id, facts) else { return false }
+        guard record != .committed, mayGetOrphanedBlocks(above: id, facts) else { return false }
         // While the loss is recorded, the log still tells the other region's blocks from its own.
         guard let superseded = facts.state.region.superseded else { return true }
         return id != superseded.by.inherited && committedIDs[id.blockNumber] ?? id == id
     }
 
     /// A nodeos with this head can get blocks through the gate that must not be shown.
-    package func mayGetLostBlocks(above head: BlockID, _ facts: Facts) -> Bool {
-        !isAmongOthers && facts.state.region.mayHaveGivenUpBlocks
+    package func mayGetOrphanedBlocks(above head: BlockID, _ facts: Facts) -> Bool {
+        !isAmongOthers && facts.state.region.mayHaveOrphanedBlocks
             && head.blockNumber < facts.state.head?.block.number ?? 0
     }
 
@@ -114,7 +114,7 @@ extension NodeosGuard {
         let isAfterFirstHead = firstHeight.map { id.blockNumber > $0 } ?? false
         guard isAfterFirstHead || isAtOtherPeer(id) else { return nil }
         guard let last = state.lastBlock?.block else { return .emptyLog }
-        // Another peer may have signed it, on a branch that the region has given up.
+        // Another peer may have signed it, on an orphaned branch of the region.
         guard isAmongOthers || id.blockNumber > last.number else { return nil }
         if isTooHigh { return .tooHigh }
         // Rule "fast clock": after a signature that was not committed, a head that is only too late counts as another
@@ -154,7 +154,7 @@ extension Provenance.Record {
         let number = id.blockNumber
         guard let head = state.head?.block, number <= head.number else { return .aboveTheHead }
         if let superseded = state.region.superseded {
-            // The log must prove the blocks that both regions have, because a nodeos with lost blocks cannot.
+            // The log must prove the blocks that both regions have, because a nodeos with orphaned blocks cannot.
             let logHas = { (block: BlockID) in log[block.blockNumber] == block }
             let lastShared = shared.flatMap { $0.epoch == superseded.by.activatedEpoch && logHas($0.id) ? $0.id : nil }
             guard number > lastShared?.blockNumber ?? 0, superseded.mayCover(height: number, logHas: logHas) else {

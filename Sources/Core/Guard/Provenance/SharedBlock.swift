@@ -10,7 +10,7 @@ import Vocabulary
 /// block in the same slot. East's gates must let that block in, or a nodeos that was restored to block 10 would never pass it.
 package struct SharedBlock: Hashable, Sendable {
     package var id: BlockID
-    /// The activation of the region whose chain has it. A later forced switch may leave the block behind.
+    /// The activation of the region whose chain has it. A later forced switch may orphan the block.
     package var epoch: Epoch
 
     package init(_ id: BlockID, inChainOf epoch: Epoch) {

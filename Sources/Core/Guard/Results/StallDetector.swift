@@ -26,7 +26,7 @@ struct StallDetector: Sendable {
     private static let catchingUp = Duration.seconds(1)
 
     private var own = Episodes(memory: .seconds(10))
-    /// StallDetector of all nodeos at once.
+    /// Stalls of all nodeos at once.
     private var common = Episodes(memory: .seconds(600))
 
     /// nodeos is in a stall, is catching up after one, or keeps having them.

@@ -16,8 +16,8 @@ extension NodeosGuard {
     /// nodeos may have a block that this peer's gate has signed, and the group has not committed.
     package var mayHaveOpenBlock: Bool { signer?.permit.mayHaveOpenBlock ?? false }
 
-    /// Grows whenever such a block is given up.
-    package var givenUpBlocks: UInt64 { signer?.permit.givenUpCount ?? 0 }
+    /// Grows whenever such a block is orphaned.
+    package var orphanedBlocks: UInt64 { signer?.permit.orphanedCount ?? 0 }
 
     /// Whether the gate made this signature, and its block is not committed yet.
     package func isOutstanding(_ signature: Signature) -> Bool { signer?.permit.outstanding?.has(signature) ?? false }

@@ -117,7 +117,7 @@ public struct SignaturePermit: Sendable {
     /// The gate should ask nodeos for its head: see `ask`.
     package private(set) var wantsQuestion = false
     /// How often the permit has become free without the commit of a block that nodeos may have had.
-    package private(set) var givenUpCount: UInt64 = 0
+    package private(set) var orphanedCount: UInt64 = 0
     /// Until the permit is free for the first time, nodeos may have a block that an earlier process has signed.
     private var hasBeenFree = false
     /// nodeos may have a signed block that is not committed.
@@ -182,7 +182,7 @@ public struct SignaturePermit: Sendable {
     }
 
     private mutating func freeWithoutCommit() {
-        if mayHaveOpenBlock { givenUpCount += 1 }
+        if mayHaveOpenBlock { orphanedCount += 1 }
         (state, hasBeenFree) = (.free, true)
     }
 

@@ -96,7 +96,7 @@ struct Access {
         return .permitted(caller)
     }
 
-    /// Whether the caller has proved who it is, so that its request need not wait among those of strangers. Without
+    /// Whether the caller has proved who it is, so that its request need not wait among unauthenticated ones. Without
     /// access control nobody can, and every request counts that would otherwise need a proof.
     func isTrusted(_ request: Request) -> Bool {
         if isOpen, Self.guardedPaths.contains(ForwardedPath(request.path)?.path ?? request.path) { return true }

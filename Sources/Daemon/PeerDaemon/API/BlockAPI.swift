@@ -121,8 +121,8 @@ struct BlockAPI: APISection {
         }
         let asBytes = request.headers.first(name: "accept")?.lowercased().contains("application/octet-stream") ?? false
         let ofOtherRegion = wanted.flatMap { beacon?.block($0) }
-        // `loss` names lost blocks by their ids.
-        let logged = wanted == nil ? group.committedBlock(number) : group.committedOrLostBlock(number)
+        // `loss` names orphaned blocks by their ids.
+        let logged = wanted == nil ? group.committedBlock(number) : group.committedOrOrphanedBlock(number)
         let kept = wanted.flatMap { losses?.block($0) } ?? group.eventLoop.makeSucceededFuture(nil)
         return logged.and(kept).map { own, kept in
             let other = kept ?? ofOtherRegion

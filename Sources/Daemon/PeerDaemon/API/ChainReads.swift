@@ -56,7 +56,7 @@ enum ChainReads {
     enum Subject: Equatable {
         /// By number, or not at all: nodeos answers from its chain.
         case chain
-        /// By id: nodeos also finds a block that it has abandoned.
+        /// By id: nodeos also finds a block that it has orphaned.
         case block(BlockID)
         case unreadable
     }
@@ -202,7 +202,7 @@ extension NodeosAttachment {
         let subject = ChainReads.subject(of: request.path, body: request.body.readableBytesView)
         return shownHead().assumeIsolated().flatMap { [self] head in
             proxy(request, about: subject, with: http).assumeIsolated().flatMap { [self] response in
-                nodeosGuard.mayGetLostBlocks(above: head, facts)
+                nodeosGuard.mayGetOrphanedBlocks(above: head, facts)
                     ? shownHead().map { _ in response } : group.eventLoop.makeSucceededFuture(response)
             }.nonisolated()
         }.flatMapThrowing { [self] (response: Response) in

@@ -25,7 +25,7 @@ struct LossAPI: APISection {
     var routes: [ServedEndpoint] {
         [
             serve(Endpoints.loss, by: { _ in losses.firstVerdicts().assumeIsolated().flatMap(loss).nonisolated() }),
-            serve(Endpoints.lostBlocks, by: lostBlocks),
+            serve(Endpoints.orphanedBlocks, by: orphanedBlocks),
             serve(Endpoints.regionOutline, by: outline),
             operation(Endpoints.discardLoss, discard),
         ]
@@ -41,7 +41,7 @@ struct LossAPI: APISection {
         }
     }
 
-    private func lostBlocks(_ request: Request) throws -> Answer<LostBlocksDocument> {
+    private func orphanedBlocks(_ request: Request) throws -> Answer<OrphanedBlocksDocument> {
         guard let epoch = try request.number("epoch") else { throw Rejection.malformed("give epoch=, that of a loss") }
         guard let loss = losses.loss(atEpoch: Epoch(epoch)) else {
             throw Rejection(.notFound, "this peer keeps no record of a loss at epoch \(epoch)")
@@ -57,7 +57,7 @@ struct LossAPI: APISection {
         return loss.packedBlocks(at: start..<end).flatMap { [loop = group.eventLoop, places = start..<end] packed in
             Workers.forLosses(on: loop) {
                 let blocks = zip(record.blocks[places], packed).map { record.document(of: $0, $1, isPacked: isPacked) }
-                return .document(LostBlocksDocument(blocks: blocks.reversed(), next: next))
+                return .document(OrphanedBlocksDocument(blocks: blocks.reversed(), next: next))
             }
         }
     }
@@ -107,7 +107,7 @@ extension LossRecord {
     private static let mostPermissions = 16
 
     /// - Parameter packed: without it, the transactions lack their actions and their packed form.
-    func document(of block: Block, _ packed: SignedBlock?, isPacked: Bool) -> LostBlocksDocument.Block {
+    func document(of block: Block, _ packed: SignedBlock?, isPacked: Bool) -> OrphanedBlocksDocument.Block {
         let described = packed.map { packed in
             packed.receipts.compactMap { describe($0, in: packed, isPacked: isPacked) }
         }
@@ -116,7 +116,8 @@ extension LossRecord {
             transactions: described ?? block.transactions.map(fate))
     }
 
-    private func describe(_ receipt: TransactionReceipt, in block: SignedBlock, isPacked: Bool) -> LostTransaction? {
+    private func describe(_ receipt: TransactionReceipt, in block: SignedBlock, isPacked: Bool) -> OrphanedTransaction?
+    {
         guard var document = Transaction(receipt, in: block).map(fate) else { return nil }
         guard case .packed(let packed) = receipt.transaction else { return document }
         let bytes = block.bytes[packed.transaction]

@@ -37,7 +37,8 @@ struct NodeAPI {
 
     /// Each client that waits for a transaction holds a connection. 512 file descriptors are kept for other uses.
     static let maxConnections = max(64, min(4096, Int(getdtablesize()) - 512))
-    /// For decrypting and parsing what strangers send. A connection has one job at most, which may outlast it.
+    /// For decrypting and parsing what unauthenticated clients send. A connection has one job at most, which may
+    /// outlast it.
     private static let readingLimits = Lane.Limits(
         jobs: 2 * maxConnections, share: TimeShare(oneIn: 3, burst: .milliseconds(100)))
     private static let pathsOfBlocks = Set(Endpoints.all.filter(\.takesBlock).map(\.path))

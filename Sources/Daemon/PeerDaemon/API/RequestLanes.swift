@@ -34,7 +34,7 @@ struct RequestLanes: Sendable {
     private static let paths = Set(Endpoints.all.map(\.path) + TransactionCall.allCases.map(\.path))
     private static let pathsOfStore = Set([
         Endpoints.block.path, Endpoints.checkBlock.path, Endpoints.log.path, Endpoints.loss.path,
-        Endpoints.lostBlocks.path, Endpoints.regionHead.path, Endpoints.regionOutline.path,
+        Endpoints.orphanedBlocks.path, Endpoints.regionHead.path, Endpoints.regionOutline.path,
         Endpoints.regionRefusals.path, Endpoints.snapshots.path,
     ])
 

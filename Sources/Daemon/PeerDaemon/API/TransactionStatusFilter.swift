@@ -3,7 +3,7 @@
 import APITypes
 import FoundationEssentials
 
-/// nodeos's `get_transaction_status` names the last block that had the transaction, even after nodeos has abandoned
+/// nodeos's `get_transaction_status` names the last block that had the transaction, even after nodeos has orphaned
 /// that block. prodha passes the block on only while it is part of nodeos's chain.
 enum TransactionStatusFilter {
     static let path = Endpoints.chainPrefix + "get_transaction_status"

@@ -70,10 +70,10 @@ extension Group {
     /// The committed block at this height. Nil if the log does not have it, or if another region may have gone on
     /// without it.
     func committedBlock(_ number: UInt32) -> EventLoopFuture<(block: BlockRef, bytes: [UInt8])?> {
-        replica.hasCommitted(height: number) ? committedOrLostBlock(number) : eventLoop.makeSucceededFuture(nil)
+        replica.hasCommitted(height: number) ? committedOrOrphanedBlock(number) : eventLoop.makeSucceededFuture(nil)
     }
 
-    func committedOrLostBlock(_ number: UInt32) -> EventLoopFuture<(block: BlockRef, bytes: [UInt8])?> {
+    func committedOrOrphanedBlock(_ number: UInt32) -> EventLoopFuture<(block: BlockRef, bytes: [UInt8])?> {
         guard let head = replica.state.head, number <= head.block.number else {
             return eventLoop.makeSucceededFuture(nil)
         }

@@ -24,7 +24,7 @@ struct ChainSources {
         .sorted { $0.activatedEpoch > $1.activatedEpoch }
         guard let latest = later.first else { return nil }
         // After a failback, the nodeos here may have been restored from a later snapshot, and only the region that handed
-        // over has the blocks after the fork. One that was replaced by force may have lost blocks itself.
+        // over has the blocks after the fork. One that was replaced by force may have orphaned blocks itself.
         let handedOver = later.dropFirst().filter {
             $0.activity != .active && (!isOfSoleProducer || $0.head != nil && $0.head == latest.inherited)
         }
@@ -36,7 +36,7 @@ struct ChainSources {
     var version: ContinuedChain.Version { .init(activatedEpoch: latest.activatedEpoch, epoch: latest.epoch) }
 
     /// Whether a peer with this report may speak for that region. A peer that has slept through the loss and the
-    /// failback still has the lost blocks as committed ones.
+    /// failback still has the orphaned blocks as committed ones.
     func accepts(_ peer: RegionReportDocument, for region: RegionReport) -> Bool {
         peer.region == region.name && peer.current && peer.epoch == region.epoch
     }

@@ -104,7 +104,8 @@ final class NodeosAttachment {
     }
 
     func judge(incoming block: SignedBlockView) -> P2PIncomingVerdict {
-        nodeosGuard.judgeIncoming(block.header, signature: block.signature, isFromStranger: block.isFromStranger, facts)
+        nodeosGuard.judgeIncoming(
+            block.header, signature: block.signature, isFromUnlistedNode: block.isFromUnlistedNode, facts)
     }
 
     /// Call this once a second.

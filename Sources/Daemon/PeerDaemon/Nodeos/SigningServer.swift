@@ -62,8 +62,8 @@ final class SigningServer {
     private func makeServer(access: SigningAccess, onAbandonedRequest: @escaping () -> Void) -> ServerHandle {
         let handler = makeHandler(access: access)
         let ofNodeos = RemoteHandler(on: group.eventLoop, onAbandonedRequest: onAbandonedRequest, handler: handler)
-        let ofStrangers = RemoteHandler(on: group.eventLoop, handler: handler)
-        // Strangers' requests reach the node's loop only to be counted.
+        let ofUnauthenticated = RemoteHandler(on: group.eventLoop, handler: handler)
+        // Unauthenticated requests reach the node's loop only to be counted.
         let lane = group.workers.queue.lane(Lane.Limits(jobs: 16, share: TimeShare(oneIn: 50, burst: .milliseconds(5))))
         // With the priority of the node's loop, because every block waits for it.
         let loop = MultiThreadedEventLoopGroup._makePerpetualGroup(threadNamePrefix: "signer-", numberOfThreads: 1)
@@ -77,9 +77,9 @@ final class SigningServer {
             let server = HTTPServer(eventLoop: loop, limits: limits, logger: logger) { request in
                 request.isTrusted
                     ? ofNodeos.handle(request, through: nil, from: loop)
-                    : ofStrangers.handle(request, through: lane, from: loop)
+                    : ofUnauthenticated.handle(request, through: lane, from: loop)
             }
-            // Without a share, because nodeos is a stranger on each new connection until its secret has been read.
+            // Without a share, because nodeos is unauthenticated on each new connection until its secret has been read.
             server.readingLane = WorkQueue(eventLoop: loop, beside: lane.queue).lane(Lane.Limits(jobs: 1024))
             server.isTrusted = { access.refusal(of: $0) == nil }
             // After a stall, a request and its end arrive together. The queue's order depends on hearing of it.

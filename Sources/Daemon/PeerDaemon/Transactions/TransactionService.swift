@@ -310,7 +310,7 @@ final class TransactionService {
 
     private var replyFacts: PendingReply.Facts {
         PendingReply.Facts(
-            run: .init(term: group.replica.raft.term, givenUpBlocks: attachment?.nodeosGuard.givenUpBlocks ?? 0),
+            run: .init(term: group.replica.raft.term, orphanedBlocks: attachment?.nodeosGuard.orphanedBlocks ?? 0),
             committedSlot: group.replica.state.head?.block.slot,
             isBlockOpen: attachment?.nodeosGuard.mayHaveOpenBlock ?? false,
             hasOtherProducers: group.replica.hasOtherProducers,

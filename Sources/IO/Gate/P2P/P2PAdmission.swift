@@ -5,7 +5,7 @@ import NIOCore
 import Vocabulary
 
 /// Decides whether the gate accepts a connection from outside. The group's other gates and the configured peers have
-/// places of their own, so strangers cannot keep them out, however many links they hold.
+/// places of their own, so unlisted nodes cannot keep them out, however many links they hold.
 struct P2PAdmission {
     let maxLinks: Int
     let maxLinksPerAddress: Int
@@ -33,16 +33,16 @@ struct P2PAdmission {
     enum Decision: Hashable {
         /// In a place of the group or of a configured peer.
         case reserved
-        case stranger
+        case unlisted
         case refused(String)
     }
 
     /// Decides about a connection from `host`.
     /// - Parameters:
     ///   - linked: the host of each link that was accepted before and still exists.
-    ///   - admitsStrangers: false for `group_listen`.
-    func decision(on host: String, linked: [String], admitsStrangers: Bool) -> Decision {
-        guard admitsStrangers || members.contains(host) else {
+    ///   - admitsUnlisted: false for `group_listen`.
+    func decision(on host: String, linked: [String], admitsUnlisted: Bool) -> Decision {
+        guard admitsUnlisted || members.contains(host) else {
             return .refused("nodeos.p2p.group_listen is for the group only")
         }
         // The links of each host beyond its own places. Negative if some of those are free.
@@ -50,10 +50,10 @@ struct P2PAdmission {
         for host in linked { excess[owners[host] ?? host, default: 0] += 1 }
         let own = excess[owners[host] ?? host, default: 0]
         if own < 0 { return .reserved }
-        guard admitsStrangers else { return .refused("its places at nodeos.p2p.group_listen are taken") }
+        guard admitsUnlisted else { return .refused("its places at nodeos.p2p.group_listen are taken") }
         guard excess.values.reduce(0, { $0 + max($1, 0) }) < maxLinks else {
             return .refused("all \(maxLinks) links are taken")
         }
-        return own < maxLinksPerAddress ? .stranger : .refused("it has \(maxLinksPerAddress) links already")
+        return own < maxLinksPerAddress ? .unlisted : .refused("it has \(maxLinksPerAddress) links already")
     }
 }

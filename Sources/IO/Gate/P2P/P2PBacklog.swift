@@ -30,7 +30,7 @@ struct P2PBacklog {
         case transaction(TransactionID, frame: ByteBuffer)
         /// A vote or notice of the local nodeos, with the block that it names.
         case naming(BlockID, frame: ByteBuffer)
-        /// A stranger's long frame, of which nothing is known yet.
+        /// An unlisted node's long frame, of which nothing is known yet.
         case unexamined(P2PFrame)
         case release(P2PReleasedBlock)
         /// The stream cannot be read any further.

@@ -65,7 +65,7 @@ final class P2PGate {
     private var reportedVotes = LatestVotes()
     /// Separate, so that the outside cannot displace what nodeos sends over all links.
     let longFrames = (outside: P2PLongFrames(), local: P2PLongFrames())
-    /// Read from strangers since their memory was checked.
+    /// Read from unlisted nodes since their memory was checked.
     private var uncheckedBytes = 0
     /// From the local nodeos's last handshake.
     var localNodeID: P2PNodeID?
@@ -201,7 +201,7 @@ final class P2PGate {
         if let reason = refusals[entrance]?[host] { return try turnAway(reason, host) }
         let linked = links.filter { $0.direction == .dialedIn }.compactMap { $0.outside?.host }
         let admission = P2PAdmission(settings, addresses: names.addresses)
-        let decision = admission.decision(on: host, linked: linked, admitsStrangers: entrance != .group)
+        let decision = admission.decision(on: host, linked: linked, admitsUnlisted: entrance != .group)
         if case .refused(let reason) = decision {
             refusals[entrance, default: [:]][host] = reason
             return try turnAway(reason, host)
@@ -210,7 +210,7 @@ final class P2PGate {
         let end = P2PLinkEnd(side: .outside, gate: self)
         try channel.pipeline.syncOperations.addHandler(end)
         let traffic: P2PEndpoint.Traffic = if case .anybody(let traffic) = entrance { traffic } else { .all }
-        add(.dialedIn, nil, end, traffic: traffic, isStranger: decision == .stranger)
+        add(.dialedIn, nil, end, traffic: traffic, isUnlisted: decision == .unlisted)
     }
 
     private func turnAway(_ reason: String, _ host: String) throws {
@@ -222,11 +222,11 @@ final class P2PGate {
     @discardableResult
     func add(
         _ direction: P2PLink.Direction, _ peer: P2PGatePeer?, _ end: P2PLinkEnd, traffic: P2PEndpoint.Traffic,
-        isStranger: Bool = false
+        isUnlisted: Bool = false
     ) -> P2PLink {
         lastNumber += 1
         let link = P2PLink(
-            number: lastNumber, direction: direction, peer: peer?.address, traffic: traffic, isStranger: isStranger,
+            number: lastNumber, direction: direction, peer: peer?.address, traffic: traffic, isUnlisted: isUnlisted,
             first: end, gate: self)
         links.append(link)
         peer?.state = .linked(link)
@@ -267,19 +267,19 @@ final class P2PGate {
     }
 
     /// Whether the two nodes have another link, which is usual when each side lists the other. nodeos says so before it
-    /// closes this one, but that message can be lost with the connection. A stranger's link never has a known node's
+    /// closes this one, but that message can be lost with the connection. An unlisted node's link never has a known node's
     /// id: see `P2PNodeID.marking`.
     func isDuplicate(_ link: P2PLink) -> Bool {
         link.isDuplicate
             || link.outsideNodeID != nil && links.contains { $0.isUp && $0.outsideNodeID == link.outsideNodeID }
     }
 
-    func readFromStranger(bytes: Int) {
+    func readFromUnlistedNode(bytes: Int) {
         uncheckedBytes += bytes
-        guard uncheckedBytes >= limits.maxStrangerFrameBytes / 16 else { return }
+        guard uncheckedBytes >= limits.maxUnlistedFrameBytes / 16 else { return }
         uncheckedBytes = 0
-        let frames = links.filter(\.isStranger).compactMap { link in link.longFrame.map { (link: link, frame: $0) } }
-        for link in P2PWorkload.excess(frames, limit: limits.maxStrangerFrameBytes) {
+        let frames = links.filter(\.isUnlisted).compactMap { link in link.longFrame.map { (link: link, frame: $0) } }
+        for link in P2PWorkload.excess(frames, limit: limits.maxUnlistedFrameBytes) {
             link.fail(.outside, "had the oldest of too many long messages")
         }
     }
@@ -337,8 +337,8 @@ final class P2PGate {
             id: header.id, parent: header.previous,
             frame: P2PSessionOpening.frame(.signedBlock, ByteBuffer(bytes: bytes)),
             isForEveryLink: isFirstSender || bytes.count <= Self.longestRepeatedBlock)
-        for link in links where !link.isStranger { link.release(block) }
-        for link in links where link.isStranger { link.release(block) }
+        for link in links where !link.isUnlisted { link.release(block) }
+        for link in links where link.isUnlisted { link.release(block) }
     }
 
     func sentVote(_ vote: FinalizerVote, signatureEnd: UInt64, link: UInt64) {

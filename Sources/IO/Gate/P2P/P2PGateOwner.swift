@@ -51,7 +51,7 @@ package protocol P2PGateOwner: AnyObject {
     /// Whether a listed node has accepted a connection, or is about to be dialled, and has not sent its handshake. Called when
     /// that changes, after `announced`.
     func handshakes(arePending: Bool)
-    /// The local nodeos has closed an established link, and there is none left. A stranger can cause that, so it is
+    /// The local nodeos has closed an established link, and there is none left. An unlisted node can cause that, so it is
     /// only a reason to look whether nodeos still runs.
     func nodeosLeft()
 }
@@ -63,7 +63,7 @@ public struct SignedBlockView: Sendable {
 
     public let header: BlockHeader
     /// It came from outside, over a link without a reserved place.
-    public internal(set) var isFromStranger = false
+    public internal(set) var isFromUnlistedNode = false
     /// The packed block. Shares its memory with what the socket delivered.
     private let content: ByteBuffer
 

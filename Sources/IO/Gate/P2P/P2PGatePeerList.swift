@@ -35,10 +35,10 @@ extension P2PGate {
         dialAtOnce()
     }
 
-    /// A listed node that has dialled in is dialled, too, so its link must end first. Strangers keep theirs: no head of theirs
-    /// counts, and they might not connect again for 30 s.
+    /// A listed node that has dialled in is dialled, too, so its link must end first. Unlisted nodes keep theirs: no
+    /// head of theirs counts, and they might not connect again for 30 s.
     func askForHeads() {
-        for link in links where !link.isStranger && link.outside?.isSilent(for: limits.currentFor) == true {
+        for link in links where !link.isUnlisted && link.outside?.isSilent(for: limits.currentFor) == true {
             // An orderly end would wait behind what TCP has not delivered, and the node would call the new link a duplicate.
             link.outside?.reset()
             end(link, reason: "it is silent, and the node's head is needed", by: nil)

@@ -35,24 +35,24 @@ public struct P2PLimits: Sendable {
     var maxIncomingBlocks = 16
     /// For so long, nodeos can pass on a vote that came before the gate's start. It keeps one for 5 s.
     var earlierVotesTime = Duration.seconds(6)
-    /// The questions of strangers that are with the owner at a time.
+    /// The questions of unlisted nodes that are with the owner at a time.
     var maxOpenQuestions = 4
-    /// The share of the owner's loop for the questions of all strangers.
+    /// The share of the owner's loop for the questions of all unlisted nodes.
     var ownerShare = TimeShare(oneIn: 5, burst: .milliseconds(5))
-    /// The share of the gate's loop for what all strangers send.
+    /// The share of the gate's loop for what all unlisted nodes send.
     var readingShare = TimeShare(oneIn: 3, burst: .milliseconds(250))
     /// What a message that `isUpkeep` counts in that share. It costs the gate almost nothing, but nodeos answers it.
     var upkeepCost = TimeAmount.microseconds(250)
-    /// So many of them are read in one turn of a stranger, because the lane rests after each turn.
+    /// So many of them are read in one turn of an unlisted node, because the lane rests after each turn.
     var maxUpkeepInTurn = 4
-    /// A stranger's longer frame is examined on another thread, within `examinationShare`. Its header has no limit of
+    /// An unlisted node's longer frame is examined on another thread, within `examinationShare`. Its header has no limit of
     /// its own, because a finalizer policy may fill a frame (Spring's `config.hpp`, `max_finalizers`).
     var maxInlineFrameBytes = 128 << 10
     var examinationShare = TimeShare(oneIn: 4, burst: .milliseconds(250))
-    /// The memory for the long frames of all strangers, in bytes. It is checked after each sixteenth of it is read.
-    var maxStrangerFrameBytes = 128 << 20
-    /// How much is still read of a stranger that has closed its connection, in bytes.
-    var maxStrangerTailBytes = 256 << 10
+    /// The memory for the long frames of all unlisted nodes, in bytes. It is checked after each sixteenth of it is read.
+    var maxUnlistedFrameBytes = 128 << 20
+    /// How much is still read of an unlisted node that has closed its connection, in bytes.
+    var maxUnlistedTailBytes = 256 << 10
     /// The owner learns the time of a vote at once, unless it is less than this after the previous one.
     var voteResolution: Duration = .milliseconds(10)
 

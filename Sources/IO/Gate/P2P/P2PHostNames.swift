@@ -30,6 +30,6 @@ final class P2PHostNames {
 
 extension NodeosSettings.P2P {
     func owner(ofHost host: String) -> NameResolver.Owner {
-        host == node?.host || memberHosts.contains(host) ? .producer : .outsider
+        host == node?.host || memberHosts.contains(host) ? .producer : .otherNode
     }
 }

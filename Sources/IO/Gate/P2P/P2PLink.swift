@@ -36,7 +36,7 @@ final class P2PLink {
     let peer: HostPort?
     let traffic: P2PEndpoint.Traffic
     /// The other node has connected, and has none of the places of the group and of `nodeos.p2p.peers`.
-    let isStranger: Bool
+    let isUnlisted: Bool
     let since = NIODeadline.now()
     private(set) var phase: Phase
     private(set) var outside: P2PLinkEnd?
@@ -52,7 +52,7 @@ final class P2PLink {
     var isForked = false
     /// From the other node's first handshake.
     var outsideNodeID: P2PNodeID?
-    /// Nil unless the gate has dialled the node. One that dials in may be a stranger at a listed node's address.
+    /// Nil unless the gate has dialled the node. One that dials in may be an unlisted node at a listed node's address.
     var announcedHead: AnnouncedHead?
 
     /// What the other node sent before nodeos was connected: its handshake and what came with it.
@@ -83,14 +83,14 @@ final class P2PLink {
     lazy var counters = StatusDocument.P2P.Link(number: number, outside: outsideAddress, direction: direction.rawValue)
 
     init(
-        number: UInt64, direction: Direction, peer: HostPort?, traffic: P2PEndpoint.Traffic, isStranger: Bool,
+        number: UInt64, direction: Direction, peer: HostPort?, traffic: P2PEndpoint.Traffic, isUnlisted: Bool,
         first end: P2PLinkEnd, gate: P2PGate
     ) {
         self.traffic = traffic
         self.number = number
         self.direction = direction
         self.peer = peer
-        self.isStranger = isStranger
+        self.isUnlisted = isUnlisted
         self.gate = gate
         phase = direction == .dialedIn ? .hello : .joining
         let limits = gate.limits

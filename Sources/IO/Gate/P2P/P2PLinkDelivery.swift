@@ -25,7 +25,7 @@ extension P2PLink {
             if end.backlog.unexaminedFrame != nil {
                 gate.workload.examine(end)
             } else {
-                gate.workload.ask(about: end, isStranger: isStranger)
+                gate.workload.ask(about: end, isUnlisted: isUnlisted)
             }
         }
         flush()

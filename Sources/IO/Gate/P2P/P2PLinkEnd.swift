@@ -54,7 +54,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
         reader = P2PFrameReader(maxFrameBytes: limits.maxFrameBytes, longFrames: longFrames)
     }
 
-    var isFromStranger: Bool { side == .outside && link?.isStranger == true }
+    var isFromUnlistedNode: Bool { side == .outside && link?.isUnlisted == true }
     var isOpen: Bool { context != nil && !isEnding }
     var isWritable: Bool { context?.channel.isWritable ?? true }
     var closeFuture: EventLoopFuture<Void>? { context?.channel.closeFuture }
@@ -94,7 +94,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard isReading else { return }
         // Once the other side has closed, NIO reads all that the kernel holds, which can be megabytes.
-        if isFromStranger, unreadBytes > limits.maxStrangerTailBytes {
+        if isFromUnlistedNode, unreadBytes > limits.maxUnlistedTailBytes {
             isReading = false
             return context.close(promise: nil)
         }
@@ -136,7 +136,7 @@ final class P2PLinkEnd: ChannelInboundHandler {
     func begin(in link: P2PLink) {
         self.link = link
         sender = Sender(topic: side == .outside ? "outside" : "local", connection: link.number)
-        if link.isStranger { try? context?.channel.syncOptions?.setOption(.maxMessagesPerRead, value: 1) }
+        if link.isUnlisted { try? context?.channel.syncOptions?.setOption(.maxMessagesPerRead, value: 1) }
         isReading = !isEnding
         lastRead = .now()
         readAhead()
@@ -156,7 +156,8 @@ final class P2PLinkEnd: ChannelInboundHandler {
 
     func takePiece() -> ByteBuffer? {
         guard var rest = unread.popFirst() else { return nil }
-        let length = isFromStranger ? reader.length(of: rest, withUpkeep: limits.maxUpkeepInTurn) : rest.readableBytes
+        let length =
+            isFromUnlistedNode ? reader.length(of: rest, withUpkeep: limits.maxUpkeepInTurn) : rest.readableBytes
         guard let piece = rest.readSlice(length: length) else { return nil }
         if rest.readableBytes > 0 { unread.prepend(rest) }
         unreadBytes -= piece.readableBytes

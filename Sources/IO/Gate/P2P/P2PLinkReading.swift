@@ -27,7 +27,7 @@ struct P2PIncomingMessage: Sendable {
 extension P2PLink {
     /// Goes on with what `end` has sent, as far as possible. Call it after anything that may have made room.
     func proceed(_ end: P2PLinkEnd) {
-        if isStranger {
+        if isUnlisted {
             if mayRead(end) { gate.workload.read(end) }
         } else {
             while mayRead(end) { readPiece(from: end) }
@@ -66,7 +66,7 @@ extension P2PLink {
         }
         deliver(from: end)
         if phase == .hello, sawOutsideHandshake { awaitNodeos() }
-        if end.isFromStranger { gate.readFromStranger(bytes: piece.readableBytes) }
+        if end.isFromUnlistedNode { gate.readFromUnlistedNode(bytes: piece.readableBytes) }
         return piece.readableBytes
     }
 
@@ -77,8 +77,8 @@ extension P2PLink {
         if frame.type == .handshake, length > limits.maxHandshakeBytes {
             throw .badStream(.oversized(length: UInt32(length), limit: limits.maxHandshakeBytes))
         }
-        if isStranger, frame.type.isUpkeep, let outside { gate.workload.chargeUpkeep(to: outside) }
-        if isStranger, length > limits.maxInlineFrameBytes { return .queue(.unexamined(frame)) }
+        if isUnlisted, frame.type.isUpkeep, let outside { gate.workload.chargeUpkeep(to: outside) }
+        if isUnlisted, length > limits.maxInlineFrameBytes { return .queue(.unexamined(frame)) }
         return try judge(P2PIncomingMessage(frame))
     }
 
@@ -103,7 +103,7 @@ extension P2PLink {
     private func judge(_ message: P2PIncomingMessage) throws(P2PLinkError) -> P2PFrameReader.Verdict {
         let frame = message.frame
         if frame.type == .handshake {
-            let frame = isStranger ? try P2PNodeID.marking(strangers: frame) : frame
+            let frame = isUnlisted ? try P2PNodeID.marking(unlisted: frame) : frame
             outsideNodeID = outsideNodeID ?? frame.nodeID.map(P2PNodeID.init)
             sawOutsideHandshake = true
             noteHead(in: frame)

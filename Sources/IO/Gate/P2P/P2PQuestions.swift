@@ -70,8 +70,8 @@ final class P2PQuestions {
         lastTicket += 1
         var question = P2PQuestion(ticket: lastTicket, side: end.side)
         end.backlog.fill(&question, most: end.side == .local ? limits.maxBacklogItems : limits.maxIncomingBlocks)
-        let isFromStranger = end.side == .outside && end.link?.isStranger != false
-        for index in question.blocks.indices { question.blocks[index].isFromStranger = isFromStranger }
+        let isFromUnlistedNode = end.side == .outside && end.link?.isUnlisted != false
+        for index in question.blocks.indices { question.blocks[index].isFromUnlistedNode = isFromUnlistedNode }
         asking[lastTicket] = end
         let questions = NIOLoopBound(self, eventLoop: lane.eventLoop)
         owner.eventLoop.execute { [owner, lane, question, sender = end.sender] in

@@ -6,7 +6,7 @@ import Networking
 
 /// Bounds, in total, the work and the memory that links can cause. Confined to the gate's event loop.
 ///
-/// The links of the group and of `nodeos.p2p.peers` are read at once. All others are strangers: their work waits in the
+/// The links of the group and of `nodeos.p2p.peers` are read at once. All others are unlisted: their work waits in the
 /// lanes below, and between its slices the loop releases blocks and reads the former. A connection has at most one job
 /// of each kind, and is not read beyond a bound meanwhile, so a sender that exceeds a share is slowed down and loses
 /// nothing.
@@ -16,12 +16,12 @@ final class P2PWorkload {
 
     private let eventLoop: any EventLoop
     private let upkeepCost: TimeAmount
-    /// What strangers send, and what the local nodeos sends to them.
+    /// What unlisted nodes send, and what the local nodeos sends to them.
     private let reading: (outside: Lane, local: Lane)
-    /// Strangers' long frames. One can take tens of milliseconds, so they have a thread, which starts with the first.
+    /// Unlisted nodes' long frames. One can take tens of milliseconds, so they have a thread, which starts with the first.
     private let examinations: Lane
     private var examiner: NIOThreadPool?
-    private let questions: (known: P2PQuestions, strangers: P2PQuestions)
+    private let questions: (known: P2PQuestions, unlisted: P2PQuestions)
 
     init(on queue: WorkQueue, owner: NIOLoopBound<P2POwnerCalls>, limits: P2PLimits) {
         eventLoop = queue.eventLoop
@@ -31,17 +31,17 @@ final class P2PWorkload {
         examinations = queue.lane(Lane.Limits(share: limits.examinationShare, openJobs: 1))
         // The leader's new block comes this way, and must not wait for a share that a syncing peer has used.
         let known = queue.lane(Lane.Limits(share: nil, openJobs: 1))
-        let strangers = queue.lane(Lane.Limits(share: limits.ownerShare, openJobs: limits.maxOpenQuestions))
+        let unlisted = queue.lane(Lane.Limits(share: limits.ownerShare, openJobs: limits.maxOpenQuestions))
         questions = (
             P2PQuestions(in: known, owner: owner, limits: limits),
-            P2PQuestions(in: strangers, owner: owner, limits: limits)
+            P2PQuestions(in: unlisted, owner: owner, limits: limits)
         )
     }
 
     /// The jobs that still wait do nothing, because their links have ended.
     func stop() -> EventLoopFuture<Void> {
         questions.known.stop()
-        questions.strangers.stop()
+        questions.unlisted.stop()
         guard let examiner else { return eventLoop.makeSucceededVoidFuture() }
         let ended = eventLoop.makePromise(of: Void.self)
         examiner.shutdownGracefully { _ in ended.succeed() }
@@ -49,9 +49,9 @@ final class P2PWorkload {
     }
 
     /// Asks the owner about the backlog of `end`.
-    func ask(about end: P2PLinkEnd, isStranger: Bool) { (isStranger ? questions.strangers : questions.known).add(end) }
+    func ask(about end: P2PLinkEnd, isUnlisted: Bool) { (isUnlisted ? questions.unlisted : questions.known).add(end) }
 
-    // MARK: - Strangers
+    // MARK: - Unlisted nodes
 
     /// Reads the next piece of what `end` has received, when its turn comes.
     func read(_ end: P2PLinkEnd) {
@@ -63,7 +63,7 @@ final class P2PWorkload {
         }
     }
 
-    /// Counts the work that a message of a stranger will cause in nodeos.
+    /// Counts the work that a message of an unlisted node will cause in nodeos.
     func chargeUpkeep(to end: P2PLinkEnd) { reading.outside.charge(upkeepCost, to: end.sender) }
 
     /// Examines the long frame with which the backlog of `end` begins, when its turn comes.
@@ -89,7 +89,7 @@ final class P2PWorkload {
         }
     }
 
-    /// The links that have to end, so that strangers' long frames fit into `limit` bytes: those whose frames began
+    /// The links that have to end, so that unlisted nodes' long frames fit into `limit` bytes: those whose frames began
     /// first. To stop reading would not help, because a frame that is incomplete never frees its memory.
     static func excess<Link>(_ frames: [(link: Link, frame: P2PLongFrames.Footprint)], limit: Int) -> [Link] {
         var counted: [UInt64: Int] = [:]

@@ -11,15 +11,15 @@ import Vocabulary
 /// and no name waits behind another. All callers that want a name share its one look-up. The threads are detached, so the
 /// process ends without waiting for them.
 ///
-/// Names come from the configuration and the group's members, never from a stranger. Only the list of other nodes can be
-/// long, so its names have a limit on threads, and cannot use up those that the producer needs.
+/// Names come from the configuration and the group's members, never from a client or an unlisted node. Only the list of
+/// other nodes can be long, so its names have a limit on threads, and cannot use up those that the producer needs.
 public final class NameResolver: Sendable {
     /// Whose name it is.
     public enum Owner: Sendable {
         /// A member, another region, nodeos, the signer, the broker or a listener. Its look-up always starts at once.
         case producer
         /// Another node of the chain.
-        case outsider
+        case otherNode
     }
 
     /// Returns the addresses of a name with any port, in the order of preference. It may block.
@@ -57,13 +57,13 @@ public final class NameResolver: Sendable {
     }
 
     private let lookUp: LookUp
-    private let maxOutsiderThreads: Int
+    private let maxOtherNodeThreads: Int
     private let state = NIOLockedValueBox(State())
 
-    /// - Parameter maxOutsiderThreads: while so many look-ups run, an outsider's name fails with `busy`. A name that failed
-    ///   last time does so at half the number, which keeps the other half for names that resolve.
-    public init(maxOutsiderThreads: Int = 256, lookUp: @escaping LookUp) {
-        self.maxOutsiderThreads = maxOutsiderThreads
+    /// - Parameter maxOtherNodeThreads: while so many look-ups run, another node's name fails with `busy`. A name that
+    ///   failed last time does so at half the number, which keeps the other half for names that resolve.
+    public init(maxOtherNodeThreads: Int = 256, lookUp: @escaping LookUp) {
+        self.maxOtherNodeThreads = maxOtherNodeThreads
         self.lookUp = lookUp
     }
 
@@ -99,7 +99,7 @@ public final class NameResolver: Sendable {
     private func join(_ name: String, _ owner: Owner, _ answer: EventLoopPromise<[SocketAddress]>) -> UInt64? {
         state.withLockedValue { state in
             if state.waiting[name] == nil {
-                let limit = state.failed.contains(name) ? maxOutsiderThreads / 2 : maxOutsiderThreads
+                let limit = state.failed.contains(name) ? maxOtherNodeThreads / 2 : maxOtherNodeThreads
                 guard owner == .producer || state.waiting.count < limit else { return nil }
                 do { try startThread { self.finish(name, self.lookUp(name)) } } catch { return nil }
             }

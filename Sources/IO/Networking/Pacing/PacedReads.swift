@@ -3,9 +3,10 @@
 import DequeModule
 import NIOCore
 
-/// The first handler of a stranger's connection. It passes the received bytes on in small pieces, each a job of a lane,
-/// and only when the handlers behind it ask to read. So whatever they do with the bytes is within the lane's share, and
-/// one read of 64 KiB cannot keep the loop busy with a thousand requests. The socket is not read while bytes wait.
+/// The first handler of an unauthenticated connection. It passes the received bytes on in small pieces, each a job of a
+/// lane, and only when the handlers behind it ask to read. So whatever they do with the bytes is within the lane's
+/// share, and one read of 64 KiB cannot keep the loop busy with a thousand requests. The socket is not read while bytes
+/// wait.
 public final class PacedReads: ChannelDuplexHandler {
     public typealias InboundIn = ByteBuffer
     public typealias InboundOut = ByteBuffer

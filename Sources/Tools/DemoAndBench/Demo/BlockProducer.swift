@@ -23,7 +23,7 @@ struct BlockProducer: Sendable {
     enum Report: Sendable {
         case committed(MadeBlock, by: Int, term: UInt64, at: Duration)
         /// Another block was committed at this height.
-        case abandoned(MadeBlock, at: Duration)
+        case orphaned(MadeBlock, at: Duration)
     }
 
     /// The result of one attempt to submit a block.
@@ -114,7 +114,7 @@ struct BlockProducer: Sendable {
                     // Retry if the head is this block, whose success is reported again, or its parent, in which case
                     // another block is still in flight.
                     if let committed, committed != block.id, committed != head {
-                        await report(.abandoned(block, at: clock.now()))
+                        await report(.orphaned(block, at: clock.now()))
                         (head, isUndecided) = (committed, false)
                         block = try make(after: head, last, slot: slot)
                         continue

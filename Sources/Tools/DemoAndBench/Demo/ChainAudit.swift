@@ -14,10 +14,10 @@ struct ChainAudit: Sendable {
         var heightsWithTwoIDs: [UInt32] = []
         /// Acknowledged, but not in the logs of a quorum of its region.
         var missing: [UInt32] = []
-        /// Acknowledged, but neither in the chain that ends with the last block nor reported as lost.
+        /// Acknowledged, but neither in the chain that ends with the last block nor reported as orphaned.
         var unchained: [UInt32] = []
-        var reportedLost = 0
-        /// Reported as lost, but in the chain.
+        var reportedOrphaned = 0
+        /// Reported as orphaned, but in the chain.
         var falselyReported: [UInt32] = []
         /// Acknowledged blocks that are older than every log.
         var unchecked = 0
@@ -89,20 +89,20 @@ struct ChainAudit: Sendable {
     /// - Parameters:
     ///   - acknowledged: by region.
     ///   - end: the last block of all; nil if only one region can have made any.
-    ///   - lost: blocks that regions reported as lost.
+    ///   - orphaned: blocks that regions reported as orphaned.
     func verdict(
-        _ acknowledged: [DemoRegion: Acknowledged], end: BlockID? = nil, lost: Set<BlockID> = []
+        _ acknowledged: [DemoRegion: Acknowledged], end: BlockID? = nil, orphaned: Set<BlockID> = []
     ) -> Verdict {
-        let kept = Dictionary(grouping: holders.keys.filter { !lost.contains($0) }, by: \.blockNumber)
+        let kept = Dictionary(grouping: holders.keys.filter { !orphaned.contains($0) }, by: \.blockNumber)
         var verdict = Verdict(
             heights: ids.count,
             peersRead: acknowledged.keys.flatMap(\.peers).sorted().filter { !unread.contains(.prodha($0)) },
             unread: unread.sorted { $0.name < $1.name },
-            heightsWithTwoIDs: kept.filter { $0.value.count > 1 }.keys.sorted(), reportedLost: lost.count,
+            heightsWithTwoIDs: kept.filter { $0.value.count > 1 }.keys.sorted(), reportedOrphaned: orphaned.count,
             nodeos: compareChains())
         for (region, blocks) in acknowledged { check(blocks, of: region, &verdict) }
         verdict.missing.sort()
-        if let end { follow(from: end, acknowledged.values.flatMap(\.ids), lost, &verdict) }
+        if let end { follow(from: end, acknowledged.values.flatMap(\.ids), orphaned, &verdict) }
         return verdict
     }
 
@@ -123,7 +123,7 @@ struct ChainAudit: Sendable {
 
     /// Follows the chain from its end as far down as the logs reach.
     private func follow(
-        from end: BlockID, _ acknowledged: [BlockID], _ lost: Set<BlockID>, _ verdict: inout Verdict
+        from end: BlockID, _ acknowledged: [BlockID], _ orphaned: Set<BlockID>, _ verdict: inout Verdict
     ) {
         var chain: Set<BlockID> = [end]
         var lowest = end
@@ -132,12 +132,12 @@ struct ChainAudit: Sendable {
             lowest = before
         }
         // The chain is broken if a log has a block directly below its lowest one, which is then not its parent.
-        let hasBlockBelow = holders.keys.contains { $0.blockNumber + 1 == lowest.blockNumber && !lost.contains($0) }
+        let hasBlockBelow = holders.keys.contains { $0.blockNumber + 1 == lowest.blockNumber && !orphaned.contains($0) }
         let isBroken = hasBlockBelow || holders[end] == nil
         verdict.unchained = acknowledged.filter { id in
-            !chain.contains(id) && !lost.contains(id) && (isBroken || id.blockNumber >= lowest.blockNumber)
+            !chain.contains(id) && !orphaned.contains(id) && (isBroken || id.blockNumber >= lowest.blockNumber)
         }.map(\.blockNumber).sorted()
-        verdict.falselyReported = chain.intersection(lost).map(\.blockNumber).sorted()
+        verdict.falselyReported = chain.intersection(orphaned).map(\.blockNumber).sorted()
     }
 
     private func compareChains() -> Nodeos? {

@@ -39,8 +39,8 @@ public actor Demo {
     private var processes: [DemoServer: ChildProcess] = [:]
     private var acknowledged: [DemoRegion: ChainAudit.Acknowledged] = [:]
     private var lastBlock: BlockID?
-    /// Blocks that regions reported as lost.
-    private var lost: Set<BlockID> = []
+    /// Blocks that regions reported as orphaned.
+    private var orphaned: Set<BlockID> = []
     /// The epoch in which each region reported them.
     private var lossEpochs: [DemoRegion: Epoch] = [:]
     private var transactions = TransactionTally()
@@ -221,7 +221,7 @@ public actor Demo {
         }
         guard !isAborted else { return nil }
         let all = Dictionary(uniqueKeysWithValues: setup.regions.map { ($0, acknowledged[$0] ?? .init()) })
-        var verdict = audit.verdict(all, end: all.count > 1 ? lastBlock : nil, lost: lost)
+        var verdict = audit.verdict(all, end: all.count > 1 ? lastBlock : nil, orphaned: orphaned)
         if let outside = nodeos[.outside] {
             next = "the committed transactions are looked for in the chain"
             var found = 0
@@ -325,22 +325,22 @@ public actor Demo {
         guard let blocks = await loss(of: region) else {
             throw LabError("\(region.name) does not report which blocks only it has")
         }
-        lost.formUnion(blocks)
+        orphaned.formUnion(blocks)
         state.reportedLoss(region, blocks: blocks.count, at: clock.now())
     }
 
-    /// Polls for lost blocks: the user may force a switch, too.
+    /// Polls for orphaned blocks: the user may force a switch, too.
     private func fetchLosses() async {
         for region in setup.regions where setup.regions.count > 1 {
             guard let report = state.report(of: region), report.superseded != nil, lossEpochs[region] != report.epoch,
                 let blocks = await loss(of: region)
             else { continue }
             lossEpochs[region] = report.epoch
-            lost.formUnion(blocks)
+            orphaned.formUnion(blocks)
         }
     }
 
-    /// The blocks that a region lost; nil without a complete report.
+    /// The blocks that a region has orphaned; nil without a complete report.
     private func loss(of region: DemoRegion) async -> [BlockID]? {
         for peer in region.peers {
             guard let loss = await peers[peer]?.get(Endpoints.loss, timeout: Self.logTimeout)
@@ -394,7 +394,7 @@ public actor Demo {
         case .committed(let block, let peer, let term, let time):
             acknowledge(block.id, by: peer)
             state.committed(number: block.number, slot: block.slot, by: peer, term: term, at: time)
-        case .abandoned(let block, let time):
+        case .orphaned(let block, let time):
             state.log(
                 "another block is committed at height \(block.number); the next one is built on it", .bad, at: time)
         }

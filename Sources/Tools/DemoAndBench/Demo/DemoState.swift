@@ -54,9 +54,9 @@ struct DemoState: Sendable {
         var gap: Duration
         var slotsMissed: Int
         /// Blocks that only the old region has: those that it acknowledged or, once it has reported, all.
-        var lost: Int
+        var orphaned: Int
 
-        var text: String { "\(from) to \(to): gap \(gap.tenths), slots missed \(slotsMissed), lost \(lost)" }
+        var text: String { "\(from) to \(to): gap \(gap.tenths), slots missed \(slotsMissed), lost \(orphaned)" }
     }
 
     struct Entry: Hashable, Sendable {
@@ -394,7 +394,7 @@ struct DemoState: Sendable {
         switches.append(
             Switch(
                 kind: kind, from: active.name, to: region.name, gap: gap, slotsMissed: max(0, slot - lastSlot - 1),
-                lost: Int(head) + 1 - Int(number)))
+                orphaned: Int(head) + 1 - Int(number)))
         log("\(kind.rawValue) switch \(switches[switches.count - 1].text)", .good, at: now)
     }
 
@@ -416,7 +416,7 @@ struct DemoState: Sendable {
     /// The killed region has become standby and reported the blocks that only it has.
     mutating func reportedLoss(_ region: DemoRegion, blocks: Int, at now: Duration) {
         if let last = switches.indices.last, switches[last].kind == .forced, switches[last].from == region.name {
-            switches[last].lost = blocks
+            switches[last].orphaned = blocks
         }
         (step, lastActAt) = (.none, now)
         acts += 1

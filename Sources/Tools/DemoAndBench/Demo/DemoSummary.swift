@@ -52,7 +52,7 @@ struct DemoSummary: Sendable {
             row("no block for", "median \(median.hundredths), longest \(longest.hundredths) around a leader's death")
         }
         for done in state.switches {
-            row("\(done.kind.rawValue) switch", done.text, done.kind == .planned && done.lost > 0 ? .bad : .plain)
+            row("\(done.kind.rawValue) switch", done.text, done.kind == .planned && done.orphaned > 0 ? .bad : .plain)
         }
         row(
             "longest gap at all",
@@ -72,7 +72,7 @@ struct DemoSummary: Sendable {
                 row("dropped by the chain", nodeos.dropped)
             }
             row("acknowledged, lost", verdict.missing, isShownEmpty: true)
-            if verdict.reportedLost > 0 { row("reported as lost", counted(verdict.reportedLost, "block")) }
+            if verdict.reportedOrphaned > 0 { row("reported as lost", counted(verdict.reportedOrphaned, "block")) }
             row("not in the chain", verdict.unchained, " acknowledged")
             row("reported lost, but not", verdict.falselyReported)
             if verdict.unchecked > 0 {

@@ -13,7 +13,7 @@ extension ClusterView {
             let nodeos = region.answers.compactMap(\.status.nodeos)
             return nodeos.filter { $0.reachable && $0.condition != .diverged }.compactMap(\.head?.blockNum)
         }
-        // The nodeos of a region that has returned may be ahead, on a branch that was lost.
+        // The nodeos of a region that has returned may be ahead, on an orphaned branch.
         if let active = regions.first(where: { $0.isActive == true }) {
             return (heads(of: active) + [active.head?.blockNum].compactMap(\.self)).max()
         }

@@ -22,7 +22,7 @@ public final class Inspector: Sendable {
     public static let maxAnswerBytes = 4 << 20
     /// A block of 8 MiB in hex, and the rest of its document.
     static let maxBlockBytes = 17 << 20
-    /// A page of lost blocks, with their transactions in hex.
+    /// A page of orphaned blocks, with their transactions in hex.
     static let maxLossBytes = 32 << 20
     /// The head start of a direct status request over a relayed one.
     private static let relayDelay = TimeAmount.milliseconds(200)

@@ -19,7 +19,7 @@ extension RegionView {
 
     /// nodeos may leave its own block for another one of that height only when the other's child arrives. If every nodeos
     /// that runs is in that position, nobody can make the child.
-    var stopOnAbandonedBlock: Symptom? {
+    var stopOnOrphanedBlock: Symptom? {
         let attached = answers.filter { $0.status.nodeos?.reachable == true }
         func waitsForChild(_ peer: PeerAnswer) -> Bool {
             // A nodeos that cannot follow for another reason reports it as its problem.

@@ -26,7 +26,7 @@ extension RegionView {
         survey.silentPeers = peers.compactMap(\.silence)
         survey.agreement = disagreements.map { Symptom($0.sentence, involving: $0.isAboutFiles ? [] : ids) } + strays
         survey.timings = [slowRoundTrip].compactMap(\.self)
-        survey.abandonedBlock = [stopOnAbandonedBlock].compactMap(\.self)
+        survey.orphanedBlock = [stopOnOrphanedBlock].compactMap(\.self)
         survey.regions = [switchSymptom].compactMap(\.self)
         survey.silentRegions = silentRegions
         survey.otherRegions = otherRegions.compactMap { statuses in

@@ -180,8 +180,8 @@ extension Report<RegionLoss> {
 }
 
 extension RegionLoss.GivenUp {
-    /// The minimum number of blocks that are lost if the region does not return. Nil if unknown.
-    public var lost: Int? {
+    /// The minimum number of blocks that are orphaned if the region does not return. Nil if unknown.
+    public var orphanedCount: Int? {
         guard let base = entry.base, let known else { return nil }
         return max(0, Int(known.block.blockNum) - Int(base))
     }
@@ -191,7 +191,7 @@ extension RegionLoss.GivenUp {
         let last = known.map { "its last known block was \($0.text)" } ?? "no block of it was known"
         let base = entry.base.map { "block \($0)" } ?? "its own last block"
         let count =
-            switch lost {
+            switch orphanedCount {
             case nil: "how many blocks are lost if it does not return is not known"
             case 0?: "no block that was known is lost, and what it made after that is not known"
             case let lost?:
@@ -201,5 +201,5 @@ extension RegionLoss.GivenUp {
             + "\(base): \(count)"
     }
 
-    fileprivate var document: Tree { ["by": by, "at_least": lost, "entry": Tree(encoding: entry)] }
+    fileprivate var document: Tree { ["by": by, "at_least": orphanedCount, "entry": Tree(encoding: entry)] }
 }

@@ -10,11 +10,11 @@ public struct RecordedLoss: Hashable, Sendable {
     /// The peers that have it on their disks.
     var keptBy: [Int]
     /// Oldest first.
-    var blocks: [LostBlocksDocument.Block] = []
+    var blocks: [OrphanedBlocksDocument.Block] = []
     /// Why `blocks` is incomplete.
     var failure: String?
 
-    fileprivate var transactions: [LostTransaction] { blocks.flatMap(\.transactions) }
+    fileprivate var transactions: [OrphanedTransaction] { blocks.flatMap(\.transactions) }
 }
 
 extension Inspector {
@@ -42,7 +42,7 @@ extension Inspector {
             var record = RecordedLoss(summary: copies[0].summary, keptBy: keptBy)
             for (peer, summary) in copies {
                 do {
-                    let blocks = try lostBlocks(atEpoch: summary.superseded.epoch, of: peer, isPacked: isPacked)
+                    let blocks = try orphanedBlocks(atEpoch: summary.superseded.epoch, of: peer, isPacked: isPacked)
                     return RecordedLoss(summary: summary, keptBy: keptBy, blocks: blocks)
                 } catch {
                     record.failure = "\(peer.name): \(error)"
@@ -52,16 +52,18 @@ extension Inspector {
         }
     }
 
-    private func lostBlocks(atEpoch epoch: Epoch, of peer: PeerView, isPacked: Bool) throws -> [LostBlocksDocument
+    private func orphanedBlocks(atEpoch epoch: Epoch, of peer: PeerView, isPacked: Bool) throws
+        -> [OrphanedBlocksDocument
         .Block]
     {
-        var blocks: [LostBlocksDocument.Block] = []
+        var blocks: [OrphanedBlocksDocument.Block] = []
         var from: UInt32 = 0
         while true {
             let request = send(
-                Endpoints.lostBlocks, query: "epoch=\(epoch)&from=\(from)&packed=\(isPacked)", to: peer.report.target,
+                Endpoints.orphanedBlocks, query: "epoch=\(epoch)&from=\(from)&packed=\(isPacked)",
+                to: peer.report.target,
                 timeoutMS: lossTimeoutMS, maxBytes: Self.maxLossBytes)
-            let page = try LostBlocksDocument(json: wait(for: request).successfulBody())
+            let page = try OrphanedBlocksDocument(json: wait(for: request).successfulBody())
             blocks += page.blocks
             guard let next = page.next else { return blocks }
             guard next > from else { throw PlainError("its pages do not advance") }
@@ -78,7 +80,7 @@ extension LossRecordDocument {
 }
 
 extension RegionView {
-    /// For the plan of a planned switch to this region: what becomes of the list of its lost blocks.
+    /// For the plan of a planned switch to this region: what becomes of the list of its orphaned blocks.
     var remarkOnEarlierLoss: String {
         guard let superseded else { return "" }
         let isKept = answers.contains { $0.status.production.keptLosses?.contains(superseded.epoch) == true }
@@ -111,7 +113,7 @@ extension RecordedLoss: TreeValue {
         }
         let before =
             "\(printable(summary.superseded.by, limit: 64)) continued\(from ?? ""), epoch \(summary.superseded.epoch)"
-        func count(_ blocks: [LostBlocksDocument.Block]) -> String {
+        func count(_ blocks: [OrphanedBlocksDocument.Block]) -> String {
             "\(counted(blocks.count, "block")) with \(counted(blocks.reduce(0) { $0 + $1.outstanding.count }, "transaction"))"
         }
         let (lost, open) = (blocks.filter(\.lost), blocks.filter { !$0.lost })
@@ -135,7 +137,7 @@ extension RecordedLoss: TreeValue {
         let states = Dictionary(grouping: transactions, by: \.state)
         let searched =
             summary.searchedThrough.map { "not in the chain up to block \($0)" } ?? "not looked for in the chain yet"
-        let advice: [(LostTransaction.State, String)] = [
+        let advice: [(OrphanedTransaction.State, String)] = [
             (.expired, "never executed, and must be signed anew"),
             (.invalid, "refers to a lost block, was never executed, and must be signed anew"),
             (.pending, "\(searched). Send the same bytes again, but do not sign anew yet"),
@@ -159,12 +161,12 @@ extension RecordedLoss: TreeValue {
     }
 }
 
-extension LostBlocksDocument.Block {
+extension OrphanedBlocksDocument.Block {
     /// Its transactions without those that were found in the chain.
-    fileprivate var outstanding: [LostTransaction] { transactions.filter { $0.state != .inChain } }
+    fileprivate var outstanding: [OrphanedTransaction] { transactions.filter { $0.state != .inChain } }
 }
 
-extension LostTransaction {
+extension OrphanedTransaction {
     /// Like `eosio.token::transfer by alice@active`.
     fileprivate var actionsText: String {
         let listed = actions.map {

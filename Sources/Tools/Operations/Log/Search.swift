@@ -41,7 +41,7 @@ public struct SearchResult: Hashable, Sendable {
     enum State: String {
         /// A region's log or index has it. Among other producers, a fork can still drop such a block.
         case committed
-        /// A nodeos has the block on its chain, or a transaction of a lost block was found there.
+        /// A nodeos has the block on its chain, or a transaction of an orphaned block was found there.
         case inChain = "in_chain"
         case waiting, expired, unknown
         /// The group made the block, and the chain has another one at its height.
@@ -233,7 +233,7 @@ extension SearchResult {
     }
 
     /// Nil unless the id is that of the block, or of one of its transactions.
-    fileprivate init?(_ id: String, in block: LostBlocksDocument.Block, of region: String) {
+    fileprivate init?(_ id: String, in block: OrphanedBlocksDocument.Block, of region: String) {
         let state: State = block.lost ? .lost : .perhapsLost
         let fate = "\(block.lost ? "was" : "may have been") lost in a forced switch"
         let list = shell("prodha history --loss --region \(region)")

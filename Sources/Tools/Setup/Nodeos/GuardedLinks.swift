@@ -152,7 +152,7 @@ extension GuardedNodeos {
         }
     }
 
-    /// If no listener serves the group's other gates, they get one that strangers cannot use.
+    /// If no listener serves the group's other gates, they get one that unlisted nodes cannot use.
     private mutating func findAddressForTheGroup() {
         let own = addresses.machine.address
         let isIPv6 = own.host.contains(":")

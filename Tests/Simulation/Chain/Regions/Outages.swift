@@ -238,7 +238,7 @@ extension TwoRegionRun {
     func restoreNodeos(of region: Region, snapshot: Block?) {
         for nodeos in region.machines.map(\.nodeos) {
             script.then { [self] in
-                guard nodeos.root.isGivenUp, !chain.network.has(nodeos.root) else { return }
+                guard nodeos.root.isOrphaned, !chain.network.has(nodeos.root) else { return }
                 checkers.count("nodeos restored")
                 nodeos.stop()
                 script.sleep(random.milliseconds(200...1500))
@@ -249,7 +249,7 @@ extension TwoRegionRun {
 
     private func failBack() {
         expectHealth()
-        // The command refuses to go back until the chain has passed the lost blocks.
+        // The command refuses to go back until the chain has passed the orphaned blocks.
         let obstacle = { [self] () -> String? in
             guard let ours = active.group.regionFacts?.head, let theirs = active.other.group.regionFacts?.head else {
                 return "a region has no leader"

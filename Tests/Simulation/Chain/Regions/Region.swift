@@ -160,33 +160,33 @@ final class Region {
         if replica.isRegionUnconfirmed { run.timeline.after(0) { [self] in beacon.ask(from: host) } }
     }
 
-    // MARK: - Blocks that are given up
+    // MARK: - Orphaned blocks
 
     /// Call this before the block's signers are updated. Both regions can make the same empty block.
     func made(_ block: Block) {
-        block.isGivenUp = isGivenUp && (block.isGivenUp || !block.signers.gate)
+        block.isOrphaned = isGivenUp && (block.isOrphaned || !block.signers.gate)
         blocks.append(block)
     }
 
     /// An operator forces a switch, and so accepts the loss of this region's blocks that none of these nodes has.
     func giveUp(activatedAt epoch: Epoch, reachable: [Nodeos]) {
         (isGivenUp, givenUpEpoch) = (true, epoch)
-        for block in blocks where !reachable.contains(where: { $0.has(block) }) { block.isGivenUp = true }
+        for block in blocks where !reachable.contains(where: { $0.has(block) }) { block.isOrphaned = true }
     }
 
     /// The committed blocks that a forced switch has left out of the chain.
-    var orphans: [Block] { blocks.filter { $0.isGivenUp && $0.isCommitted && !chain.network.head.descends(from: $0) } }
+    var orphans: [Block] { blocks.filter { $0.isOrphaned && $0.isCommitted && !chain.network.head.descends(from: $0) } }
 
     /// Whether a peer may call the block another nodeos's. After a forced switch, each region can meet the other's.
     func isRival(_ id: BlockID) -> Bool {
         guard let block = chain.block(id), !blocks.contains(where: { $0 === block }) else { return false }
-        return isGivenUp || block.isGivenUp
+        return isGivenUp || block.isOrphaned
     }
 
     /// A peer has sent the block, or has told a client of it.
     func reveals(_ block: Block, _ how: ChainAudience.Sighting, host: Int) {
         // Among other producers, the chain decides about a block that has reached it.
-        guard block.isGivenUp, !chain.network.has(block), let state = group.hosts[host].replica?.state.region else {
+        guard block.isOrphaned, !chain.network.has(block), let state = group.hosts[host].replica?.state.region else {
             return
         }
         let knowsLoss =

@@ -61,8 +61,8 @@ final class TwoRegionRun {
         script.proceed()
         while broken == nil, !script.isOver, timeline.step(until: .max - 1) {}
         guard broken == nil else { return }
-        let givenUp = audience.checkAnswers(on: chain, hasOneBranch: chain.isSole)
-        checkers.count("confirmed transactions given up", givenUp)
+        let orphaned = audience.checkAnswers(on: chain, hasOneBranch: chain.isSole)
+        checkers.count("confirmed transactions given up", orphaned)
         checkers.count("blocks given up", regions.reduce(0) { $0 + $1.orphans.count })
         demand.check(chain, until: now - milliseconds(1000), checkers)
     }

@@ -40,7 +40,7 @@ def handshake(info: Any, address: str, key: SigningKey | None = None, has_blocks
         sized(f'{address} - {node_id.hex()[:7]}'.encode()), blocks, sized(b'linux'), sized(b'test'), struct.pack('<h', 1)]))
 
 
-class Stranger:
+class UnlistedNode:
     def __init__(self, target: Address, info: Any, number: int = 0, only_transactions: bool = False,
                  version: int = NETWORK_VERSION) -> None:
         # Each has an address of its own, because nodeos and the gate limit the links from one address.
@@ -71,7 +71,7 @@ class Stranger:
 
 
 @contextlib.contextmanager
-def kept_alive(peers: list[Stranger]) -> Iterator[None]:
+def kept_alive(peers: list[UnlistedNode]) -> Iterator[None]:
     """Serves the peers' links, and closes them afterwards."""
     done = threading.Event()
     thread = threading.Thread(target=serve, args=(peers, done), daemon=True)
@@ -85,7 +85,7 @@ def kept_alive(peers: list[Stranger]) -> Iterator[None]:
             peer.link.close()
 
 
-def serve(peers: list[Stranger], done: threading.Event) -> None:
+def serve(peers: list[UnlistedNode], done: threading.Event) -> None:
     with selectors.DefaultSelector() as selector:
         for peer in peers:
             selector.register(peer.link, selectors.EVENT_READ, peer)

@@ -301,7 +301,7 @@ class Regions:
 
     def reconnect(self, lost: Group) -> None:
         """Starts the peers of a lost region, without their nodeos."""
-        until('the lost blocks can no longer leave', lambda: not any(peer.machine.has_unsent_data() for peer in lost.peers), PATIENCE)
+        until('the orphaned blocks can no longer leave', lambda: not any(peer.machine.has_unsent_data() for peer in lost.peers), PATIENCE)
         self.network.restore(lost.region)
         lost.start()
         eventually(f'the {lost.region} is standby', lambda: (

@@ -36,7 +36,7 @@ import Vocabulary
         peer.facts.replica.regions.hear(west, from: PeerID(1), at: peer.facts.now)
     }
 
-    @Test(arguments: [false, true]) func anAbandonedBlockNeverReplacesTheCommittedOne(isForced: Bool) {
+    @Test(arguments: [false, true]) func anOrphanedBlockNeverReplacesTheCommittedOne(isForced: Bool) {
         for id in [block(99), block(100)] {
             #expect(hindrance(at: id, isForced: isForced) == .discardsOwnBlock(own))
         }
@@ -44,7 +44,7 @@ import Vocabulary
         #expect((hindrance(at: block(100), isForced: isForced, isFromOutside: true) == nil) == isForced)
     }
 
-    @Test func onlyForceGivesUpAnotherRegionsBlocks() {
+    @Test func onlyForceOrphansAnotherRegionsBlocks() {
         hearOfLaterRegion(endingAt: block(120))
         #expect(hindrance(at: block(119)) == .discardsOtherRegionsBlock(block(120)))
         #expect(hindrance(at: BlockID(number: 120, digest: .sha256([9]))) == .discardsOtherRegionsBlock(block(120)))

@@ -108,9 +108,9 @@ import Vocabulary
         try log.supersede(fork: id)
         for number in UInt32(100)...110 {
             let own = try log.own(number)
-            // A fork point above the head does not show that any block is lost.
-            let lost: Provenance.Record = base == 195 ? .maybeOrphaned : .orphaned
-            #expect(log.record(own) == (number < first ? .committed : lost), "height \(number)")
+            // A fork point above the head does not show that any block is orphaned.
+            let orphaned: Provenance.Record = base == 195 ? .maybeOrphaned : .orphaned
+            #expect(log.record(own) == (number < first ? .committed : orphaned), "height \(number)")
             // Other blocks at the same heights are not orphaned.
             if number > 100 { #expect(log.record(try other(number)) == .unknown) }
             // With several producers, the chain may have adopted this region's blocks.
@@ -143,10 +143,10 @@ import Vocabulary
         try log.change(.active)
         try log.supersede(fork: isForkKnown ? try log.own(100) : try other(300))
         for number in UInt32(90)...120 {
-            let isLost = number > (isForkKnown ? 100 : 90)
-            let lost: Provenance.Record = isForkKnown ? .orphaned : .maybeOrphaned
+            let isOrphaned = number > (isForkKnown ? 100 : 90)
+            let orphaned: Provenance.Record = isForkKnown ? .orphaned : .maybeOrphaned
             let own = try log.own(number)
-            #expect(log.record(own) == (isLost ? lost : .committed), "height \(number)")
+            #expect(log.record(own) == (isOrphaned ? orphaned : .committed), "height \(number)")
         }
         try log.change(.active, base: .other(310))
         for number in [101, 120] as [UInt32] { #expect(log.record(try log.own(number)) == .unknown) }

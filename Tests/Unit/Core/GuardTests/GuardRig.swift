@@ -77,8 +77,8 @@ final class GuardRig {
         _ = value.survivorSearch.listening.step(committedHeight: 100, at: facts.now)
     }
 
-    func judgeIncoming(_ block: BlockHeader, signature: Signature?, isFromStranger: Bool) -> P2PIncomingVerdict {
-        value.judgeIncoming(block, signature: signature, isFromStranger: isFromStranger, facts)
+    func judgeIncoming(_ block: BlockHeader, signature: Signature?, isFromUnlistedNode: Bool) -> P2PIncomingVerdict {
+        value.judgeIncoming(block, signature: signature, isFromUnlistedNode: isFromUnlistedNode, facts)
     }
 
     func submit(outgoing blocks: [NodeosHeader]) -> ProofQueue.Ticket {

@@ -132,7 +132,7 @@ import Vocabulary
         #expect(peer.value.mayShow(id, madeBy: nil, at: nil, peer.facts), "another peer's nodeos has it, too")
     }
 
-    @Test func aLostBlockIsHiddenAmongOtherProducersToo() throws {
+    @Test func anOrphanedBlockIsHiddenAmongOtherProducersToo() throws {
         let (producer, id) = (Name(rawValue: 1), BlockID(number: 100, digest: .zero))
         let peer = try GuardRig(producers: .only([producer]))
         let keys: [Name: Set<String>] = [producer: ["a"], Name(rawValue: 2): ["b"]]

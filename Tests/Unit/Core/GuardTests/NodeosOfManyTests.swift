@@ -199,7 +199,7 @@ private func block(_ number: UInt32, _ branch: UInt8, on previous: FeedBlock? = 
         #expect(nodeos.given.isEmpty)
     }
 
-    @Test func anAbandonedBlockIsReplacedWithoutABlockLog() throws {
+    @Test func anOrphanedBlockIsReplacedWithoutABlockLog() throws {
         let base = block(48, 1)
         var nodeos = try NodeosOfMany(chain: [base, block(49, 9, on: base)])
         nodeos.hasBlockLog = false
@@ -231,7 +231,7 @@ private func block(_ number: UInt32, _ branch: UInt8, on previous: FeedBlock? = 
 
     /// It was killed with a signed block that the group never committed. The group's block of that height comes first, since nodeos
     /// takes none that it cannot link.
-    @Test func theGroupsBlocksAreGivenBesideAnAbandonedOne() throws {
+    @Test func theGroupsBlocksAreGivenBesideAnOrphanedOne() throws {
         let (base, common) = (block(48, 1), block(49, 1, on: block(48, 1)))
         var nodeos = try NodeosOfMany(chain: [base, common, block(50, 9, on: common)])
         let first = block(50, 1, on: common)
@@ -243,7 +243,7 @@ private func block(_ number: UInt32, _ branch: UInt8, on previous: FeedBlock? = 
     }
 
     /// Another producer made the next one, which comes by p2p.
-    @Test func anotherProducersBlockMovesNodeosOffAnAbandonedOne() throws {
+    @Test func anotherProducersBlockMovesNodeosOffAnOrphanedOne() throws {
         let (base, common) = (block(48, 1), block(49, 1, on: block(48, 1)))
         var nodeos = try NodeosOfMany(chain: [base, common, block(50, 9, on: common)])
         let first = block(50, 1, on: common)

@@ -42,8 +42,8 @@ import Testing
 
     @Test func nothingIsBuiltOnAnOwnBlockThatTheGroupLacks() {
         #expect(standing(Self.block(101, slot: 501), isGuarded: true, clock: 501) == .uncommittedHead)
-        #expect(standing(Self.block(100, slot: 501, branch: 2), isGuarded: true, clock: 501) == .abandonedHead)
-        #expect(standing(Self.block(103, slot: 500, branch: 2), isGuarded: true, clock: 501) == .abandonedHead)
+        #expect(standing(Self.block(100, slot: 501, branch: 2), isGuarded: true, clock: 501) == .orphanedHead)
+        #expect(standing(Self.block(103, slot: 500, branch: 2), isGuarded: true, clock: 501) == .orphanedHead)
     }
 
     /// The log takes a block only with a greater height and a later slot than its head.

@@ -61,11 +61,11 @@ import Vocabulary
         #expect(answer(blocks.last) == [.judged(ticket, blocks.map { _ in .pass })])
     }
 
-    @Test(arguments: [false, true]) func anAbandonedBlockStaysAlthoughItsHeightIsIrreversible(isKnown: Bool) throws {
+    @Test(arguments: [false, true]) func anOrphanedBlockStaysAlthoughItsHeightIsIrreversible(isKnown: Bool) throws {
         beAmongOthers()
         let kept = try chain(50...52)
-        let abandoned = signed(try header(on: kept[0].id, slot: 7))
-        let ticket = peer.submit(outgoing: [kept[0], abandoned, kept[2]])
+        let orphaned = signed(try header(on: kept[0].id, slot: 7))
+        let ticket = peer.submit(outgoing: [kept[0], orphaned, kept[2]])
         #expect(peer.advanceProofs() == [.ask(.headerAt(52))])
         #expect(answer(kept[2]) == [.ask(.headerAt(51))])
         #expect(answer(isKnown ? kept[1] : nil) == [.ask(.headerAt(50))])
@@ -90,7 +90,7 @@ import Vocabulary
         beAmongOthers()
         let block = try header(on: head)
         for (arrived, verdict) in [(Signature.zero, P2POutgoingVerdict.hold), (signature, .pass)] {
-            #expect(peer.judgeIncoming(block, signature: arrived, isFromStranger: true) == .pass)
+            #expect(peer.judgeIncoming(block, signature: arrived, isFromUnlistedNode: true) == .pass)
             let ticket = peer.submit(outgoing: [signed(block)])
             #expect(peer.advanceProofs() == [.judged(ticket, [verdict])])
         }
@@ -107,12 +107,12 @@ import Vocabulary
         #expect(peer.advanceProofs() == [.judged(ticket, [.hold, .pass])])
     }
 
-    @Test func aStrangersFloodDoesNotMakeTheGateForgetWhatAConfiguredPeerHasSent() throws {
+    @Test func anUnlistedNodesFloodDoesNotMakeTheGateForgetWhatAConfiguredPeerHasSent() throws {
         beAmongOthers()
         let block = try header(on: head)
-        #expect(peer.judgeIncoming(block, signature: signature, isFromStranger: false) == .pass)
+        #expect(peer.judgeIncoming(block, signature: signature, isFromUnlistedNode: false) == .pass)
         for slot in 1...UInt32(ArrivedBlocks.capacity) {
-            _ = peer.judgeIncoming(try header(on: head, slot: slot), signature: .zero, isFromStranger: true)
+            _ = peer.judgeIncoming(try header(on: head, slot: slot), signature: .zero, isFromUnlistedNode: true)
         }
         let ticket = peer.submit(outgoing: [signed(block)])
         #expect(peer.advanceProofs() == [.judged(ticket, [.pass])])
@@ -163,7 +163,7 @@ import Vocabulary
         #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
     }
 
-    @Test func aNodeosWithLostBlocksStillServesTheLogUpToTheFork() throws {
+    @Test func aNodeosWithOrphanedBlocksStillServesTheLogUpToTheFork() throws {
         let blocks = try chain(94...99)
         for block in blocks { peer.value.committedIDs.insert(block.id) }
         let west = RegionReport(
@@ -176,7 +176,7 @@ import Vocabulary
     }
 
     @Test(arguments: [false, true], [false, true])
-    func aNodeosThatMayRestOnLostBlocksProvesNothing(isRebased: Bool, isAmongOthers: Bool) throws {
+    func aNodeosThatMayRestOnOrphanedBlocksProvesNothing(isRebased: Bool, isAmongOthers: Bool) throws {
         if isAmongOthers { beAmongOthers() }
         let west = RegionReport(name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true)
         (peer.groupState.region.activatedEpoch, peer.groupState.region.activity) = (7, .standby)
@@ -185,19 +185,19 @@ import Vocabulary
         } else {
             peer.groupState.region.superseded = .init(by: west, lostFrom: 100, head: head, at: 0)
         }
-        let lost = BlockID(number: isRebased ? 105 : 100, digest: .zero)
-        (peer.nodeosStatus.condition, peer.nodeosStatus.head) = (.well, lost)
+        let orphaned = BlockID(number: isRebased ? 105 : 100, digest: .zero)
+        (peer.nodeosStatus.condition, peer.nodeosStatus.head) = (.well, orphaned)
         let ticket = peer.submit(outgoing: try chain(10...12))
         #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
         let isShown = { peer.value.mayShow($0, madeBy: Self.own, at: BlockTimestamp(slot: .max), peer.facts) }
-        #expect(!isShown(lost))
-        #expect(!isShown(BlockID(number: 110, digest: .zero)), "a survivor's log can end below the lost blocks")
+        #expect(!isShown(orphaned))
+        #expect(!isShown(BlockID(number: 110, digest: .zero)), "a survivor's log can end below the orphaned blocks")
         peer.nodeosStatus.head = BlockID(number: 120, digest: .zero)
         let status = peer.nodeosStatus
         _ = peer.value.publicBlocks.followHead(of: status, isOfOtherProducer: true, ids: CommittedIDs())
         #expect(isShown(BlockID(number: 121, digest: .zero)))
         peer.value.nodeosEnded()
-        #expect(!isShown(lost))
+        #expect(!isShown(orphaned))
     }
 
     @Test func aRebaseToThePresentBaseEndsTheProofOfLaterHeads() throws {
@@ -249,27 +249,28 @@ import Vocabulary
                 name: "north", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true,
                 inherited: BlockID(number: height, digest: .zero))
             peer.groupState.region.superseded = .init(by: north, lostFrom: 1, head: head, at: 0)
-            return peer.judgeIncoming(block, signature: signature, isFromStranger: false)
+            return peer.judgeIncoming(block, signature: signature, isFromUnlistedNode: false)
         }
         #expect(verdict(afterForkAt: 40) == .drop(.orphaned))
         #expect(verdict(afterForkAt: 140) == .pass)
-        #expect(peer.value.standing(of: signed(block), peer.facts) == .doubtful, "a relay may have kept a lost block")
+        #expect(
+            peer.value.standing(of: signed(block), peer.facts) == .doubtful, "a relay may have kept an orphaned block")
         let successors = try header(on: block.previous, slot: 7)
-        #expect(peer.judgeIncoming(successors, signature: signature, isFromStranger: false) == .pass)
+        #expect(peer.judgeIncoming(successors, signature: signature, isFromUnlistedNode: false) == .pass)
         #expect(peer.value.standing(of: signed(successors), peer.facts) == .proved)
-        #expect([block.id, head].map { peer.value.mayGetLostBlocks(above: $0, peer.facts) } == [true, false])
+        #expect([block.id, head].map { peer.value.mayGetOrphanedBlocks(above: $0, peer.facts) } == [true, false])
     }
 
     @Test(arguments: [false, true], [GuardedProducers.all, .only([own])])
-    func aLostBlockThatComesBackAfterTheNextBaseProvesNothing(isActive: Bool, producers: GuardedProducers) throws {
+    func anOrphanedBlockThatComesBackAfterTheNextBaseProvesNothing(isActive: Bool, producers: GuardedProducers) throws {
         peer.value.producers = producers
-        let lost = try header(on: BlockID(number: 49, digest: .zero))
+        let orphaned = try header(on: BlockID(number: 49, digest: .zero))
         (peer.groupState.region.epoch, peer.groupState.region.activatedEpoch) = (8, 7)
         peer.groupState.region.activity = isActive ? .active : .standby
         peer.nodeosStatus.condition = .behind(by: 50)
-        #expect(peer.judgeIncoming(lost, signature: signature, isFromStranger: false) == .pass)
-        #expect(peer.value.standing(of: signed(lost), peer.facts) == .doubtful)
-        #expect(!peer.value.mayShow(lost.id, madeBy: Self.own, at: BlockTimestamp(slot: .max), peer.facts))
+        #expect(peer.judgeIncoming(orphaned, signature: signature, isFromUnlistedNode: false) == .pass)
+        #expect(peer.value.standing(of: signed(orphaned), peer.facts) == .doubtful)
+        #expect(!peer.value.mayShow(orphaned.id, madeBy: Self.own, at: BlockTimestamp(slot: .max), peer.facts))
     }
 
     @Test func aLoggedBlockBelowTheBaseDoesNotBarTheChainsBlock() throws {
@@ -314,7 +315,7 @@ import Vocabulary
         #expect(peer.advanceProofs() == [.failed(ticket, reason: "the local nodeos does not confirm its block 10")])
     }
 
-    @Test func strangersCannotMakeThePeerAskNodeosWithoutPause() throws {
+    @Test func unlistedNodesCannotMakeThePeerAskNodeosWithoutPause() throws {
         let blocks = try chain(10...10)
         for _ in 0..<200 { _ = peer.submit(outgoing: blocks) }
         var (questions, actions) = (0, peer.advanceProofs())
@@ -351,7 +352,7 @@ import Vocabulary
         let child = try header(on: block.id, by: Self.rival)
         try peer.sign(block.id.checksum, as: .zero)
         peer.noteStatus()
-        #expect(peer.judgeIncoming(child, signature: nil, isFromStranger: true) == .pass)
+        #expect(peer.judgeIncoming(child, signature: nil, isFromUnlistedNode: true) == .pass)
         (peer.nodeosStatus.head, peer.nodeosStatus.headProducer) = (child.id, Self.rival)
         peer.noteStatus()
         #expect(peer.value.publicBlocks.isInChain(block.id))
@@ -370,11 +371,11 @@ import Vocabulary
         #expect(answer(signed(block)) == [.named(ticket, mayLeave: true)])
     }
 
-    /// The peer has restarted since it signed the block, and a stranger has predicted the header.
-    @Test(arguments: [nil, Signature.zero]) func aVoteForAnAbandonedBlockNeverLeaves(arrived: Signature?) throws {
+    /// The peer has restarted since it signed the block, and an unlisted node has predicted the header.
+    @Test(arguments: [nil, Signature.zero]) func aVoteForAnOrphanedBlockNeverLeaves(arrived: Signature?) throws {
         beAmongOthers()
         let block = try header(on: BlockID(number: 50, digest: .zero))
-        if let arrived { #expect(peer.judgeIncoming(block, signature: arrived, isFromStranger: true) == .pass) }
+        if let arrived { #expect(peer.judgeIncoming(block, signature: arrived, isFromUnlistedNode: true) == .pass) }
         let ticket = peer.submit(naming: block.id)
         #expect(peer.advanceProofs() == [.ask(.header(block.id))])
         #expect(answer(signed(block)) == [])
@@ -387,7 +388,7 @@ import Vocabulary
         let (remembered, forgotten) = (
             try header(on: head, by: Self.rival), try header(on: head, slot: 1, by: Self.rival)
         )
-        #expect(peer.judgeIncoming(remembered, signature: nil, isFromStranger: true) == .pass)
+        #expect(peer.judgeIncoming(remembered, signature: nil, isFromUnlistedNode: true) == .pass)
         let tickets = [remembered, forgotten].map { peer.submit(naming: $0.id) }
         #expect(peer.advanceProofs() == [.named(tickets[0], mayLeave: true), .ask(.header(forgotten.id))])
         #expect(answer(signed(forgotten)) == [.named(tickets[1], mayLeave: true)])
@@ -399,7 +400,7 @@ import Vocabulary
         let block = try header(on: head)
         peer.listenForSurvivor()
         peer.noteStatus()
-        #expect(peer.judgeIncoming(block, signature: isGenuine ? signature : .zero, isFromStranger: true) == .pass)
+        #expect(peer.judgeIncoming(block, signature: isGenuine ? signature : .zero, isFromUnlistedNode: true) == .pass)
         peer.nodeosStatus.head = block.id
         peer.noteStatus()
         let wasMadeElsewhere = peer.value.isMadeElsewhere(block.id, peer.facts)
@@ -414,7 +415,7 @@ import Vocabulary
         let first = try header(on: head)
         let second = try header(on: first.id)
         for block in [first, second] {
-            #expect(peer.judgeIncoming(block, signature: .zero, isFromStranger: true) == .pass)
+            #expect(peer.judgeIncoming(block, signature: .zero, isFromUnlistedNode: true) == .pass)
         }
         (peer.nodeosStatus.head, peer.nodeosStatus.headProducer) = (second.id, Self.own)
         peer.noteStatus()
@@ -428,7 +429,7 @@ import Vocabulary
     @Test func aPublicRivalOfACommittedBlockLeavesOnlyAStandby() throws {
         let rival = try header(on: BlockID(number: 99, digest: .zero), slot: 7)
         peer.groupState.region.activity = .standby
-        #expect(peer.judgeIncoming(rival, signature: signature, isFromStranger: false) == .pass)
+        #expect(peer.judgeIncoming(rival, signature: signature, isFromUnlistedNode: false) == .pass)
         #expect(peer.value.standing(of: signed(rival), peer.facts) == .proved)
         peer.groupState.region.activity = .active
         #expect(peer.value.standing(of: signed(rival), peer.facts) == .barred)
@@ -436,9 +437,9 @@ import Vocabulary
 
     @Test func aRegionThatHasHandedOverTakesTheOtherOnesBlocks() throws {
         let next = try header(on: head)
-        #expect(peer.judgeIncoming(next, signature: signature, isFromStranger: false) != .pass)
+        #expect(peer.judgeIncoming(next, signature: signature, isFromUnlistedNode: false) != .pass)
         peer.groupState.region.activity = .activating
-        #expect(peer.judgeIncoming(next, signature: signature, isFromStranger: false) == .pass)
+        #expect(peer.judgeIncoming(next, signature: signature, isFromUnlistedNode: false) == .pass)
     }
 
     // MARK: - Reads

@@ -271,18 +271,18 @@ private struct Bench {
         Signature(k1: [31] + [UInt8](repeating: byte, count: 64)) ?? .zero
     }
 
-    @Test(arguments: [false, true]) func onlyABlockThatIsNotCommittedCountsAsGivenUp(isCommitted: Bool) {
+    @Test(arguments: [false, true]) func onlyABlockThatIsNotCommittedCountsAsOrphaned(isCommitted: Bool) {
         var permit = SignaturePermit()
         #expect(permit.mayHaveOpenBlock, "an earlier process may have signed one")
         permit.confirmedPaused()
-        let (call, before) = (Self.call(1, Self.one), permit.givenUpCount)
+        let (call, before) = (Self.call(1, Self.one), permit.orphanedCount)
         #expect(!permit.mayHaveOpenBlock)
         #expect(permit.request(call, obstacle: nil) == .sign)
         _ = permit.signed(call, .zero)
         #expect(permit.mayHaveOpenBlock)
         if isCommitted { permit.committed(.zero) }
         permit.confirmedPaused()
-        #expect(permit.givenUpCount == before + (isCommitted ? 0 : 1))
+        #expect(permit.orphanedCount == before + (isCommitted ? 0 : 1))
     }
 
     @Test func aPausedNodeosAtTheHeadNeedsNoQuestion() {

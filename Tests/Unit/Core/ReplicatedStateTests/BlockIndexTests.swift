@@ -54,7 +54,7 @@ import Vocabulary
                 expects: 1, epoch: 8, activity: .standby, isPaused: false, superseder: report(fork: nil), lostFrom: 21
             ).branchChange)
         blocks.follow(RegionChange(expects: 8, epoch: 9, activity: .standby, isPaused: true).branchChange)
-        #expect(blocks.index(ofHeight: 22) == 22, "a lost block can still be looked up")
+        #expect(blocks.index(ofHeight: 22) == 22, "an orphaned block can still be looked up")
         let base = try Chain.block(on: nil, slot: 1)
         let number = try Chain.ref(base).number
         blocks.follow(RegionChange(expects: 9, epoch: 10, activity: activity, isPaused: false, base: base).branchChange)
@@ -157,7 +157,7 @@ import Vocabulary
     }
 
     @Test(arguments: [RegionActivity.active, .standby])
-    func lostBlocksCountAgainOnlyIfTheRegionIsActivatedAtItsOwnHead(activity: RegionActivity) throws {
+    func orphanedBlocksCountAgainOnlyIfTheRegionIsActivatedAtItsOwnHead(activity: RegionActivity) throws {
         let chain = try Self.chain(6)
         var blocks = BlockIndex()
         for (place, each) in chain.enumerated() {

@@ -220,7 +220,7 @@ import Vocabulary
 
     /// East is cut off and resumes after an abandoned switch. West is forced active without east's last blocks, and
     /// later gets a new base.
-    @Test(arguments: [true, false]) func lostBlocksAreFoundAfterBothBasesHaveMoved(isRebased: Bool) throws {
+    @Test(arguments: [true, false]) func orphanedBlocksAreFoundAfterBothBasesHaveMoved(isRebased: Bool) throws {
         let east = try Region("east")
         try east.change(.active, base: other(90))
         try east.make(through: 100)
@@ -242,7 +242,7 @@ import Vocabulary
 
         try east.change(.standby, superseder: west.report(activated: 90))
         let superseded = try #require(east.state.region.superseded)
-        // The gates and the list of lost blocks look up this fork point in east's log.
+        // The gates and the list of orphaned blocks look up this fork point in east's log.
         #expect(superseded.lostFrom == 91 && superseded.by.inherited?.blockNumber == 100)
         #expect(superseded.head?.blockNumber == 125 && east.has(125) && east.has(91))
         try west.make(through: 310)

@@ -244,7 +244,9 @@ private struct CutOffLeader {
         for (id, replica) in trio.replicas.enumerated() {
             #expect(replica.state.region.superseded?.head == group.last.id && replica.state == group.state)
             #expect(trio.published[id] == [group.head.id])
-            #expect(replica.mayHaveLost(height: group.last.number) && !replica.mayHaveLost(height: group.head.number))
+            #expect(
+                replica.mayHaveOrphaned(height: group.last.number)
+                    && !replica.mayHaveOrphaned(height: group.head.number))
         }
         #expect(try trio.answer(to: group.lastBytes, at: 0) == .refused(.init(.regionStandby)))
     }
@@ -369,7 +371,7 @@ private struct CutOffLeader {
         for id in [2, 1, 0] { trio.hear(group.west(from: above), at: id) }
         trio.lead(for: .milliseconds(200))
         #expect(trio.published.allSatisfy { $0 == [group.head.id] })
-        #expect(trio.replicas.allSatisfy { $0.mayHaveLost(height: group.head.number) })
+        #expect(trio.replicas.allSatisfy { $0.mayHaveOrphaned(height: group.head.number) })
         func overtaker(from: String, at epoch: Epoch) -> String? {
             trio.replicas[0].region(
                 thatOvertook: SwitchRecord(
@@ -404,10 +406,10 @@ private struct CutOffLeader {
         trio.hear(west, at: 0)
         trio.lead(for: .milliseconds(200))
         #expect(trio.published.allSatisfy { $0 == [group.head.id] } && group.state.region.activity == .standby)
-        #expect(trio.replicas.allSatisfy { $0.mayHaveLost(height: group.last.number) })
+        #expect(trio.replicas.allSatisfy { $0.mayHaveOrphaned(height: group.last.number) })
     }
 
-    @Test(arguments: [Epoch(9), 1_000_009]) func aSwitchBackForgetsWhatAForcedOneMayHaveLost(epoch: Epoch) throws {
+    @Test(arguments: [Epoch(9), 1_000_009]) func aSwitchBackForgetsWhatAForcedOneMayHaveOrphaned(epoch: Epoch) throws {
         var branch = Branch()
         branch.applied(1)
         let base = try Chain.block(on: Chain.ref(Chain.block(on: nil, slot: 1)), slot: 2)
@@ -417,7 +419,7 @@ private struct CutOffLeader {
         #expect(forgottenFrom == (epoch == 9 ? nil : 0))
     }
 
-    /// The region was rebased onto block 100, has made the blocks up to 105, and has lost them. Its new base is a block 101 of
+    /// The region was rebased onto block 100, and its blocks up to 105 are orphaned. Its new base is a block 101 of
     /// another branch, whose parent the log does not show.
     @Test func aLossTakesTheBlockOfARebaseWithIt() throws {
         var branch = Branch()
@@ -430,16 +432,16 @@ private struct CutOffLeader {
         #expect(forgottenFrom == 100)
     }
 
-    @Test(arguments: [false, true]) func aRegionThatStoppedInATieRecordsItsLoss(isLost: Bool) throws {
+    @Test(arguments: [false, true]) func aRegionThatStoppedInATieRecordsItsLoss(isOrphaned: Bool) throws {
         let group = try CutOffLeader(otherRegions: ["west"], isFrozen: true)
         try group.change(.standby)
         let west = RegionReport(
             name: "west", epoch: 2, activity: .active, activatedEpoch: 1, isCurrent: true,
             head: BlockID(number: group.last.number + 5, digest: .zero),
-            inherited: isLost ? group.head.id : group.last.id)
+            inherited: isOrphaned ? group.head.id : group.last.id)
         group.trio.hear(west, at: 0)
         group.trio.lead(for: .milliseconds(200))
-        #expect(group.trio.replicas.allSatisfy { $0.mayHaveLost(height: group.last.number) == isLost })
+        #expect(group.trio.replicas.allSatisfy { $0.mayHaveOrphaned(height: group.last.number) == isOrphaned })
     }
 
     @Test func aBaseDoesNotReplaceABlockThatIsOnItsWay() throws {

@@ -150,7 +150,7 @@ import Vocabulary
         #expect(log.change(.active, epoch: 1_000_000, renews: true, givenUp: lost) == .accepted)
         #expect(log.state.region.base == (try Chain.ref(block).id))
         let item = try #require(log.state.history.items.last)
-        // The history records no base: the other region's height does not show which blocks are lost.
+        // The history records no base: the other region's height does not show which blocks are orphaned.
         #expect(item.givenUp == lost && item.event == .region(.active, isPaused: false, base: nil))
     }
 

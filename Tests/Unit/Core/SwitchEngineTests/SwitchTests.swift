@@ -179,7 +179,7 @@ struct SwitchTests {
         #expect(!isWitnessed && summary.contains("waits for its producer's turn") && !stage.steps.contains(.prove))
     }
 
-    /// After a forced switch, the returned region's log ends with a lost block.
+    /// After a forced switch, the returned region's log ends with an orphaned block.
     @Test func aRivalOfTheOldRegionsHeadRefusesTheSwitchBeforeItBegins() {
         var stage = Stage()
         stage.world.west.head = BlockReference(blockNum: 100, blockID: "lost")

@@ -216,7 +216,8 @@ import Testing
         #expect(stage.tracker.waiting == 0 && stage.tracker.waitingBytes == 0, "seed \(seed)")
     }
 
-    /// The tracker follows a chain of real blocks, as among other producers. Strangers send copies, and blocks are missed.
+    /// The tracker follows a chain of real blocks, as among other producers. Unlisted nodes send copies, and blocks are
+    /// missed.
     @Test(arguments: 0..<40) func noCopyOfABlockChangesAnAnswer(_ seed: UInt64) throws {
         var random = SplitMix64(seed: seed)
         let stage = Stage(source: .irreversibleBlocks)

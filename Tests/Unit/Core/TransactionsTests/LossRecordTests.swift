@@ -71,9 +71,9 @@ private struct Blocks {
 }
 
 extension LossRecord {
-    fileprivate var lost: [UInt32] { blocks.reversed().filter(\.isLost).map(\.number) }
+    fileprivate var orphaned: [UInt32] { blocks.reversed().filter(\.isLost).map(\.number) }
     fileprivate var open: [UInt32] { blocks.reversed().filter { !$0.isLost }.map(\.number) }
-    fileprivate var states: [LostTransaction.State] { blocks.reversed().flatMap(\.transactions).map(state) }
+    fileprivate var states: [OrphanedTransaction.State] { blocks.reversed().flatMap(\.transactions).map(state) }
 }
 
 @Suite struct LossRecordTests {
@@ -82,13 +82,13 @@ extension LossRecord {
 
     init() throws { try shared.fill(to: 19, by: "east") }
 
-    @Test func aBlockThatTheChainHasIsNotLostWhateverBaseWasReported() throws {
+    @Test func aBlockThatTheChainHasIsNotOrphanedWhateverBaseWasReported() throws {
         var east = shared
         try east.add(by: "east", [east.transaction(1, expiring: 25)])
         var west = east
         try east.fill(to: 22, by: "east")
         var record = try east.record(base: shared.head)
-        #expect(record.open == [20, 21, 22] && record.lost.isEmpty && record.states == [.pending])
+        #expect(record.open == [20, 21, 22] && record.orphaned.isEmpty && record.states == [.pending])
         try shared.show(to: &record)
         #expect(record.open == [20, 21, 22], "west may still adopt them")
         #expect(record.lastSharedBlock == east[19])
@@ -96,13 +96,13 @@ extension LossRecord {
         #expect(record.open == [21, 22] && !record.isDecided && record.lastSharedBlock == east[20])
         try west.add(by: "west", at: 40)
         try west.show(to: &record)
-        #expect(record.lost == [21, 22] && record.isSettled && !record.isTruncated && record.states.isEmpty)
+        #expect(record.orphaned == [21, 22] && record.isSettled && !record.isTruncated && record.states.isEmpty)
         let summary = record.summary(isSaved: true, problems: [])
         #expect(
             summary.fork == BlockReference(west[20]) && summary.continuedAt == UTCInstant(seconds: Blocks.start + 40))
     }
 
-    @Test func nothingIsLostIfTheRegionContinuedFromTheLastBlock() throws {
+    @Test func nothingIsOrphanedIfTheRegionContinuedFromTheLastBlock() throws {
         let record = try shared.record(base: shared.head)
         #expect(record.blocks.isEmpty && !record.isTruncated && record.isSettled)
         #expect(record.lastSharedBlock == shared.head)
@@ -135,7 +135,7 @@ extension LossRecord {
         try west.add(by: "west", at: 50, [[1, 2, 3]])
         var record = try east.record(base: shared.head)
         #expect(throws: PlainError.self) { try west.show(to: &record) }
-        #expect(record.lost == [20] && record.states == [.pending])
+        #expect(record.orphaned == [20] && record.states == [.pending])
     }
 
     @Test func amongOtherProducersOnlyIrreversibleBlocksDecide() throws {
@@ -149,7 +149,7 @@ extension LossRecord {
         try chain.show(to: &record, final: 25)
         #expect(record.open == [31, 32, 33] && !record.isTruncated)
         #expect(try chain.show(to: &record, final: 50) == [33, 32])
-        #expect(record.lost == [32, 33] && record.isSettled)
+        #expect(record.orphaned == [32, 33] && record.isSettled)
     }
 
     @Test func otherProducersMayDropTheReportedBase() throws {
@@ -158,11 +158,11 @@ extension LossRecord {
         try chain.fill(to: 25, by: "other")
         var record = try east.record(base: east.head, isSole: false)
         try chain.show(to: &record, final: 25)
-        #expect(record.lost == [20])
+        #expect(record.orphaned == [20])
     }
 
     /// East has built on blocks of another producer that the chain has dropped, too.
-    @Test func aTransactionIsFoundBelowTheHeightOfItsLostBlock() throws {
+    @Test func aTransactionIsFoundBelowTheHeightOfItsOrphanedBlock() throws {
         var (east, chain) = (shared, shared)
         let transaction = try east.transaction(1, expiring: 26, on: 19)
         try east.fill(to: 23, by: "cut.off")
@@ -171,11 +171,11 @@ extension LossRecord {
         try chain.fill(to: 40, by: "other")
         var record = try east.record(base: chain.head, isSole: false)
         try chain.show(to: &record, final: 40)
-        #expect(record.lost == [24] && record.states == [.inChain])
+        #expect(record.orphaned == [24] && record.states == [.inChain])
     }
 
     @Test(arguments: [false, true])
-    func aForcedSwitchBackToTheLostBlocksTakesTheVerdictsBack(isLonger: Bool) throws {
+    func aForcedSwitchBackToTheOrphanedBlocksTakesTheVerdictsBack(isLonger: Bool) throws {
         var (east, west) = (shared, shared)
         try east.add(by: "east", [east.transaction(1, expiring: 22)])
         try west.fill(to: 25, by: "west")
@@ -216,7 +216,7 @@ extension LossRecord {
         try west.add(by: "west", [east.transaction(3, expiring: 25)])
         try west.fill(to: 30, by: "west")
         try west.show(to: &record)
-        #expect(record.lost == [22, 23] && record.isTruncated && record.states == [.expired, .inChain])
+        #expect(record.orphaned == [22, 23] && record.isTruncated && record.states == [.expired, .inChain])
     }
 
     @Test func aRebaseBelowTheReportedBaseIsReported() throws {
@@ -226,7 +226,7 @@ extension LossRecord {
         var record = try east.record(base: shared.head)
         #expect(!record.isTruncated)
         try west.show(to: &record)
-        #expect(record.lost == [20] && record.isTruncated)
+        #expect(record.orphaned == [20] && record.isTruncated)
     }
 
     @Test func theActionsOfATransactionAreRead() throws {

@@ -257,7 +257,7 @@ extension TransactionTracker.Answer {
         #expect(stage.tracker.waiting == 0 && stage.tracker.waitingBytes == 0)
     }
 
-    @Test(arguments: [UInt32(10), 11]) func theTraceOfAnAbandonedBlockIsLeftOut(committedIn number: UInt32) {
+    @Test(arguments: [UInt32(10), 11]) func theTraceOfAnOrphanedBlockIsLeftOut(committedIn number: UInt32) {
         let time = BlockTimestamp(slot: 10).description.dropLast()
         let text = #"{"transaction_id":"\#(id(1))","processed":{"block_num":10,"block_time":"\#(time)","except":null}}"#
         let trace = NodeosReply(status: 202, body: Array(text.utf8))

@@ -31,7 +31,7 @@ import Vocabulary
             readers: try readers.map { try TokenList(file: file($0)) })
     }
 
-    @Test func onlyAProofLetsARequestPassTheStrangers() throws {
+    @Test func onlyAProofLetsARequestPassUnauthenticatedOnes() throws {
         func isTrusted(_ access: Access, _ path: String, _ token: String? = nil) -> Bool {
             let headers = token.map { [("authorization", "Bearer \($0)")] } ?? []
             return access.isTrusted(Request(method: .GET, path: path, headers: .init(headers), origin: .loopback))

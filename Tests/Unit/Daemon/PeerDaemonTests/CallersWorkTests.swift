@@ -153,7 +153,7 @@ import Transactions
         ("/v1/prodha/peer/west/1/v1/prodha/block", .relayed),
         ("/v1/chain/send_transaction", .other), ("/v1/prodha/events", .other), ("/unknown", .other),
     ])
-    func aStrangersRequestWaitsInTheLaneOfItsCost(path: String, kind: RequestLanes.Kind) {
+    func anUnauthenticatedRequestWaitsInTheLaneOfItsCost(path: String, kind: RequestLanes.Kind) {
         var request = Request(method: .GET, path: path)
         #expect(lanes.place(of: request).kind == kind)
         request.isTrusted = true

@@ -55,7 +55,7 @@ import Testing
         }
     }
 
-    @Test func aTransactionsStatusNamesNoAbandonedBlock() throws {
+    @Test func aTransactionsStatusNamesNoOrphanedBlock() throws {
         func filtered(_ state: String) throws -> String {
             let answer =
                 #"{"state":"\#(state)","block_number":7,"block_id":"07ab","block_timestamp":"t","head_number":9}"#
@@ -82,7 +82,7 @@ import Testing
     }
 
     @Test(arguments: branches, [false, true])
-    func anotherRegionsBlockIsShownUnlessNodeosMayHaveLostBlocks(branch: NodeosBranch, hasP2PGate: Bool) {
+    func anotherRegionsBlockIsShownUnlessNodeosMayHaveOrphanedBlocks(branch: NodeosBranch, hasP2PGate: Bool) {
         let shown = Provenance.SignOfOtherRegion.allCases.filter { sign in
             var block = Provenance(.aboveTheHead)
             block.signOfOtherRegion = sign

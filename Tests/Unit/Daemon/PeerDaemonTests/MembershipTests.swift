@@ -45,7 +45,7 @@ import Vocabulary
         #expect(steps.count { $0 == .relink } == rounds && steps.firstIndex(of: .done) == 3 * rounds)
     }
 
-    @Test func aStrangersHigherOfferDoesNotShortenTheLifeOfARealOne() {
+    @Test func anUnlistedNodesHigherOfferDoesNotShortenTheLifeOfARealOne() {
         var listening = ChainListening()
         let start = Instant(nanoseconds: 0)
         listening.wasOffered(height: .max, at: start)

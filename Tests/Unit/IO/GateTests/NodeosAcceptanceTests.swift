@@ -165,7 +165,7 @@ struct NodeosAcceptanceTests {
         }
     }
 
-    @Test func nodeosAbandonsItsOwnBlockWhenTheCommittedOneGetsAChild() async throws {
+    @Test func nodeosOrphansItsOwnBlockWhenTheCommittedOneGetsAChild() async throws {
         try await withNodes { nodes in
             let (a, b) = (nodes[0], nodes[1])
             let common = try await a.makeBlocks(2)

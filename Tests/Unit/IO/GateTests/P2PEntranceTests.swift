@@ -14,13 +14,13 @@ import Testing
 
     private let transaction = Frames.frame(8, [0, 0, 0, 3, 1, 2, 3])
 
-    @Test func strangersCannotTakeThePlacesOfTheGroup() {
+    @Test func unlistedNodesCannotTakeThePlacesOfTheGroup() {
         var settings = NodeosSettings.P2P()
         (settings.maxLinks, settings.maxLinksPerAddress) = (3, 2)
         settings.memberHosts = ["10.0.0.2", "2001:DB8:0::3", "bp4.example.org", "unknown.example.org"]
         let admission = P2PAdmission(settings, addresses: ["bp4.example.org": ["2001:db8::4", "10.0.0.4"]])
-        func admits(_ host: String, after linked: [String], strangers: Bool = true) -> Bool {
-            [.reserved, .stranger].contains(admission.decision(on: host, linked: linked, admitsStrangers: strangers))
+        func admits(_ host: String, after linked: [String], unlisted: Bool = true) -> Bool {
+            [.reserved, .unlisted].contains(admission.decision(on: host, linked: linked, admitsUnlisted: unlisted))
         }
         let full = ["a", "a", "b"]
         #expect(!admits("c", after: full) && !admits("a", after: ["a", "a"]))
@@ -29,15 +29,15 @@ import Testing
         #expect(!admits("10.0.0.2", after: full + ["10.0.0.2", "10.0.0.2"]))
         // All addresses of one host name share that host's connection slots.
         #expect(admits("10.0.0.4", after: full) && !admits("10.0.0.4", after: full + ["10.0.0.4", "2001:db8::4"]))
-        #expect(admission.decision(on: "10.0.0.2", linked: [], admitsStrangers: true) == .reserved)
+        #expect(admission.decision(on: "10.0.0.2", linked: [], admitsUnlisted: true) == .reserved)
         #expect(
-            admission.decision(on: "10.0.0.2", linked: ["10.0.0.2", "10.0.0.2"], admitsStrangers: true) == .stranger)
-        // Members do not use up the slots of strangers either.
+            admission.decision(on: "10.0.0.2", linked: ["10.0.0.2", "10.0.0.2"], admitsUnlisted: true) == .unlisted)
+        // Members do not use up the slots of unlisted nodes either.
         #expect(admits("b", after: ["a", "a", "10.0.0.2", "10.0.0.2"]))
-        #expect(admits("10.0.0.2", after: [], strangers: false) && !admits("a", after: [], strangers: false))
+        #expect(admits("10.0.0.2", after: [], unlisted: false) && !admits("a", after: [], unlisted: false))
     }
 
-    @Test(arguments: [true, false]) func theListenerOfTheGroupRefusesStrangers(isMember: Bool) async throws {
+    @Test(arguments: [true, false]) func theListenerOfTheGroupRefusesUnlistedNodes(isMember: Bool) async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port, members: [isMember ? "127.0.0.1" : "192.0.2.2"]) { gate in
             let wire = try await Wire.dial(gate.groupPort)

@@ -27,7 +27,7 @@ import Testing
             }
             let expected = Frames.recorded + Frames.recorded + Frames.recorded
             try await outside.receives(Array(outside.bytes.prefix(start.0)) + expected)
-            try await local.receives(Array(local.bytes.prefix(start.1)) + Frames.markingStrangers(in: expected))
+            try await local.receives(Array(local.bytes.prefix(start.1)) + Frames.markingUnlisted(in: expected))
             let link = try #require(try await gate.status.links.first)
             #expect(link.up && link.direction == "in" && link.outside.hasPrefix("127.0.0.1:"))
             #expect(link.bytesOut == UInt64(outside.bytes.count) && link.bytesIn == UInt64(local.bytes.count))
@@ -225,7 +225,7 @@ import Testing
         // A handshake above the bound of a first message, and one that is announced too long.
         Frames.frame(0, [UInt8](repeating: 0, count: 17 << 10)), [0, 0, 16, 0, 0],
     ])
-    func aStrangerThatDoesNotBeginWithAHandshakeNeverReachesNodeos(garbage: [UInt8]) async throws {
+    func anUnlistedNodeThatDoesNotBeginWithAHandshakeNeverReachesNodeos(garbage: [UInt8]) async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port) { gate in
             let outside = try await Wire.dial(gate.port)
@@ -305,8 +305,8 @@ import Testing
             $0.silenceTimeout = .milliseconds(600)
         }
         try await TestGate.run(node: node.port, limits: limits) { gate in
-            let stranger = try await Wire.dial(gate.port)
-            try await stranger.closes("one without a handshake")
+            let unlisted = try await Wire.dial(gate.port)
+            try await unlisted.closes("one without a handshake")
             #expect(node.count == 0)
             let outside = try await Wire.dial(gate.port)
             try await outside.send(Frames.handshake())

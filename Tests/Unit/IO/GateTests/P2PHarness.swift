@@ -57,20 +57,20 @@ enum Frames {
     }
 
     static func block(_ index: Int) -> [UInt8] { frame(7, blocks[index]) }
-    /// In nodeos's layout, without key and signature. `mark` tells one from another. By default its node id looks like a
-    /// stranger's already, so that it passes any link unchanged.
-    static func handshake(_ mark: UInt8 = 1, version: UInt16 = 1212, address: String = "", asStranger: Bool = true)
+    /// In nodeos's layout, without key and signature. `mark` tells one from another. By default its node id looks like an
+    /// unlisted node's already, so that it passes any link unchanged.
+    static func handshake(_ mark: UInt8 = 1, version: UInt16 = 1212, address: String = "", asUnlisted: Bool = true)
         -> [UInt8]
     {
         func marked(_ count: Int) -> [UInt8] { [UInt8](repeating: mark, count: count) }
         var content = [UInt8(version & 255), UInt8(version >> 8)] + marked(64)
         content += [0] + marked(33 + 8 + 32) + [0] + marked(65)
         content += .counted(address.utf8) + marked(72) + [0, 0, 1, 0]
-        return asStranger ? markingStrangers(in: frame(0, content)) : frame(0, content)
+        return asUnlisted ? markingUnlisted(in: frame(0, content)) : frame(0, content)
     }
-    /// What nodeos gets of these frames from a stranger.
-    static func markingStrangers(in stream: [UInt8]) -> [UInt8] {
-        let (offset, mark) = P2PNodeID.strangersMark
+    /// What nodeos gets of these frames from an unlisted node.
+    static func markingUnlisted(in stream: [UInt8]) -> [UInt8] {
+        let (offset, mark) = P2PNodeID.unlistedMark
         let start = 5 + P2PNodeID.offset + offset
         return split(stream).flatMap { $0[4] == 0 ? Array($0[..<start]) + mark + $0[(start + mark.count)...] : $0 }
     }

@@ -338,26 +338,26 @@ import Testing
         await peer.stop()
     }
 
-    /// nodeos would refuse the peer's link as a duplicate of the stranger's.
-    @Test func aStrangerThatClaimsAPeersIDCostsNoLinkToThatPeer() async throws {
+    /// nodeos would refuse the peer's link as a duplicate of the unlisted node's.
+    @Test func anUnlistedNodeThatClaimsAPeersIDCostsNoLinkToThatPeer() async throws {
         let (node, peer) = (try await FakeNode.start(), try await FakeNode.start())
         let limits = quick { $0.duplicatePause = .seconds(3600) }
         try await TestGate.run(node: node.port, peers: [peer.port], limits: limits) { gate in
-            let real = Frames.handshake(4, asStranger: false)
+            let real = Frames.handshake(4, asUnlisted: false)
             let (local, outside) = (try await node.wire(0), try await peer.wire(0))
             try await local.send(Frames.handshake(1))
             try await outside.send(real)
             try await eventually("nodeos gets the peer's id") { local.bytes.suffix(real.count) == real[...] }
-            // The peer's address has two places, and the next link is a stranger's.
+            // The peer's address has two places, and the next link is an unlisted node's.
             for mark in [10, 20] as [UInt8] { _ = try await gate.link(node, mark) }
-            let stranger = try await Wire.dial(gate.port)
-            try await stranger.send(real + real)
+            let unlisted = try await Wire.dial(gate.port)
+            try await unlisted.send(real + real)
             let marked = try await node.wire(3)
             try await marked.receives(Frames.handshake(4) + Frames.handshake(4))
             try await marked.send(Frames.handshake(1))
             try await eventually("all links are up") { try await gate.status.links.count(where: \.up) == 4 }
             let nodes = try await gate.on(\.report.outsideNodes.withBlocks)
-            #expect(Set(nodes).count == 4, "the checks count the stranger as the peer")
+            #expect(Set(nodes).count == 4, "the checks count the unlisted node as the peer")
             await outside.close()
             _ = try await peer.wire(1)
         }

@@ -35,13 +35,13 @@ import Vocabulary
         try await TestGate.run(node: node.port, peers: [listed.port], chainID: chain) { gate in
             let dialled = try await listed.wire(0)
             _ = try await node.wire(0)
-            try await dialled.send(Frames.handshake(2, asStranger: false))
+            try await dialled.send(Frames.handshake(2, asUnlisted: false))
             _ = try await gate.link(node, 1)
             try await eventually("both have greeted") {
                 try await gate.on { $0.links.count(where: \.sawOutsideHandshake) } == 2
             }
             #expect(try await gate.on { $0.report.announcedHead } == nil)
-            try await dialled.send(Frames.handshake(1, asStranger: false))
+            try await dialled.send(Frames.handshake(1, asUnlisted: false))
             try await eventually("the owner knows it") {
                 gate.owner.state.withLockedValue(\.announcedHeight) == 0x0101_0101
             }
@@ -55,7 +55,7 @@ import Vocabulary
         try await TestGate.run(node: node.port, peers: [listed.port]) { gate in
             let (dialled, local) = (try await listed.wire(0), try await node.wire(0))
             let start = try await gate.on { $0.now() }
-            try await dialled.send(Frames.handshake(0, asStranger: false) + Frames.block(5))
+            try await dialled.send(Frames.handshake(0, asUnlisted: false) + Frames.block(5))
             try await eventually("the block counts") { try await gate.on { $0.report.announcedHead?.height } == height }
             await dialled.close()
             try await local.closes()

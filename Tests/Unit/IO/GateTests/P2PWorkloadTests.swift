@@ -11,7 +11,7 @@ import Testing
 
 @testable import Gate
 
-/// The work and the memory that strangers can cause are bounded in total.
+/// The work and the memory that unlisted nodes can cause are bounded in total.
 @Suite struct P2PWorkloadTests {
     /// Permits one turn, and no other while a test runs.
     private static let oneTurn = TimeShare(oneIn: 1_000_000_000, burst: .zero)
@@ -21,22 +21,22 @@ import Testing
         return Frames.frame(8, [0, 0, 0] + length + [UInt8](repeating: mark, count: bytes))
     }
 
-    @Test func strangersThatHaveUsedTheirBudgetDelayNeitherTheGroupNorARelease() async throws {
+    @Test func unlistedNodesThatHaveUsedTheirBudgetDelayNeitherTheGroupNorARelease() async throws {
         let node = try await FakeNode.start()
         let limits = quick { $0.readingShare = Self.oneTurn }
         try await TestGate.run(node: node.port, limits: limits, members: ["127.0.0.1"]) { gate in
             let member = try await gate.link(node, 10)
             _ = try await gate.link(node, 20)
-            let stranger = try await gate.link(node, 30)
-            #expect(try await gate.on { $0.links.map(\.isStranger) } == [false, false, true])
-            try await stranger.outside.send(Frames.time(1))
+            let unlisted = try await gate.link(node, 30)
+            #expect(try await gate.on { $0.links.map(\.isUnlisted) } == [false, false, true])
+            try await unlisted.outside.send(Frames.time(1))
             try await eventually("the link waits") { try await gate.on { $0.links[2].outside?.hasUnread } == true }
             try await member.outside.send(Frames.block(5))
             try await member.local.receives(Frames.handshake(10) + Frames.block(5))
             try await gate.release(0)
             try await member.outside.receives(Frames.handshake(11) + Frames.block(0))
-            try await stranger.outside.receives(Frames.handshake(31) + Frames.block(0))
-            #expect(stranger.local.bytes == Frames.handshake(30))
+            try await unlisted.outside.receives(Frames.handshake(31) + Frames.block(0))
+            #expect(unlisted.local.bytes == Frames.handshake(30))
         }
         await node.stop()
     }
@@ -58,7 +58,7 @@ import Testing
                     return nil
                 }
             }
-            // All four strangers wait when the first question is put together.
+            // All four unlisted nodes wait when the first question is put together.
             let flood = ByteBuffer(bytes: (0..<50).flatMap(Frames.block))
             try await gate.on { gate in
                 for case let end? in gate.links.dropFirst(2).map(\.outside) {
@@ -145,9 +145,9 @@ import Testing
         let node = try await FakeNode.start()
         let limits = quick { ($0.readingShare, $0.upkeepCost) = (TimeShare(oneIn: 1, burst: .hours(2)), .hours(1)) }
         try await TestGate.run(node: node.port, limits: limits) { gate in
-            let stranger = try await gate.link(node, 10)
-            try await stranger.outside.send((0..<10).flatMap { Frames.time($0) })
-            try await stranger.local.receives(Frames.handshake(10) + (0..<4).flatMap { Frames.time($0) })
+            let unlisted = try await gate.link(node, 10)
+            try await unlisted.outside.send((0..<10).flatMap { Frames.time($0) })
+            try await unlisted.local.receives(Frames.handshake(10) + (0..<4).flatMap { Frames.time($0) })
             #expect(try await gate.on { $0.links[0].outside?.hasUnread } == true)
         }
         await node.stop()
@@ -189,7 +189,7 @@ import Testing
         await node.stop()
     }
 
-    @Test func aStrangersLongFrameIsExaminedWithinABudgetAndNotPassedOnBefore() async throws {
+    @Test func anUnlistedNodesLongFrameIsExaminedWithinABudgetAndNotPassedOnBefore() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port, limits: quick { $0.examinationShare = Self.oneTurn }) { gate in
             let (first, second) = (try await gate.link(node, 10), try await gate.link(node, 20))
@@ -208,7 +208,7 @@ import Testing
 
     @Test func theOldestOfTooManyIncompleteFramesEndsItsLink() async throws {
         let node = try await FakeNode.start()
-        try await TestGate.run(node: node.port, limits: quick { $0.maxStrangerFrameBytes = 500_000 }) { gate in
+        try await TestGate.run(node: node.port, limits: quick { $0.maxUnlistedFrameBytes = 500_000 }) { gate in
             var links: [(outside: Wire, local: Wire)] = []
             // The frames of the first three links are equal, and count once.
             for (index, mark) in ([1, 1, 1, 2, 3] as [UInt8]).enumerated() {

@@ -24,7 +24,7 @@ import Testing
             try await outside.send(Array(dialler.prefix(37)))
             try await outside.send(Array(dialler.dropFirst(37)))
             let local = try await node.wire(0)
-            try await local.receives(Frames.markingStrangers(in: dialler))
+            try await local.receives(Frames.markingUnlisted(in: dialler))
             try await local.send(dialled)
             try await eventually("everything passes") { outside.bytes.count >= dialled.count }
             // Votes and notices wait aside until the owner has answered.

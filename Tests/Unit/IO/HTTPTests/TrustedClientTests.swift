@@ -24,17 +24,18 @@ private final class Stage {
         var limits = HTTPLimits()
         change(&limits)
         let queue = WorkQueue(eventLoop: handlerLoop, beside: nil) { .zero }
-        let (trusted, strangers) = (queue.lane(.init()), queue.lane(.init(jobs: 1)))
+        let (trusted, unauthenticated) = (queue.lane(.init()), queue.lane(.init(jobs: 1)))
         let handler = RemoteHandler(
             on: handlerLoop, onAbandonedRequest: { [unowned self] in abandoned += 1 },
             handler: { [unowned self] in handlerLoop.makeSucceededFuture(respond(to: $0)) })
         server = HTTPServer(eventLoop: serverLoop, limits: limits, logger: Logger(label: "test")) { [serverLoop] in
-            handler.handle($0, through: $0.isTrusted ? trusted : strangers, from: serverLoop)
+            handler.handle($0, through: $0.isTrusted ? trusted : unauthenticated, from: serverLoop)
         }
         server?.isTrusted = { $0.headers.contains(name: "token") }
     }
 
-    /// Each piece of a stranger's bytes takes a millisecond, and after the first one the lane has no time left.
+    /// Each piece of an unauthenticated client's bytes takes a millisecond, and after the first one the lane has no
+    /// time left.
     func paceReading() {
         let used = NIOLockedValueBox(TimeAmount.zero)
         let queue = WorkQueue(eventLoop: serverLoop, beside: nil) {
@@ -108,13 +109,13 @@ private final class Stage {
         #expect(stage.handled.isEmpty && stage.abandoned == 1)
     }
 
-    @Test func aTrustedClientGetsInWhenStrangersHoldAllConnections() throws {
+    @Test func aTrustedClientGetsInWhenUnauthenticatedOnesHoldAllConnections() throws {
         let stage = Stage { ($0.maxConnections, $0.maxTurnedAway, $0.reservedForTrusted) = (1, 2, 1) }
         defer { stage.finish() }
         let silent = try (0..<4).map { _ in try stage.connect() }
         #expect(silent.map(\.isActive) == [true, false, true, true])
-        let stranger = try stage.connect(asking: "/stranger")
-        #expect(try stage.output(of: stranger).hasPrefix("HTTP/1.1 503 "))
+        let unauthenticated = try stage.connect(asking: "/unauthenticated")
+        #expect(try stage.output(of: unauthenticated).hasPrefix("HTTP/1.1 503 "))
         let trusted = try stage.connect(asking: "/trusted", trusted: true)
         let oneTooMany = try stage.connect(asking: "/more", trusted: true)
         #expect(try stage.output(of: oneTooMany).hasPrefix("HTTP/1.1 503 "))

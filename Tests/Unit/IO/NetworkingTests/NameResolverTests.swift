@@ -18,8 +18,8 @@ private final class NameService: Sendable {
 
     var questions: [String] { asked.withLockedValue { $0 } }
 
-    func resolver(maxOutsiderThreads: Int = 256) -> NameResolver {
-        NameResolver(maxOutsiderThreads: maxOutsiderThreads) { name in
+    func resolver(maxOtherNodeThreads: Int = 256) -> NameResolver {
+        NameResolver(maxOtherNodeThreads: maxOtherNodeThreads) { name in
             self.asked.withLockedValue { $0.append(name) }
             if name.hasPrefix("dead") || name == "slow" {
                 self.entered.signal()
@@ -57,16 +57,16 @@ extension NameResolver {
 
     @Test func aNameDoesNotWaitBehindDeadNames() async throws {
         let resolver = service.resolver()
-        let dead = (0..<100).map { resolver.ask("dead\($0)", .outsider) }
+        let dead = (0..<100).map { resolver.ask("dead\($0)", .otherNode) }
         service.waitUntilHanging(100)
-        #expect(try await resolver.ask("seed", .outsider).get() == [address("127.0.0.1", 7)])
+        #expect(try await resolver.ask("seed", .otherNode).get() == [address("127.0.0.1", 7)])
         service.release(100)
         await expect(.unknown("no such name"), dead)
     }
 
-    @Test func outsidersHaveALimitOnThreadsAndTheProducerHasNone() async throws {
-        let resolver = service.resolver(maxOutsiderThreads: 4)
-        let dead = (0..<20).map { resolver.ask("dead\($0)", .outsider) }
+    @Test func otherNodesHaveALimitOnThreadsAndTheProducerHasNone() async throws {
+        let resolver = service.resolver(maxOtherNodeThreads: 4)
+        let dead = (0..<20).map { resolver.ask("dead\($0)", .otherNode) }
         service.waitUntilHanging(4)
         #expect(try await resolver.ask("signer").get() == [address("127.0.0.1", 7)])
         service.release(20)
@@ -76,11 +76,11 @@ extension NameResolver {
     }
 
     @Test func namesThatFailedLeaveThreadsForThoseThatResolve() async throws {
-        let resolver = service.resolver(maxOutsiderThreads: 4)
+        let resolver = service.resolver(maxOtherNodeThreads: 4)
         service.release(8)
-        for number in 0..<8 { await expect(.unknown("no such name"), [resolver.ask("dead\(number)", .outsider)]) }
-        let dead = (0..<8).map { resolver.ask("dead\($0)", .outsider) }
-        #expect(try await resolver.ask("seed", .outsider).get() == [address("127.0.0.1", 7)])
+        for number in 0..<8 { await expect(.unknown("no such name"), [resolver.ask("dead\(number)", .otherNode)]) }
+        let dead = (0..<8).map { resolver.ask("dead\($0)", .otherNode) }
+        #expect(try await resolver.ask("seed", .otherNode).get() == [address("127.0.0.1", 7)])
         service.release(8)
         await expect(.unknown("no such name"), Array(dead[..<2]))
         await expect(.busy, Array(dead[2...]))
@@ -96,9 +96,9 @@ extension NameResolver {
     }
 
     @Test func anAddressNeedsNoLookUp() async throws {
-        let resolver = service.resolver(maxOutsiderThreads: 0)
+        let resolver = service.resolver(maxOtherNodeThreads: 0)
         for host in ["192.0.2.1", "::1"] {
-            #expect(try await resolver.ask(host, .outsider).get() == [address(host, 7)])
+            #expect(try await resolver.ask(host, .otherNode).get() == [address(host, 7)])
         }
         #expect(service.questions.isEmpty)
     }

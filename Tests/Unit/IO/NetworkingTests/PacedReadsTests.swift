@@ -29,7 +29,7 @@ private final class Reader: ChannelDuplexHandler {
         return channel
     }
 
-    @Test func strangersWaitForTheirShareOfTheLoopAndAnExemptClientDoesNot() throws {
+    @Test func unauthenticatedClientsWaitForTheirShareOfTheLoopAndAnExemptOneDoesNot() throws {
         let loop = EmbeddedEventLoop()
         loop.advanceTime(by: .hours(1))
         // Each job takes 10 ms, like a slow signature.

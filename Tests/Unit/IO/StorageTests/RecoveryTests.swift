@@ -152,7 +152,7 @@ import Vocabulary
     }
 
     /// A record marks the orphaned blocks, and the snapshot already includes that record.
-    @Test func abandonedBlocksStayForgotten() throws {
+    @Test func orphanedBlocksStayForgotten() throws {
         var history = History()
         func change(to activity: RegionActivity) -> [UInt8] {
             let epoch = history.state.region.epoch

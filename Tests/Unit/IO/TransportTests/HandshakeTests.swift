@@ -27,9 +27,9 @@ import Testing
         let message = Message.transferRequest(term: 7)
         do {
             defer { done.signal() }
-            let stranger = try await RawClient(port: port)
-            try await stranger.send(Array("GET / HTTP/1.1\r\n\r\n".utf8))
-            try await eventually("the stranger is hung up on") { !stranger.isOpen }
+            let client = try await RawClient(port: port)
+            try await client.send(Array("GET / HTTP/1.1\r\n\r\n".utf8))
+            try await eventually("the unauthenticated client is hung up on") { !client.isOpen }
             let peer = try await RawClient(port: port, tls: try TLSIdentity(files(ofFirst: false)), isCorked: true)
             let greeting = Greeting(
                 to: PeerID(1), settings: settings(2), softwareVersion: "raw", group: nil, emptyDisk: true,
@@ -46,7 +46,8 @@ import Testing
     }
 
     @Test func unfinishedHandshakesAreBoundedAndKeepNoPeerOut() async throws {
-        let one = try await PeerHandle.make(settings(1, tls: files(ofFirst: true)) { $0.maxStrangers = 8 })
+        let one = try await PeerHandle.make(
+            settings(1, tls: files(ofFirst: true)) { $0.maxUnauthenticatedConnections = 8 })
         let port = try await one.start()
         var clients: [RawClient] = []
         for _ in 0..<50 {

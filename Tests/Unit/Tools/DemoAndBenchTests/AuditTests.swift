@@ -68,13 +68,13 @@ struct AuditTests {
     /// East produced `east`, all of it acknowledged. West produced `west` on top of `base`, and its last block ends the
     /// chain.
     func verdict(
-        east: [BlockID], west: [BlockID], on base: BlockID, lost: Set<BlockID> = [], westLogs: [BlockID]? = nil
+        east: [BlockID], west: [BlockID], on base: BlockID, orphaned: Set<BlockID> = [], westLogs: [BlockID]? = nil
     ) -> ChainAudit.Verdict {
         var audit = ChainAudit()
         for peer in 1...3 { audit.add(entries(east), of: peer) }
         for peer in 4...6 { audit.add(entries(westLogs ?? west, on: base), of: peer) }
         let regions = [DemoRegion.pair[0]: blocks(east), DemoRegion.pair[1]: blocks(west)]
-        return audit.verdict(regions, end: west.last, lost: lost)
+        return audit.verdict(regions, end: west.last, orphaned: orphaned)
     }
 
     @Test func aSwitchGoesOnWithTheChain() {
@@ -89,19 +89,19 @@ struct AuditTests {
         #expect(silent.heightsWithTwoIDs == [4])
         #expect(silent.unchained == [4])
         #expect(!silent.isGood)
-        let told = verdict(east: east, west: west, on: id(3), lost: [id(4)])
+        let told = verdict(east: east, west: west, on: id(3), orphaned: [id(4)])
         #expect(told.isGood)
-        #expect(told.reportedLost == 1)
+        #expect(told.reportedOrphaned == 1)
     }
 
-    @Test func aLostBlockAboveTheChainsEndMustBeReportedToo() {
+    @Test func anOrphanedBlockAboveTheChainsEndMustBeReportedToo() {
         let east = [id(2), id(3), id(4), id(5)]
-        #expect(verdict(east: east, west: [id(4, 9)], on: id(3), lost: [id(4)]).unchained == [5])
-        #expect(verdict(east: east, west: [id(4, 9)], on: id(3), lost: [id(4), id(5)]).isGood)
+        #expect(verdict(east: east, west: [id(4, 9)], on: id(3), orphaned: [id(4)]).unchained == [5])
+        #expect(verdict(east: east, west: [id(4, 9)], on: id(3), orphaned: [id(4), id(5)]).isGood)
     }
 
-    @Test func aBlockReportedAsLostMustReallyBeLost() {
-        let verdict = verdict(east: [id(2), id(3)], west: [id(4)], on: id(3), lost: [id(3)])
+    @Test func aBlockReportedAsOrphanedMustReallyBeOrphaned() {
+        let verdict = verdict(east: [id(2), id(3)], west: [id(4)], on: id(3), orphaned: [id(3)])
         #expect(verdict.falselyReported == [3])
         #expect(!verdict.isGood)
     }

@@ -153,9 +153,9 @@ struct BlockProducerTests {
     private func produce(
         _ count: Int, at group: FakeGroup, everyMS interval: Int64 = 100,
         during: @escaping @Sendable (Int) -> Void = { _ in }
-    ) async throws -> (acknowledged: [MadeBlock], abandoned: [MadeBlock]) {
+    ) async throws -> (acknowledged: [MadeBlock], orphaned: [MadeBlock]) {
         let api = try await group.start()
-        let reports = NIOLockedValueBox((acknowledged: [MadeBlock](), abandoned: [MadeBlock]()))
+        let reports = NIOLockedValueBox((acknowledged: [MadeBlock](), orphaned: [MadeBlock]()))
         let producer = BlockProducer(peers: api, clock: DemoClock(blockIntervalMS: interval)) { report in
             switch report {
             case .committed(let block, _, _, _):
@@ -164,7 +164,7 @@ struct BlockProducerTests {
                     return reports.acknowledged.count
                 }
                 during(count)
-            case .abandoned(let block, _): reports.withLockedValue { $0.abandoned.append(block) }
+            case .orphaned(let block, _): reports.withLockedValue { $0.orphaned.append(block) }
             }
         }
         let task = Task { try await producer.run() }
@@ -185,18 +185,18 @@ struct BlockProducerTests {
 
     @Test func aBlockIsCommittedForEverySlot() async throws {
         let group = FakeGroup()
-        let (acknowledged, abandoned) = try await produce(5, at: group)
+        let (acknowledged, orphaned) = try await produce(5, at: group)
         expectOneChain(group, holds: acknowledged)
-        #expect(abandoned.isEmpty)
+        #expect(orphaned.isEmpty)
         #expect(Set(acknowledged.map(\.slot)).count == acknowledged.count, "no slot has two blocks")
     }
 
     @Test func anUnknownOutcomeIsFollowedByTheSameBlock() async throws {
         let group = FakeGroup()
         group.state.withLockedValue { $0.script = [.honest, .commitAndStaySilent] }
-        let (acknowledged, abandoned) = try await produce(4, at: group)
+        let (acknowledged, orphaned) = try await produce(4, at: group)
         expectOneChain(group, holds: acknowledged)
-        #expect(abandoned.isEmpty)
+        #expect(orphaned.isEmpty)
         let calls = group.state.withLockedValue(\.calls)
         #expect(calls.filter { $0.block.number == 3 }.count >= 2, "block 3 was handed in again")
         #expect(Set(calls.map(\.block.id)).count == Set(calls.map(\.block.number)).count, "one block for a height")
@@ -205,9 +205,9 @@ struct BlockProducerTests {
     @Test func anotherBlockAtTheHeightIsBuiltOn() async throws {
         let group = FakeGroup()
         group.state.withLockedValue { $0.script = [.honest, .overtake] }
-        let (acknowledged, abandoned) = try await produce(4, at: group)
+        let (acknowledged, orphaned) = try await produce(4, at: group)
         expectOneChain(group, holds: acknowledged)
-        #expect(abandoned.map(\.number) == [3])
+        #expect(orphaned.map(\.number) == [3])
         #expect(acknowledged.map(\.number).prefix(3) == [2, 4, 5])
     }
 
@@ -230,18 +230,18 @@ struct BlockProducerTests {
     @Test func aRegionThatWasStandbyGoesOnFromItsLogsHead() async throws {
         let group = FakeGroup()
         group.state.withLockedValue { $0.script = [.honest, .refuse(.init(.regionStandby))] }
-        let (acknowledged, abandoned) = try await produce(3, at: group)
+        let (acknowledged, orphaned) = try await produce(3, at: group)
         expectOneChain(group, holds: acknowledged)
-        #expect(abandoned.isEmpty)
+        #expect(orphaned.isEmpty)
         #expect(group.state.withLockedValue(\.told) == [acknowledged[0].id], "it asked for the head anew")
     }
 
     @Test func theProducerWaitsUntilTheLeaderHasItsLease() async throws {
         let group = FakeGroup()
         group.state.withLockedValue { $0.script = Array(repeating: .refuse(.init(.leaseWait)), count: 20) }
-        let (acknowledged, abandoned) = try await produce(2, at: group)
+        let (acknowledged, orphaned) = try await produce(2, at: group)
         expectOneChain(group, holds: acknowledged)
-        #expect(abandoned.isEmpty)
+        #expect(orphaned.isEmpty)
     }
 
     @Test func aRefusalDecidesNothingWhileAPeerMayHaveTheBlock() async throws {
@@ -260,9 +260,9 @@ struct BlockProducerTests {
     @Test func aBlockThatNobodyHasIsReplacedWithItsSlot() async throws {
         let group = FakeGroup()
         group.state.withLockedValue { $0.script = [.honest] + Array(repeating: .refuse(.init(.leaseWait)), count: 150) }
-        let (acknowledged, abandoned) = try await produce(2, at: group, everyMS: 500)
+        let (acknowledged, orphaned) = try await produce(2, at: group, everyMS: 500)
         expectOneChain(group, holds: acknowledged)
-        #expect(abandoned.isEmpty)
+        #expect(orphaned.isEmpty)
         let calls = group.state.withLockedValue(\.calls).filter { $0.block.number == 3 }
         #expect(Set(calls.map(\.block.id)).count > 1)
     }

@@ -187,7 +187,7 @@ struct SwitchStateTests {
         scenario.commit(slot: 12, by: 5, term: 1, late: 60)
         scenario.state.switchEnded(at: .milliseconds(6200))
         let done = DemoState.Switch(
-            kind: .planned, from: "east", to: "west", gap: .milliseconds(1050), slotsMissed: 1, lost: 0)
+            kind: .planned, from: "east", to: "west", gap: .milliseconds(1050), slotsMissed: 1, orphaned: 0)
         #expect(scenario.state.switches == [done])
         #expect(scenario.texts.last == "planned switch east to west: gap 1.1 s, slots missed 1, lost 0")
         #expect(scenario.state.active == Self.west)
@@ -204,12 +204,12 @@ struct SwitchStateTests {
         #expect(scenario.texts.last == "planned switch east to west: gap 0.5 s, slots missed 0, lost 0")
     }
 
-    @Test func blocksLostInAPlannedSwitchAreCounted() {
+    @Test func blocksOrphanedInAPlannedSwitchAreCounted() {
         var scenario = scenario()
         scenario.state.beginSwitch(to: Self.west, .planned, at: .milliseconds(5100))
         scenario.number -= 2
         scenario.commit(slot: 11, by: 5, term: 1)
-        #expect(scenario.state.switches.map(\.lost) == [2])
+        #expect(scenario.state.switches.map(\.orphaned) == [2])
     }
 
     @Test func aSwitchBySomebodyElseIsReported() {
@@ -236,7 +236,7 @@ struct SwitchStateTests {
         #expect(scenario.state.step == .returning(Self.east, since: .milliseconds(6900)))
         #expect(scenario.state.acts == 0)
         scenario.state.reportedLoss(Self.east, blocks: 2, at: .seconds(9))
-        #expect(scenario.state.switches.map(\.lost) == [2], "one more was committed, and never acknowledged")
+        #expect(scenario.state.switches.map(\.orphaned) == [2], "one more was committed, and never acknowledged")
         #expect(scenario.state.acts == 1)
         #expect(scenario.state.step == .none)
     }

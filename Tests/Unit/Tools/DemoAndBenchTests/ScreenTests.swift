@@ -175,7 +175,7 @@ struct ScreenTests {
         #expect(
             switched.lines.map(\.description).contains(
                 "  planned switch         east to west: gap 0.3 s, slots missed 0, lost 0"))
-        verdict.reportedLost = 2
+        verdict.reportedOrphaned = 2
         let told = DemoSummary(state: scenario.state, verdict: verdict, took: .seconds(14))
         #expect(told.isGood)
         #expect(told.lines.contains { $0.description.hasSuffix("reported as lost       2 blocks") })
@@ -185,7 +185,7 @@ struct ScreenTests {
         verdict.falselyReported = [9]
         #expect(!DemoSummary(state: scenario.state, verdict: verdict, took: .seconds(14)).isGood)
         verdict.falselyReported = []
-        verdict.reportedLost = 0
+        verdict.reportedOrphaned = 0
         verdict.heightsWithTwoIDs = [7]
         let forked = DemoSummary(state: scenario.state, verdict: verdict, took: .seconds(14), keptIn: "/x")
         #expect(!forked.isGood)

@@ -220,7 +220,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         let well = PeerFixture.leader(1) { $0.members = Array(1...9) }.status.json()
         let newer = Array(#"{"schema_version": 2, "peer": "what a later version may say"}"#.utf8)
         let overloaded = ErrorDocument(.tooManyConnections).json()
-        let stranger = PeerFixture.follower(3) { $0.region = "west" }.status.json()
+        let ofOtherRegion = PeerFixture.follower(3) { $0.region = "west" }.status.json()
         let ports = [
             try await net.serve { _, _ in well },
             try net.closedPort(),
@@ -232,7 +232,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
             try await net.serve { _, _ in newer },
             try await net.serve { _, _ in Array("<html>hello</html>".utf8) },
             try await net.serve { _, _ in Array("{}".utf8) },
-            try await net.serve { _, _ in stranger },
+            try await net.serve { _, _ in ofOtherRegion },
             try await net.serve { _, _ in Array(repeating: UInt8(ascii: " "), count: Inspector.maxAnswerBytes + 1) },
         ]
         let started = ContinuousClock.now
@@ -296,7 +296,9 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
             ports.append(
                 try await net.serve { path, token in
                     let ports = shared.ports
-                    if token == "Bearer secret", id != 1 { return Array("the token was sent to a stranger".utf8) }
+                    if token == "Bearer secret", id != 1 {
+                        return Array("the token was sent to an unknown address".utf8)
+                    }
                     var fixture = id == 1 ? PeerFixture.leader(1) : .follower(id) { $0.leader = 1 }
                     fixture.members = [1, 2, 3]
                     var status = fixture.status

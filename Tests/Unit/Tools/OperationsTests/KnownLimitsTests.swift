@@ -29,7 +29,7 @@ struct KnownLimitsTests {
         return StatusScreen(width: 1000).lines(view([one.report, two, PeerFixture(id: 3, leader: 1).report])).joined()
     }
 
-    @Test func theStopOnAnAbandonedBlockIsNamedWithItsRemedy() {
+    @Test func theStopOnAnOrphanedBlockIsNamedWithItsRemedy() {
         for second in [nil, nodeos(.unreachable)] {
             let text = status(leader: nodeos(.diverged), second: second)
             #expect(
@@ -39,7 +39,7 @@ struct KnownLimitsTests {
         }
     }
 
-    @Test func otherDivergencesAreNotReportedAsAnAbandonedBlock() {
+    @Test func otherDivergencesAreNotReportedAsAnOrphanedBlock() {
         for text in [
             status(leader: nodeos(.diverged), second: nodeos(.well)),
             status(leader: nodeos(.diverged, distance: 1)),

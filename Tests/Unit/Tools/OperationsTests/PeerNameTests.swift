@@ -80,13 +80,13 @@ import Vocabulary
 
     @Test func addressesOfDifferentGroupsAreNotMixed() async throws {
         let net = Loopback()
-        var stranger = PeerFixture.follower(1).status
-        stranger.peer.address = "127.0.0.1:1"
-        stranger.peers = []
+        var foreign = PeerFixture.follower(1).status
+        foreign.peer.address = "127.0.0.1:1"
+        foreign.peers = []
         var own = PeerFixture.leader().status
         own.peers = []
         var ports: [Int] = []
-        for status in [own, stranger] { ports.append(try await net.serve { _, _ in status.json() }) }
+        for status in [own, foreign] { ports.append(try await net.serve { _, _ in status.json() }) }
         let mixed = ClusterView(try await net.inspector(.apis(ports.map(api))).inspect().get())
         #expect(mixed.exitCode == 69 && mixed.synopsis.contains("different groups"), "\(mixed.synopsis)")
         let spare = try await net.inspector(.apis([api(try net.closedPort()), api(ports[0])])).inspect().get()

@@ -526,9 +526,9 @@ let flaws: [Flaw] = [
         }
         #expect(old.loss.hasPrefix("34 blocks") && old.loss.contains("the end of its log"), "\(old.loss)")
         // East was ahead, was given up, and is active again. Its earlier blocks are not on the chain.
-        for abandoned in [held(1034), held(7300)] {
+        for orphaned in [held(1034), held(7300)] {
             let back = try forcedPlan {
-                $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: abandoned)] }
+                $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: orphaned)] }
             }
             #expect(back.loss.hasPrefix("34 blocks") && back.loss.contains("the end of its log"), "\(back.loss)")
         }

@@ -232,7 +232,7 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
     }
 
     /// The report must not claim that nothing is lost when that is unknown.
-    @Test func anUnknownForkReportsAllBlocksThatMayBeLost() async throws {
+    @Test func anUnknownForkReportsAllBlocksThatMayBeOrphaned() async throws {
         var unknown = try LossDocument(json: loss(3, truncated: false))
         unknown.forkKnown = false
         let found = try await losses(unknown.json(), loss(2, truncated: false))

@@ -179,7 +179,7 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         #expect(try [plan(facts).blockLog, plan(facts).history, plan(facts).traces] == [.kept, .kept, .kept])
     }
 
-    @Test func aBranchIsNotGivenUpWhileNoRegionIsActive() throws {
+    @Test func aBranchIsNotOrphanedWhileNoRegionIsActive() throws {
         var facts = facts()
         (facts.blockLog, facts.isBranchUndecided) = (log(1...900, orphaned: true), true)
         #expect(refusal(facts).contains("Choose a branch") && refusal(facts, .init(isForced: true)).isEmpty)
@@ -187,11 +187,11 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         #expect(refusal(facts).isEmpty)
     }
 
-    @Test func blocksThatNobodyKnowsDoNotFitWhereTheRegionHasLostSome() throws {
+    @Test func blocksThatNobodyKnowsDoNotFitWhereTheRegionHasOrphanedOnes() throws {
         var facts = facts(inNodeos: 1...500, inLogs: 400...500)
         (facts.chainHeight, facts.blockLog, facts.offers) = (500, log(1...600, orphaned: true), [offer(400)])
         #expect(try plan(facts).blockLog == .kept)
-        facts.lostHeights = LostHeights(ranges: [501...601])
+        facts.orphanedHeights = OrphanedHeights(ranges: [501...601])
         #expect(try plan(facts).blockLog == .replaced(because: "its blocks after 500 may be orphaned"))
     }
 
@@ -204,18 +204,18 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         facts.offers = [offer(600, orphaned: true)]
         facts.offers[0].isFinal = true
         #expect(refusal(facts).contains("another block"))
-        (facts.offers, facts.lostHeights) = ([offer(600)], LostHeights(nil))
+        (facts.offers, facts.orphanedHeights) = ([offer(600)], OrphanedHeights(nil))
         #expect(refusal(facts).contains("cannot be verified"))
     }
 
     @Test func onlyARecordWithBlocksMakesHeightsSuspect() {
         let superseded = LossDocument.Superseded(by: "west", epoch: 3, head: BlockReference(blockNum: 600, blockID: ""))
         var record = LossRecordDocument(superseded: superseded, blockCount: 0, decided: true, saved: true)
-        #expect(LostHeights([record]).ranges.isEmpty)
+        #expect(OrphanedHeights([record]).ranges.isEmpty)
         record.blockCount = 100
-        #expect(LostHeights([record]).ranges == [0...600])
+        #expect(OrphanedHeights([record]).ranges == [0...600])
         record.fork = BlockReference(blockNum: 500, blockID: "")
-        #expect(LostHeights([record]).ranges == [501...600] && LostHeights(nil).contains(7))
+        #expect(OrphanedHeights([record]).ranges == [501...600] && OrphanedHeights(nil).contains(7))
     }
 
     @Test func aLogThatNeededConsentOrMayBeTheOnlyCopyIsNotOfferedForDeletion() throws {
