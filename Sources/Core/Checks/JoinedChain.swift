@@ -56,7 +56,7 @@ extension Facts {
         }
         let remedy =
             status.production.activatedEpoch?.isSet == true
-            ? "if \(active.name) has the right chain, empty this region: see \"A test network was reset\" in runbooks.md"
+            ? "if \(active.name) has the right chain, empty this region: see \"A test network was reset\" in operations.md"
             : "it takes that chain once all its peers run and hear \(active.name), and both regions have a prodha after 0.4.0; "
                 + "then, on {host}: prodha reinit{config}"
         return Symptom(.its, "region is on another chain than \(active.name)", remedy: remedy)

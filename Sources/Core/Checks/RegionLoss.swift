@@ -7,7 +7,7 @@ import Vocabulary
 // still runs. `Survival.swift` gives the verdict.
 
 extension Check {
-    static let finalityRunbook = "see \"Finality is lost\" in disaster-recovery.md"
+    static let finalityRunbook = "see \"Finality is lost\" in sole-producer.md"
 
     public static let regionLoss = Check(
         "region_loss", .warning, label: "needs other region", promise: "the region could serve without any other one",

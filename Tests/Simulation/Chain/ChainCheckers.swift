@@ -213,7 +213,7 @@ final class ChainCheckers {
 
     /// The one case in which a change of leader may cost more than a block: the previous producer's last blocks came late,
     /// and the turn began without them. They are the better branch until the turn has as many. A producing nodeos ignores
-    /// them, but a paused one follows them, and cannot be made to go back. Documentation/guides/other-producers.md states this.
+    /// them, but a paused one follows them, and cannot be made to go back. Documentation/reference/automatic-failover.md states this.
     /// - Returns: how many blocks the turn has left out.
     private func blocksBehindLateFork(in turn: Turn, of chain: Chain, after faults: [PlannedFault]) -> Int {
         guard faults.contains(where: \.delaysOthersBlocks),

@@ -27,7 +27,7 @@ extension ChainPlan {
     mutating func giveHandicaps(_ kind: Handicap, from start: Time, hitsAll: Bool) {
         (faults, badTimes, interlude, schedules) = ([], nil, nil, [schedules[0]])
         (group.spares, group.settingsDiffer) = (0, false)
-        // Otherwise nodeos cannot show which blocks were dropped. Documentation/guides/other-producers.md states this.
+        // Otherwise nodeos cannot show which blocks were dropped. Documentation/reference/automatic-failover.md states this.
         if kind == .endsTurnsLate, hasSavanna { hasBlockLog = true }
         handicaps = Handicaps(kind: kind, from: start, hitsAll: hitsAll && kind != .slowClock)
         duration = max(duration, handicapsAreOvercomeAt + 3 * round)

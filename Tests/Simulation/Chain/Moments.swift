@@ -81,7 +81,7 @@ public struct Moment: Sendable, CustomStringConvertible {
         Moment("stall-before-turn", at: [600, 800, 1000].map(milliseconds)) { plan, offset in
             plan.hitLeader(.nodeosHangs(length: milliseconds(1250), isFrozen: true), at: turn.start - offset)
         },
-        // Spring's early blocks can hide such a lag. Documentation/guides/other-producers.md states this.
+        // Spring's early blocks can hide such a lag. Documentation/reference/automatic-failover.md states this.
         Moment("lag-then-cut-off", on: [.leap], at: [1250, 1450].map(milliseconds)) {
             plan, offset in
             plan.hitLeader(.nodeosLags(length: offset + Turn.length), at: turn.start - offset)
@@ -198,7 +198,7 @@ public struct Moment: Sendable, CustomStringConvertible {
             (plan.hasSilentSpare, plan.duration) = (true, (turn + 8).end)
             plan.hitLeader(.nodeosRestarts(.clean, after: Turn.length), at: (turn + 6).start + offset)
         },
-        // Later in the slot, this can cost a third block. Documentation/guides/other-producers.md states this.
+        // Later in the slot, this can cost a third block. Documentation/reference/automatic-failover.md states this.
         Moment("two-nodeos-hang", on: [.leap], at: (0...8).map { milliseconds(25 * $0) }, mostChanges: 2) {
             plan, offset in
             let hang = MachineFault.nodeosHangs(length: Turn.length, isFrozen: true)

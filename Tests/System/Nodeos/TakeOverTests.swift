@@ -7,7 +7,7 @@ import Testing
 @testable import Harness
 
 extension Guarded {
-    /// Documentation/reference/nodeos.md: taking over a chain that runs, and taking prodha away again.
+    /// Documentation/guides/take-over.md: taking over a chain that runs, and taking prodha away again.
     @Suite struct TakeOverTests {
         /// Every operator edits the file of one machine and reloads.
         private func set(active: Bool, _ machines: [Machine]) async throws {

@@ -264,7 +264,7 @@ public struct FolderChange {
             archives.contains(where: { $0.hasNodeos && $0.configuration.nodeos.producers == .all })
         else { return steps }
         let risk =
-            "With Savanna, finality survives the loss of a region only with a finalizer in a third place: see disaster-recovery.md."
+            "With Savanna, finality survives the loss of a region only with a finalizer in a third place: see sole-producer.md."
         return steps + [SetupStep([risk])]
     }
 
