@@ -87,7 +87,7 @@ package struct PublicBlockSearch {
             forgetProofs()
         }
         guard let floor = nodeos.irreversible?.blockNumber else { return }
-        blocks.drop(orphansUpTo: floor)
+        blocks.drop(unlinkedUpTo: floor)
         guard let head = state.head?.block, !new.isSuperseded else { return }
         blocks.insert(head.id, above: floor) { [arrived] in
             $0 == head.id ? head.previous : Self.parent(of: $0, arrived: arrived, ids: ids)
@@ -112,14 +112,14 @@ package struct PublicBlockSearch {
     // MARK: - Questions
 
     /// The block whose header is needed next.
-    var wanted: BlockID? { isStuck ? nil : doubtfulHead ?? blocks.orphans.last }
+    var wanted: BlockID? { isStuck ? nil : doubtfulHead ?? blocks.unlinked.last }
 
     /// nodeos has no header for `id`, or has not answered.
     mutating func failed(_ id: BlockID) { if id == wanted { isStuck = true } }
 
     /// nodeos has reported a header that was asked for.
     mutating func answered(_ header: NodeosHeader, isGuarded: Bool, above floor: UInt32, ids: CommittedIDs) {
-        guard blocks.orphans.contains(header.id) else { return nodeosHas(header, isGuarded: isGuarded) }
+        guard blocks.unlinked.contains(header.id) else { return nodeosHas(header, isGuarded: isGuarded) }
         blocks.adopt(header.id, previous: header.previous, above: floor) { [arrived] in
             Self.parent(of: $0, arrived: arrived, ids: ids)
         }

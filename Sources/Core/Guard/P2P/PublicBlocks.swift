@@ -12,11 +12,11 @@ struct PublicBlocks {
     private static let maxAncestors = UInt32(capacity / 2)
     /// Blocks whose parent is searched for at the same time. Only nodes that send one branch after the other cause
     /// more.
-    private static let maxOrphans = 16
+    private static let maxUnlinked = 16
 
     private var ids = RecentIDs<BlockID>(limit: capacity)
     /// The parents of these blocks are unknown.
-    private(set) var orphans: [BlockID] = []
+    private(set) var unlinked: [BlockID] = []
 
     func contains(_ id: BlockID) -> Bool { ids.contains(id) }
 
@@ -27,19 +27,19 @@ struct PublicBlocks {
         var id = id
         while id.blockNumber > floor, ids.insert(id) {
             guard let next = previous(id) else {
-                if orphans.count == Self.maxOrphans { orphans.removeFirst() }
-                return orphans.append(id)
+                if unlinked.count == Self.maxUnlinked { unlinked.removeFirst() }
+                return unlinked.append(id)
             }
             id = next
         }
     }
 
-    /// `previous` is the parent of the orphan `id`.
+    /// `previous` is the parent of the unlinked block `id`.
     mutating func adopt(_ id: BlockID, previous: BlockID, above floor: UInt32, before: (BlockID) -> BlockID?) {
-        guard let place = orphans.firstIndex(of: id) else { return }
-        orphans.remove(at: place)
+        guard let place = unlinked.firstIndex(of: id) else { return }
+        unlinked.remove(at: place)
         insert(previous, above: floor, previous: before)
     }
 
-    mutating func drop(orphansUpTo floor: UInt32) { orphans.removeAll { $0.blockNumber <= floor + 1 } }
+    mutating func drop(unlinkedUpTo floor: UInt32) { unlinked.removeAll { $0.blockNumber <= floor + 1 } }
 }

@@ -33,9 +33,9 @@ import Testing
         var blocks = PublicBlocks()
         // The log has 9 and 10 alone.
         blocks.insert(try id(10), above: 2) { $0.blockNumber == 10 ? try? id(9) : nil }
-        while let orphan = blocks.orphans.last {
-            let previous = try before(orphan)
-            blocks.adopt(orphan, previous: previous, above: 2) { _ in nil }
+        while let child = blocks.unlinked.last {
+            let previous = try before(child)
+            blocks.adopt(child, previous: previous, above: 2) { _ in nil }
         }
         for number in UInt32(3)...10 {
             #expect(blocks.contains(try id(number)))
@@ -49,11 +49,11 @@ import Testing
         var blocks = PublicBlocks()
         blocks.insert(try id(10), above: 2) { _ in nil }
         blocks.adopt(try id(7, 0xbb), previous: try id(6, 0xbb), above: 2) { _ in nil }
-        #expect(blocks.orphans == [try id(10)])
+        #expect(blocks.unlinked == [try id(10)])
         #expect(!blocks.contains(try id(6, 0xbb)))
         // It has become irreversible meanwhile.
-        blocks.drop(orphansUpTo: 9)
-        #expect(blocks.orphans.isEmpty)
+        blocks.drop(unlinkedUpTo: 9)
+        #expect(blocks.unlinked.isEmpty)
     }
 
     @Test func publicBlocksAndOrphansAreBounded() throws {
@@ -62,7 +62,7 @@ import Testing
         for number in stride(from: UInt32(10), to: 20_000, by: 2) {
             blocks.insert(try id(number), above: 2) { _ in nil }
         }
-        #expect(blocks.orphans.count == 16)
+        #expect(blocks.unlinked.count == 16)
         #expect(!blocks.contains(try id(10)))
         #expect(blocks.contains(try id(19_998)))
     }
