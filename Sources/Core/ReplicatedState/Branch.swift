@@ -11,7 +11,7 @@ public struct Branch: Sendable {
     /// The height of the last base, if it was set without an answer of the other regions.
     private var blindBase: UInt32?
     /// Another region may have gone on without the blocks from this height on; nil if none has.
-    public var lostFrom: UInt32?
+    public var orphanedFrom: UInt32?
 
     public init() {}
 
@@ -33,9 +33,9 @@ public struct Branch: Sendable {
     public mutating func follow<Failure: Error>(
         _ change: BranchChange, id: (UInt32) throws(Failure) -> BlockID?
     ) throws(Failure) -> UInt32? {
-        lostFrom = change.lostFrom ?? lostFrom
-        let orphaned = change.discardsOrphans ? lostFrom : nil
-        if change.discardsOrphans { lostFrom = nil }
+        orphanedFrom = change.orphanedFrom ?? orphanedFrom
+        let orphaned = change.discardsOrphans ? orphanedFrom : nil
+        if change.discardsOrphans { orphanedFrom = nil }
         guard let base = change.base, let block = try? BlockHeader(parsingPrefixOf: base) else { return orphaned }
         let below = block.previous.blockNumber
         defer { (head, blindBase) = (block.number, change.isBlind ? block.number : nil) }

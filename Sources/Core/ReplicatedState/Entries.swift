@@ -100,7 +100,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
     /// The region that has taken over from this one.
     public var superseder: RegionReport?
     /// Only with a superseder: the height from which this region's blocks may be orphaned.
-    public var lostFrom: UInt32 = 0
+    public var orphanedFrom: UInt32 = 0
     /// The operator confirms that no other region is active, or accepts the risk. It also marks the rebase of an active region.
     public var isForced = false
     /// The region that a forced activation gives up.
@@ -109,7 +109,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
     public init(
         expects: Epoch, epoch: Epoch, activity: RegionActivity, isPaused: Bool, base: [UInt8]? = nil,
         act: OperatorAct? = nil, switchID: String? = nil, renews: Bool = false, superseder: RegionReport? = nil,
-        lostFrom: UInt32 = 0, isForced: Bool = false, givenUp: GivenUpRegion? = nil
+        orphanedFrom: UInt32 = 0, isForced: Bool = false, givenUp: GivenUpRegion? = nil
     ) {
         self.isForced = isForced
         self.givenUp = givenUp
@@ -122,7 +122,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
         self.switchID = switchID
         self.renews = renews
         self.superseder = superseder
-        self.lostFrom = superseder == nil ? 0 : lostFrom
+        self.orphanedFrom = superseder == nil ? 0 : orphanedFrom
     }
 
     /// Makes a change that keeps the region's activity a rebase.
@@ -137,7 +137,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
 
     public var branchChange: BranchChange {
         BranchChange(
-            lostFrom: superseder == nil ? nil : lostFrom, discardsOrphans: discardsOrphans, base: base,
+            orphanedFrom: superseder == nil ? nil : orphanedFrom, discardsOrphans: discardsOrphans, base: base,
             isBlind: isForced || activity != .active || followsForcedSwitch, isActive: activity == .active)
     }
 
@@ -164,7 +164,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
         if let switchID { out.text(switchID) }
         if let superseder {
             out.value(superseder)
-            out.number(UInt64(lostFrom))
+            out.number(UInt64(orphanedFrom))
         }
         out.value(givenUp)
     }
@@ -181,7 +181,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
             renews = has[2]
             if has[3] {
                 superseder = try input.value()
-                lostFrom = try input.height()
+                orphanedFrom = try input.height()
             }
             isForced = has[4]
             if has[5] { givenUp = try input.value() }
@@ -193,7 +193,7 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
 /// How an entry changes which of the log's blocks belong to the chain. Every cache of blocks must apply it.
 public struct BranchChange: Hashable, Sendable {
     /// Another region may have continued without the blocks from this height on.
-    public var lostFrom: UInt32?
+    public var orphanedFrom: UInt32?
     /// The orphaned blocks no longer count as part of the log's chain.
     public var discardsOrphans: Bool
     /// A packed signed_block from which the log continues. It need not follow the head.
@@ -211,7 +211,7 @@ extension Entry {
         case .region: return RegionChange(encoded: payload)?.branchChange
         case .operation:
             guard case .leftBehind(_, let first, _) = Record(encoded: payload) else { return nil }
-            return BranchChange(lostFrom: first, discardsOrphans: false)
+            return BranchChange(orphanedFrom: first, discardsOrphans: false)
         default: return nil
         }
     }

@@ -203,7 +203,8 @@ public struct GroupState: Hashable, Sendable {
         region.authorship.note(change, activates: region.activatedAt == entry.index)
         if let superseder = change.superseder {
             region.superseded = .init(
-                by: superseder, lostFrom: change.lostFrom, head: ownHead, at: change.act?.at.unixMilliseconds ?? 0)
+                by: superseder, orphanedFrom: change.orphanedFrom, head: ownHead,
+                at: change.act?.at.unixMilliseconds ?? 0)
         }
         if change.discardsOrphans { region.superseded = nil }
         region.epoch = change.epoch

@@ -29,7 +29,7 @@ struct ProvisionalBlock: Hashable, Sendable {
             switch self {
             case .survival: entry.kind == .block || entry.branchChange?.discardsOrphans == true
             // A block that is orphaned is then kept from clients and nodes like the others: see `Replica.mayHaveOrphaned`.
-            case .lateCommit: entry.branchChange.map { $0.base != nil || $0.lostFrom != nil } ?? false
+            case .lateCommit: entry.branchChange.map { $0.base != nil || $0.orphanedFrom != nil } ?? false
             }
         }
     }

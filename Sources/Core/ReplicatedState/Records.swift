@@ -20,8 +20,8 @@ public enum Record: Hashable, Sendable {
     /// A switch between regions begins, and no other may until it has ended.
     case switchBegins(OpenSwitch)
     case switchEnds(SwitchEnd)
-    /// Another region continued without the last blocks of this inactive one. See `Superseded.lostFrom`.
-    case leftBehind(by: RegionReport, lostFrom: UInt32, at: Int64)
+    /// Another region continued without the last blocks of this inactive one. See `Superseded.orphanedFrom`.
+    case leftBehind(by: RegionReport, orphanedFrom: UInt32, at: Int64)
 
     /// Whether uncommitted entries have changed the part of the state that decides if this record is accepted.
     func isAffected(byPending pending: GroupState, over committed: GroupState) -> Bool {
@@ -87,7 +87,7 @@ extension GroupState {
             _ = history.end(open.act.operation, with: ending)
         case .leftBehind(let report, let first, let at):
             guard isOrphaned(by: report), let fork = report.inherited else { return .refused(.changesNothing) }
-            region.superseded = .init(by: report, lostFrom: first, head: head?.block.id, at: at)
+            region.superseded = .init(by: report, orphanedFrom: first, head: head?.block.id, at: at)
             let event = History.Event.leftBehind(
                 by: report.name, epoch: report.activatedEpoch, fork: fork.blockNumber)
             addToHistory(event, entry, at: at)
@@ -163,7 +163,7 @@ extension Record: BinaryCodable {
                 id: input.text(), isDone: input.flag(), summary: input.text(), gapMS: input.optional(),
                 at: input.value())
             self = .switchEnds(end)
-        case .leftBehind: self = try .leftBehind(by: input.value(), lostFrom: input.height(), at: input.value())
+        case .leftBehind: self = try .leftBehind(by: input.value(), orphanedFrom: input.height(), at: input.value())
         }
     }
 }

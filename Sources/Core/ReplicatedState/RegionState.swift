@@ -38,7 +38,7 @@ public struct RegionState: Hashable, Sendable {
     public struct Superseded: Hashable, Sendable {
         public var by: RegionReport
         /// The height from which this region's blocks may be orphaned.
-        public var lostFrom: UInt32
+        public var orphanedFrom: UInt32
         /// This region's last block at that time.
         public var head: BlockID?
         /// Unix milliseconds, by the clock of the peer that wrote the entry.
@@ -47,7 +47,7 @@ public struct RegionState: Hashable, Sendable {
         /// Whether the loss may include the log's block of this height. If the log has the block from which the other
         /// region continued, that block and all below it belong to the chain.
         public func mayCover(height: UInt32, logHas: (BlockID) -> Bool) -> Bool {
-            guard let fork = by.inherited, logHas(fork) else { return height >= lostFrom }
+            guard let fork = by.inherited, logHas(fork) else { return height >= orphanedFrom }
             return height > fork.blockNumber
         }
     }
@@ -55,15 +55,15 @@ public struct RegionState: Hashable, Sendable {
     /// The height from which this region's blocks may be orphaned after `superseder` took over. The fork point that it
     /// reports is only an upper bound: it may have been rebased since, or be the second region to take over, and
     /// whether this region has the same block is not known here.
-    public func lostFrom(after superseder: RegionReport) -> UInt32 {
+    public func orphanedFrom(after superseder: RegionReport) -> UInt32 {
         let own = inherited.map { min($0.blockNumber, .max - 1) + 1 } ?? 0
-        return min(superseder.inherited?.blockNumber ?? own, own, superseded?.lostFrom ?? .max)
+        return min(superseder.inherited?.blockNumber ?? own, own, superseded?.orphanedFrom ?? .max)
     }
 
     /// Updates `inherited` when `block` replaces the head. A block above the region's own head, or above the point
     /// where it was superseded, comes from another region. Any other block does not show who produced those below it.
     mutating func inherit(_ block: BlockID, over head: BlockID?) {
-        let lowest = superseded?.lostFrom ?? .max
+        let lowest = superseded?.orphanedFrom ?? .max
         let isBeyond = head.map { block.blockNumber > $0.blockNumber || block.blockNumber >= lowest && block != $0 }
         let isFromOtherRegion = isBeyond.map { activity != .active && $0 } ?? true
         if isFromOtherRegion || block.blockNumber <= inherited?.blockNumber ?? 0 { inherited = block }
@@ -80,10 +80,10 @@ extension Entry {
         switch kind {
         case .region:
             guard let change = RegionChange(encoded: payload), let by = change.superseder else { return nil }
-            return .init(by: by, lostFrom: change.lostFrom, head: nil, at: change.act?.at.unixMilliseconds ?? 0)
+            return .init(by: by, orphanedFrom: change.orphanedFrom, head: nil, at: change.act?.at.unixMilliseconds ?? 0)
         case .operation:
-            guard case .leftBehind(let by, let lostFrom, let at) = Record(encoded: payload) else { return nil }
-            return .init(by: by, lostFrom: lostFrom, head: nil, at: at)
+            guard case .leftBehind(let by, let orphanedFrom, let at) = Record(encoded: payload) else { return nil }
+            return .init(by: by, orphanedFrom: orphanedFrom, head: nil, at: at)
         default: return nil
         }
     }

@@ -483,7 +483,7 @@ public struct Replica: Sendable {
         let region = proposed.region
         let wall = regions.wall(at: now)
         if let successor = regions.orphaningRegion(of: proposed) {
-            let record = Record.leftBehind(by: successor, lostFrom: region.lostFrom(after: successor), at: wall)
+            let record = Record.leftBehind(by: successor, orphanedFrom: region.orphanedFrom(after: successor), at: wall)
             propose(Proposal(kind: .operation, payload: record.encoded()), at: now)
         }
         let fencing = regions.superseder(of: proposed)
@@ -496,7 +496,7 @@ public struct Replica: Sendable {
                 operation: "fence-\(superseder.name)-\(superseder.activatedEpoch)", who: OperatorAct.prodha,
                 from: "region \(superseder.name)",
                 reason: "\(superseder.name) became active with epoch \(superseder.activatedEpoch)", at: wall),
-            renews: fencing == nil, superseder: superseder, lostFrom: region.lostFrom(after: superseder))
+            renews: fencing == nil, superseder: superseder, orphanedFrom: region.orphanedFrom(after: superseder))
         propose(Proposal(kind: .region, payload: change.encoded()), at: now)
     }
 

@@ -174,7 +174,7 @@ extension RegionState {
         out.value(openSwitch)
         if let superseded {
             out.value(superseded.by)
-            out.number(UInt64(superseded.lostFrom))
+            out.number(UInt64(superseded.orphanedFrom))
             out.blockID(superseded.head)
             out.value(superseded.at)
         }
@@ -194,7 +194,7 @@ extension RegionState {
         if has[0] { openSwitch = try input.value() }
         if has[1] {
             superseded = try Superseded(
-                by: input.value(), lostFrom: input.height(), head: input.blockID(), at: input.value())
+                by: input.value(), orphanedFrom: input.height(), head: input.blockID(), at: input.value())
         }
         if has[2] { lastDrill = try Drill(at: input.time(), gapMS: input.optional()) }
         if has[3] { inherited = try require(input.blockID()) as BlockID }

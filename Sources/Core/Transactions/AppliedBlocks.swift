@@ -102,7 +102,7 @@ package struct AppliedBlocks {
     /// has committed a payment in 51e, and west is forced from 50. If east's index kept 51e, a client that sends the
     /// payment again would be told that it is committed, although the chain lacks it.
     private mutating func follow(_ change: BranchChange, _ facts: Facts) -> [Action] {
-        let isOrphaned = change.lostFrom != nil
+        let isOrphaned = change.orphanedFrom != nil
         guard let base = change.base, let header = try? BlockHeader(parsingPrefixOf: base) else {
             return isOrphaned ? [breakOff(.forget)] : []
         }

@@ -192,7 +192,7 @@ final class Chain {
                 timeline.after(milliseconds(1000)) { nodeos.start(fromSnapshot ? .fromSnapshot : .clean) }
             }
         // A plain nodeos ignores them. `GuardedRun` sends their messages.
-        case .strangers: break
+        case .unlistedNodes: break
         }
     }
 }

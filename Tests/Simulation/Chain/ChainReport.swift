@@ -41,7 +41,7 @@ public struct ChainReport: Sendable {
         ),
         (
             [
-                "lateBlocks", "absentProducer", "backlog", "cutOff", "allLag", "allNodeosRestart", "strangers",
+                "lateBlocks", "absentProducer", "backlog", "cutOff", "allLag", "allNodeosRestart", "unlistedNodes",
                 "nodeosLags", "nodeosHangs", "nodeosRestarts", "peerKilled", "peerRestarts", "peerCutOff", "transfer",
                 "rollingRestart", "slowCommit", "turnByHand", "alarms", "others voted in", "transactions expired",
                 "finalizer actions", "failed signatures", "reloads of keys", "messages committed",

@@ -21,7 +21,7 @@ enum ChainFault: Sendable {
     /// A load under which whichever nodeos produces stalls for a second in every fourth slot.
     case overload(length: Time)
     /// Unlisted nodes send forged blocks and votes, and old blocks, and close their links.
-    case strangers(length: Time, atLeaderOnly: Bool)
+    case unlistedNodes(length: Time, atLeaderOnly: Bool)
 }
 
 /// A fault of one of the group's machines. It leaves a quorum and a healthy nodeos, and the plain producer is spared.
@@ -89,7 +89,7 @@ struct PlannedFault: Sendable, CustomStringConvertible {
     /// Whether the fault can give a leader a reason to hand over, or end its leadership.
     var mayMoveLeadership: Bool {
         switch kind {
-        case .chain(.absentProducer), .chain(.backlog), .chain(.strangers), .chain(.lateBlocks): false
+        case .chain(.absentProducer), .chain(.backlog), .chain(.unlistedNodes), .chain(.lateBlocks): false
         case .chain(.cutOff), .chain(.allLag), .chain(.allNodeosRestart), .chain(.allNodeosStall), .chain(.overload),
             .machine, .group:
             true
@@ -146,8 +146,9 @@ extension ChainPlan {
         switch Int.random(in: isSole ? 0..<3 : 0..<12, using: &random) {
         case 0: return fault(.backlog(turn), at: turn.start - Turn.length)
         case 1:
-            let strangers = ChainFault.strangers(length: milliseconds(15_000), atLeaderOnly: random.chance(1, in: 2))
-            return fault(strangers, at: turn.start - milliseconds(9000))
+            let unlistedNodes = ChainFault.unlistedNodes(
+                length: milliseconds(15_000), atLeaderOnly: random.chance(1, in: 2))
+            return fault(unlistedNodes, at: turn.start - milliseconds(9000))
         case 2: return fault(.cutOff(length: length), at: gap(before: index, of: turn + random.pick([-1, 0])))
         case 3, 4: return fault(.lateBlocks(turn, count: count), at: gap(before: Turn.slots - count, of: turn))
         case 5, 6:

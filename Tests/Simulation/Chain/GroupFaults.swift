@@ -29,7 +29,7 @@ extension GuardedRun {
         let isWeakened = disturbed?.contains(timeline.time) == true || machines.contains(where: needsSnapshot)
         let peers = isWeakened ? [] : group.interchangeablePeers
         switch planned.kind {
-        case .chain(.strangers(let length, let atLeaderOnly)):
+        case .chain(.unlistedNodes(let length, let atLeaderOnly)):
             let victims = atLeaderOnly ? group.leader.map { [machines[$0]] } ?? [] : machines
             sendFromUnlistedNodes(to: victims.compactMap { $0 }, until: timeline.time + length)
         case .chain: break

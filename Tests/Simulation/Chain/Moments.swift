@@ -106,8 +106,8 @@ public struct Moment: Sendable, CustomStringConvertible {
         },
         // So early in a run no block becomes irreversible, which would count as a sign of votes.
         Moment("forged-votes-before-savanna", on: [.leap], at: [milliseconds(9000)], mostChanges: 0) { plan, offset in
-            let strangers = ChainFault.strangers(length: milliseconds(21_000), atLeaderOnly: true)
-            plan.faults = [PlannedFault(at: turn.start - offset, kind: .chain(strangers))]
+            let unlistedNodes = ChainFault.unlistedNodes(length: milliseconds(21_000), atLeaderOnly: true)
+            plan.faults = [PlannedFault(at: turn.start - offset, kind: .chain(unlistedNodes))]
         },
         // A transfer waits for no signature that is still being made.
         Moment("lease-ends-while-signing", at: [50, 150].map(milliseconds)) { plan, offset in

@@ -48,7 +48,7 @@ extension GuardedRun {
         /// Spring protects a producer that may be cut off. A restarted peer has never seen votes, and so overrides that.
         case lackOfVotes = "standstills in which Spring waits for votes"
         /// nodeos leaves its own block only for a longer branch, and no running nodeos can make one.
-        case orphanedBlock = "standstills on an abandoned block"
+        case orphanedBlock = "standstills on an orphaned block"
     }
 
     func runLastingFaults() {

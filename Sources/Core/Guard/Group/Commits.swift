@@ -119,7 +119,7 @@ extension NodeosGuard {
 
     /// Records the committed ids that the state shows without the log.
     mutating func noteHeadOfState(_ facts: Facts) {
-        committedIDs.branch.lostFrom = facts.state.region.superseded?.lostFrom
+        committedIDs.branch.orphanedFrom = facts.state.region.superseded?.orphanedFrom
         if let head = facts.state.head { committedIDs.insert(head.block.id) }
     }
 

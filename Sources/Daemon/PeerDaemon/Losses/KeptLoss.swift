@@ -45,7 +45,7 @@ final class KeptLoss {
     /// A new loss, whose blocks are in the entries up to `last`.
     init(_ superseded: RegionState.Superseded, through last: LogIndex, _ group: any Group, files: LossFiles) {
         record = LossRecord(
-            .init(superseded), lostFrom: superseded.lostFrom, isOfSoleProducer: !group.replica.hasOtherProducers)
+            .init(superseded), lostFrom: superseded.orphanedFrom, isOfSoleProducer: !group.replica.hasOtherProducers)
         name = Self.name(of: record.superseded)
         head = group.replica.state.lastBlock.flatMap { $0.block.id == superseded.head ? $0 : nil }
         (unread, isSaved) = (head?.index ?? last, false)

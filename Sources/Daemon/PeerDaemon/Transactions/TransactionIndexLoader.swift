@@ -79,7 +79,7 @@ extension TransactionService {
             guard let change = entry.branchChange else { return true }
             if let block { _ = prepend(block) }
             // Earlier entries may belong to another chain.
-            return change.base == nil && change.lostFrom == nil
+            return change.base == nil && change.orphanedFrom == nil
         }
     }
 }

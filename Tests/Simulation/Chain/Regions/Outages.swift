@@ -259,7 +259,7 @@ extension TwoRegionRun {
         }
         script.then { [self] in
             if obstacle() != nil { checkers.count("failbacks that waited for a higher block") }
-            script.expect("the chain passes the lost blocks", within: Self.recoveryTime, unless: obstacle)
+            script.expect("the chain passes the orphaned blocks", within: Self.recoveryTime, unless: obstacle)
         }
         script.then { [self] in
             let heights = [active, active.other].map { $0.group.regionFacts?.head?.blockNum ?? 0 }

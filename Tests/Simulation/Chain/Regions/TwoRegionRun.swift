@@ -63,7 +63,7 @@ final class TwoRegionRun {
         guard broken == nil else { return }
         let orphaned = audience.checkAnswers(on: chain, hasOneBranch: chain.isSole)
         checkers.count("confirmed transactions given up", orphaned)
-        checkers.count("blocks given up", regions.reduce(0) { $0 + $1.orphans.count })
+        checkers.count("orphaned blocks", regions.reduce(0) { $0 + $1.orphans.count })
         demand.check(chain, until: now - milliseconds(1000), checkers)
     }
 
@@ -163,7 +163,7 @@ extension TwoRegionPlan {
     fileprivate static let minima: ChainReport.Minima = [
         (["slots with a block", "heads shown"], 10),
         (["transactions committed"], 2),
-        (groupKinds + chainKinds + ["switchovers", "forced switches", "failbacks", "blocks given up"], 0.15),
+        (groupKinds + chainKinds + ["switchovers", "forced switches", "failbacks", "orphaned blocks"], 0.15),
         (Standing.allCases.map(\.rawValue) + ["drills", "standby regions off", "nodeos restored"], 0.05),
         (
             Loss.allCases.map(\.rawValue) + LastBlocks.allCases.map(\.rawValue) + StandbyFault.allCases.map(\.rawValue)

@@ -40,7 +40,7 @@ import Vocabulary
             try apply(
                 .init(
                     expects: epoch, epoch: epoch.next, activity: .standby, isPaused: false, superseder: by,
-                    lostFrom: state.region.lostFrom(after: by)))
+                    orphanedFrom: state.region.orphanedFrom(after: by)))
         }
 
         /// Stops the region, and then records that another region orphaned it.
@@ -48,7 +48,7 @@ import Vocabulary
             let by = RegionReport(
                 name: "west", epoch: 90, activity: .active, activatedEpoch: 90, isCurrent: true, inherited: fork)
             try change(.standby)
-            let record = Record.leftBehind(by: by, lostFrom: state.region.lostFrom(after: by), at: 1)
+            let record = Record.leftBehind(by: by, orphanedFrom: state.region.orphanedFrom(after: by), at: 1)
             try add(.operation, record.encoded())
         }
 

@@ -140,7 +140,7 @@ import Vocabulary
             ActiveSchedule(turns: ProducerSchedule([producer, Name(rawValue: 2)]), keys: keys), at: peer.facts.now)
         _ = peer.value.step(.group(.replica(.passedOver(id))), peer.facts)
         let west = RegionReport(name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true)
-        peer.groupState.region.superseded = .init(by: west, lostFrom: 100, head: id, at: 0)
+        peer.groupState.region.superseded = .init(by: west, orphanedFrom: 100, head: id, at: 0)
         #expect(!peer.value.mayShow(id, madeBy: producer, at: nil, peer.facts))
     }
 

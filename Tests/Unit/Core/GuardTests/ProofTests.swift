@@ -157,7 +157,7 @@ import Vocabulary
     @Test func aSupersededRegionsNodeosCannotProveTheBlocksOfAnEarlierLoss() throws {
         let west = RegionReport(name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true)
         (peer.groupState.region.activatedEpoch, peer.groupState.region.activity) = (7, .standby)
-        peer.groupState.region.superseded = .init(by: west, lostFrom: 100, head: head, at: 0)
+        peer.groupState.region.superseded = .init(by: west, orphanedFrom: 100, head: head, at: 0)
         peer.nodeosStatus.condition = .well
         let ticket = peer.submit(outgoing: try chain(10...12))
         #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(12))])
@@ -169,7 +169,7 @@ import Vocabulary
         let west = RegionReport(
             name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true, inherited: blocks[2].id)
         (peer.groupState.region.epoch, peer.groupState.region.activity) = (2, .standby)
-        peer.groupState.region.superseded = .init(by: west, lostFrom: 2, head: head, at: 0)
+        peer.groupState.region.superseded = .init(by: west, orphanedFrom: 2, head: head, at: 0)
         peer.nodeosStatus.irreversible = blocks[5].id
         let ticket = peer.submit(outgoing: blocks)
         #expect(peer.advanceProofs() == [.judged(ticket, [.pass, .pass, .pass, .hold, .hold, .hold])])
@@ -183,7 +183,7 @@ import Vocabulary
         if isRebased {
             (peer.groupState.region.activatedAt, peer.groupState.region.base) = (0, head)
         } else {
-            peer.groupState.region.superseded = .init(by: west, lostFrom: 100, head: head, at: 0)
+            peer.groupState.region.superseded = .init(by: west, orphanedFrom: 100, head: head, at: 0)
         }
         let orphaned = BlockID(number: isRebased ? 105 : 100, digest: .zero)
         (peer.nodeosStatus.condition, peer.nodeosStatus.head) = (.well, orphaned)
@@ -248,7 +248,7 @@ import Vocabulary
             let north = RegionReport(
                 name: "north", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true,
                 inherited: BlockID(number: height, digest: .zero))
-            peer.groupState.region.superseded = .init(by: north, lostFrom: 1, head: head, at: 0)
+            peer.groupState.region.superseded = .init(by: north, orphanedFrom: 1, head: head, at: 0)
             return peer.judgeIncoming(block, signature: signature, isFromUnlistedNode: false)
         }
         #expect(verdict(afterForkAt: 40) == .drop(.orphaned))

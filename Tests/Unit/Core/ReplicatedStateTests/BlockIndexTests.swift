@@ -51,7 +51,8 @@ import Vocabulary
         for number in UInt32(10)...30 { blocks.append(number: number, index: LogIndex(number)) }
         blocks.follow(
             RegionChange(
-                expects: 1, epoch: 8, activity: .standby, isPaused: false, superseder: report(fork: nil), lostFrom: 21
+                expects: 1, epoch: 8, activity: .standby, isPaused: false, superseder: report(fork: nil),
+                orphanedFrom: 21
             ).branchChange)
         blocks.follow(RegionChange(expects: 8, epoch: 9, activity: .standby, isPaused: true).branchChange)
         #expect(blocks.index(ofHeight: 22) == 22, "an orphaned block can still be looked up")
@@ -77,7 +78,9 @@ import Vocabulary
         return chain
     }
 
-    private static func give(_ base: [UInt8], lostFrom: UInt32?, to blocks: inout BlockIndex, asking own: [[UInt8]]?)
+    private static func give(
+        _ base: [UInt8], orphanedFrom: UInt32?, to blocks: inout BlockIndex, asking own: [[UInt8]]?
+    )
         throws
     {
         func follow(_ change: RegionChange) {
@@ -86,11 +89,12 @@ import Vocabulary
                 Entry(index: index, term: 1, kind: .block, payload: own[Int(index) - 1])
             }
         }
-        if let lostFrom {
+        if let orphanedFrom {
             let report = RegionReport(name: "west", epoch: 7, activity: .active, activatedEpoch: 7, isCurrent: true)
             follow(
                 RegionChange(
-                    expects: 1, epoch: 2, activity: .standby, isPaused: false, superseder: report, lostFrom: lostFrom))
+                    expects: 1, epoch: 2, activity: .standby, isPaused: false, superseder: report,
+                    orphanedFrom: orphanedFrom))
         }
         follow(RegionChange(expects: 2, epoch: 3, activity: .standby, isPaused: false, base: base))
         blocks.append(number: try Chain.ref(base).number, index: 10_000)
@@ -117,14 +121,14 @@ import Vocabulary
         let chain = try Self.chain(6)
         let own = chain.map(\.block)
         let numbers = own.map(\.number)
-        func isKept(_ base: [UInt8], lostFrom: UInt32? = nil) throws -> [UInt32] {
+        func isKept(_ base: [UInt8], orphanedFrom: UInt32? = nil) throws -> [UInt32] {
             let kept = try [nil, chain.map(\.bytes)].map { asked in
                 var blocks = BlockIndex()
                 for (place, block) in own.enumerated() {
                     blocks.append(number: block.number, index: LogIndex(place + 1))
                     blocks.remember(block.id)
                 }
-                try Self.give(base, lostFrom: lostFrom, to: &blocks, asking: asked)
+                try Self.give(base, orphanedFrom: orphanedFrom, to: &blocks, asking: asked)
                 return numbers.filter { blocks.index(ofHeight: $0) ?? 10_000 < 10_000 }
             }
             #expect(kept[0] == kept[1])
@@ -146,14 +150,14 @@ import Vocabulary
         #expect(try isKept(block(on: sixth, 95)) == [])
         // The fork point is known, and applies unless the base is below it.
         for base in [try block(on: fourth, 93), try block(on: fifth, 94), try block(on: sixth, 95)] {
-            #expect(try isKept(base, lostFrom: numbers[2]) == numbers.dropLast(4))
+            #expect(try isKept(base, orphanedFrom: numbers[2]) == numbers.dropLast(4))
         }
-        #expect(try isKept(block(on: fourth, 93), lostFrom: numbers[5]) == [])
-        #expect(try isKept(block(on: fourth, 93), lostFrom: numbers[4]) == [], "its parent is a rival, too")
+        #expect(try isKept(block(on: fourth, 93), orphanedFrom: numbers[5]) == [])
+        #expect(try isKept(block(on: fourth, 93), orphanedFrom: numbers[4]) == [], "its parent is a rival, too")
         // With a base further up, the blocks in between are unknown.
         let seventh = try Chain.ref(block(on: sixth, 95))
         #expect(try isKept(block(on: seventh, 96)) == [])
-        #expect(try isKept(block(on: seventh, 96), lostFrom: numbers[2]) == numbers.dropLast(4))
+        #expect(try isKept(block(on: seventh, 96), orphanedFrom: numbers[2]) == numbers.dropLast(4))
     }
 
     @Test(arguments: [RegionActivity.active, .standby])
@@ -164,7 +168,7 @@ import Vocabulary
             blocks.append(number: each.block.number, index: LogIndex(place + 1))
             blocks.remember(each.block.id)
         }
-        blocks.follow(BranchChange(lostFrom: chain[2].block.number, discardsOrphans: false))
+        blocks.follow(BranchChange(orphanedFrom: chain[2].block.number, discardsOrphans: false))
         var change = RegionChange(expects: 2, epoch: 3, activity: activity, isPaused: false)
         change.rebase(onto: chain[5].bytes)
         blocks.follow(change.branchChange)
@@ -181,7 +185,7 @@ import Vocabulary
             blocks.append(number: block.number, index: LogIndex(place + 1))
             blocks.remember(block.id)
         }
-        try Self.give(last, lostFrom: nil, to: &blocks, asking: nil)
+        try Self.give(last, orphanedFrom: nil, to: &blocks, asking: nil)
         for each in chain { #expect(blocks.index(ofHeight: each.block.number) != nil) }
     }
 
@@ -193,7 +197,7 @@ import Vocabulary
                 blocks.append(number: each.block.number, index: LogIndex(place + 1))
                 blocks.remember(each.block.id)
             }
-            try Self.give(chain[place].bytes, lostFrom: nil, to: &blocks, asking: nil)
+            try Self.give(chain[place].bytes, orphanedFrom: nil, to: &blocks, asking: nil)
             #expect((blocks.index(ofHeight: chain[place].block.number - 1) != nil) == isKept, "block \(place)")
         }
     }
@@ -213,14 +217,15 @@ import Vocabulary
     @Test func theLossBeginsAboveTheInheritedBlockUnlessTheForkIsLower() {
         func id(_ number: UInt32) -> BlockID { BlockID(number: number, digest: .zero) }
         var region = RegionState()
-        #expect(region.lostFrom(after: report(fork: id(5))) == 0 && region.lostFrom(after: report(fork: nil)) == 0)
+        #expect(
+            region.orphanedFrom(after: report(fork: id(5))) == 0 && region.orphanedFrom(after: report(fork: nil)) == 0)
         region.inherited = id(100)
         for (fork, first) in [(nil, 101), (110, 101), (195, 101), (101, 101), (100, 100), (95, 95)]
             as [(UInt32?, UInt32)]
         {
-            #expect(region.lostFrom(after: report(fork: fork.map(id))) == first)
+            #expect(region.orphanedFrom(after: report(fork: fork.map(id))) == first)
         }
         region.inherited = id(.max)
-        #expect(region.lostFrom(after: report(fork: nil)) == .max)
+        #expect(region.orphanedFrom(after: report(fork: nil)) == .max)
     }
 }

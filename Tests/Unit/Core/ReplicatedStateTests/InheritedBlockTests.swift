@@ -33,19 +33,19 @@ import Vocabulary
             superseder: RegionReport? = nil
         ) throws {
             let epoch = state.region.epoch
-            let lostFrom = superseder.map { state.region.lostFrom(after: $0) } ?? 0
+            let orphanedFrom = superseder.map { state.region.orphanedFrom(after: $0) } ?? 0
             try add(
                 .region,
                 RegionChange(
                     expects: epoch, epoch: next ?? epoch.next, activity: activity, isPaused: false, base: base,
                     renews: renews,
-                    superseder: superseder, lostFrom: lostFrom
+                    superseder: superseder, orphanedFrom: orphanedFrom
                 ).encoded())
             try survivesASnapshot()
         }
 
         func isLeft(by report: RegionReport) throws -> Applied {
-            let record = Record.leftBehind(by: report, lostFrom: state.region.lostFrom(after: report), at: 1234)
+            let record = Record.leftBehind(by: report, orphanedFrom: state.region.orphanedFrom(after: report), at: 1234)
             let entry = Entry(index: state.index + 1, term: 1, kind: .operation, payload: record.encoded())
             let applied = state.apply(entry)
             if applied == .accepted { blocks.applied(entry, leaving: state.head) }
@@ -131,7 +131,7 @@ import Vocabulary
         }
         try region.change(.standby)
         try region.change(.active)
-        #expect(region.inherited == nil && region.state.region.lostFrom(after: region.report(activated: 90)) == 0)
+        #expect(region.inherited == nil && region.state.region.orphanedFrom(after: region.report(activated: 90)) == 0)
         try region.change(.standby)
         try region.change(.active, base: other(400))
         #expect(region.inherited == 400)
@@ -243,7 +243,7 @@ import Vocabulary
         try east.change(.standby, superseder: west.report(activated: 90))
         let superseded = try #require(east.state.region.superseded)
         // The gates and the list of orphaned blocks look up this fork point in east's log.
-        #expect(superseded.lostFrom == 91 && superseded.by.inherited?.blockNumber == 100)
+        #expect(superseded.orphanedFrom == 91 && superseded.by.inherited?.blockNumber == 100)
         #expect(superseded.head?.blockNumber == 125 && east.has(125) && east.has(91))
         try west.make(through: 310)
         try east.change(.active, base: west.lastBlock)

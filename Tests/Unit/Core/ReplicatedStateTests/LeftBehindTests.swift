@@ -239,7 +239,7 @@ import Vocabulary
         #expect(try region.isLeft(by: first) == .accepted)
         #expect(region.state.region.epoch == epoch && region.state.region.activity == .standby)
         let superseded = try #require(region.state.region.superseded)
-        #expect(superseded.by == first && superseded.lostFrom == 91 && superseded.at == 1234)
+        #expect(superseded.by == first && superseded.orphanedFrom == 91 && superseded.at == 1234)
         #expect(superseded.head == region.head)
         #expect(
             region.state.history.items.last?.event == .leftBehind(by: "west", epoch: 50, fork: 95)
@@ -249,10 +249,10 @@ import Vocabulary
         #expect(region.state.region.superseded == superseded && region.state.history.items.count == items)
         // Later activations are recorded too. The first height in doubt never rises.
         #expect(try region.isLeft(by: forced(from: other(60), activated: 60)) == .accepted)
-        #expect(region.state.region.superseded?.lostFrom == 60)
+        #expect(region.state.region.superseded?.orphanedFrom == 60)
         #expect(try region.isLeft(by: forced(from: other(97), activated: 70)) == .accepted)
         #expect(region.state.region.superseded?.by.activatedEpoch == 70)
-        #expect(region.state.region.superseded?.lostFrom == 60)
+        #expect(region.state.region.superseded?.orphanedFrom == 60)
     }
 
     @Test func anOrphaningRecordThatDoesNotApplyChangesNothing() throws {

@@ -426,7 +426,7 @@ private struct CutOffLeader {
         let first = try Chain.block(on: nil, slot: 1)
         _ = branch.follow(BranchChange(discardsOrphans: true, base: first, isBlind: true)) { _ in nil }
         branch.applied(105)
-        _ = branch.follow(BranchChange(lostFrom: 101, discardsOrphans: false)) { _ in nil }
+        _ = branch.follow(BranchChange(orphanedFrom: 101, discardsOrphans: false)) { _ in nil }
         let other = try Chain.block(on: Chain.ref(Chain.block(on: nil, slot: 7)), slot: 8)
         let forgottenFrom = branch.follow(BranchChange(discardsOrphans: true, base: other, isBlind: true)) { _ in nil }
         #expect(forgottenFrom == 100)

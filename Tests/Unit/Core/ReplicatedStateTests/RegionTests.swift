@@ -160,9 +160,9 @@ import Vocabulary
         log.change(.active)
         let report = Self.report(.active, epoch: 91, activated: 91)
         let fence = RegionChange(
-            expects: 1, epoch: 2, activity: .standby, isPaused: false, superseder: report, lostFrom: 12)
+            expects: 1, epoch: 2, activity: .standby, isPaused: false, superseder: report, orphanedFrom: 12)
         _ = log.state.apply(Entry(index: log.state.index + 1, term: 3, kind: .region, payload: fence.encoded()))
-        #expect(log.state.region.superseded?.lostFrom == 12 && GroupState(log.state.snapshot()) == log.state)
+        #expect(log.state.region.superseded?.orphanedFrom == 12 && GroupState(log.state.snapshot()) == log.state)
         log.change(.standby, isPaused: true)
         #expect(log.state.region.superseded?.by == report)
         log.change(.standby, isPaused: true, base: try Chain.block(on: nil, slot: 10))
@@ -257,7 +257,7 @@ import Vocabulary
             .confirm(expects: Epoch(1 << 40), Self.act("c")), .switchBegins(Self.note("a", kind: .forced)),
             .switchEnds(SwitchEnd(id: "a", isDone: false, summary: "why", at: -5)),
             .switchEnds(SwitchEnd(id: "a", isDone: true, summary: "", gapMS: -1, at: 5)),
-            .leftBehind(by: Self.report(.active, epoch: 7, activated: 3), lostFrom: .max, at: -1),
+            .leftBehind(by: Self.report(.active, epoch: 7, activated: 3), orphanedFrom: .max, at: -1),
         ]
         var random = SplitMix64(seed: 11)
         for record in records {
@@ -278,7 +278,7 @@ import Vocabulary
                     for act in [nil, Self.act("x")] {
                         let change = RegionChange(
                             expects: 1, epoch: 2, activity: .standby, isPaused: true, base: [1, 2], act: act,
-                            switchID: switchID, renews: renews, superseder: superseder, lostFrom: 7)
+                            switchID: switchID, renews: renews, superseder: superseder, orphanedFrom: 7)
                         #expect(RegionChange(encoded: change.encoded()) == change)
                         #expect(RegionChange(encoded: change.encoded() + [0]) == nil)
                     }

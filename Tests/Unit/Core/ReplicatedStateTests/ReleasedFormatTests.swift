@@ -37,7 +37,7 @@ import Vocabulary
                 .switchEnds(SwitchEnd(id: "s", isDone: true, summary: "ok", gapMS: 8, at: 9)),
                 join([1, 7], text("s"), [1], text("ok"), [1], numbers(8, 9))
             ),
-            (.leftBehind(by: west, lostFrom: 40, at: 9), join([1, 8], report, numbers(40, 9))),
+            (.leftBehind(by: west, orphanedFrom: 40, at: 9), join([1, 8], report, numbers(40, 9))),
         ]
         for (record, bytes) in records {
             #expect(record.encoded() == bytes)

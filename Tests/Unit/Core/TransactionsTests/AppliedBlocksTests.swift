@@ -91,7 +91,7 @@ import Vocabulary
     @Test(arguments: [true, false]) func aRecordedLossDropsAllBlocks(awaitsFinality: Bool) {
         applied = AppliedBlocks(awaitsFinality: awaitsFinality)
         let loss = RegionChange(
-            expects: 1, epoch: 2, activity: .standby, isPaused: false, superseder: otherRegion, lostFrom: 10)
+            expects: 1, epoch: 2, activity: .standby, isPaused: false, superseder: otherRegion, orphanedFrom: 10)
         #expect(apply(loss) == [.forget])
     }
 
@@ -111,7 +111,7 @@ import Vocabulary
 
     @Test func theHeadOfASupersededRegionDoesNotCount() {
         state.region.epoch = 2
-        state.region.superseded = .init(by: otherRegion, lostFrom: 10, head: first.header.id, at: 0)
+        state.region.superseded = .init(by: otherRegion, orphanedFrom: 10, head: first.header.id, at: 0)
         state.head = Head(block: BlockRef(first.header), bytes: first.bytes, index: 1, term: 1)
         #expect(follow(.restored) == [.forget] && jobs.isEmpty)
     }

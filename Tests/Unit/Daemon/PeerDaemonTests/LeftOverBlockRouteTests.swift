@@ -51,7 +51,7 @@ import Vocabulary
                 let west = RegionReport(
                     name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true, inherited: base)
                 let fence = RegionChange(
-                    expects: 1, epoch: 2, activity: .standby, isPaused: false, superseder: west, lostFrom: 100)
+                    expects: 1, epoch: 2, activity: .standby, isPaused: false, superseder: west, orphanedFrom: 100)
                 try add(.region, fence.encoded())
             }
             group = try FakeGroup(try #require(GroupState(state.snapshot())), blocks: blocks, log: log)

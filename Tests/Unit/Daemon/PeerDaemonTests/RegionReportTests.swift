@@ -18,7 +18,7 @@ import Vocabulary
         #expect(try [221, 220, 120, 119].map { state.mayShare(try other($0)) } == [false, true, true, false])
         #expect(!GroupState().mayShare(try other(1)))
         let west = RegionReport(name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true)
-        state.region.superseded = .init(by: west, lostFrom: 151, head: state.head?.block.id, at: 0)
+        state.region.superseded = .init(by: west, orphanedFrom: 151, head: state.head?.block.id, at: 0)
         for number in [150, 151, 220] as [UInt32] { #expect(!state.mayShare(try other(number))) }
     }
 

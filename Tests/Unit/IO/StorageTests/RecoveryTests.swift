@@ -78,7 +78,7 @@ import Vocabulary
             let lowest = try BlockHeader(parsingPrefixOf: block(startingAt: .random(in: 50...200, using: &random)))
             let report = superseder(
                 lowest.id, activated: Epoch(state.region.epoch.number + .random(in: 0...2, using: &random)))
-            return .leftBehind(by: report, lostFrom: lowest.number, at: 1)
+            return .leftBehind(by: report, orphanedFrom: lowest.number, at: 1)
         }
 
         func superseder(_ fork: BlockID, activated epoch: Epoch) -> RegionReport {
@@ -95,7 +95,7 @@ import Vocabulary
                 return RegionChange(
                     expects: epoch, epoch: epoch.next, activity: .standby, isPaused: false,
                     superseder: Bool.random(using: &random) ? superseder(lowest.id, activated: epoch.next) : nil,
-                    lostFrom: lowest.number
+                    orphanedFrom: lowest.number
                 ).encoded()
             }
             return RegionChange(
@@ -164,7 +164,7 @@ import Vocabulary
         try history.addBlocks(3)
         history.add(.region, change(to: .standby))
         let report = history.superseder(fork, activated: 3)
-        history.add(.operation, Record.leftBehind(by: report, lostFrom: fork.blockNumber + 1, at: 1).encoded())
+        history.add(.operation, Record.leftBehind(by: report, orphanedFrom: fork.blockNumber + 1, at: 1).encoded())
         // From here on the region's log goes on where the chain is.
         history.add(.region, change(to: .active))
         #expect(history.blocks.index(ofHeight: fork.blockNumber + 1) == nil)
