@@ -56,7 +56,7 @@ import Testing
         #expect(blocks.unlinked.isEmpty)
     }
 
-    @Test func publicBlocksAndOrphansAreBounded() throws {
+    @Test func publicAndUnlinkedBlocksAreBounded() throws {
         var blocks = PublicBlocks()
         // A node sends blocks without their parents.
         for number in stride(from: UInt32(10), to: 20_000, by: 2) {
