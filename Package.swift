@@ -101,7 +101,7 @@ let io = folder(
             "HTTP",
             uses: [
                 "Networking", "POSIX", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
-                "NIOPosix", "NIOTLS",
+                "NIOPosix", "NIOSSL", "NIOTLS",
             ]),
         module("NodeosAPI", uses: ["Antelope", "HTTP", "Keys", "Vocabulary", "NIOCore", "NIOHTTP1"]),
         module(
@@ -142,7 +142,7 @@ let tools = folder(
             uses: [
                 "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "HTTP", "Networking",
                 "POSIX", "SwitchEngine", "Transport", "Vocabulary", "Crypto", "NIOConcurrencyHelpers", "NIOCore",
-                "NIOHTTP1", "NIOPosix",
+                "NIOHTTP1", "NIOPosix", "NIOSSL",
             ]),
         module(
             "Setup",

@@ -40,21 +40,32 @@ private struct Layer {
 
     func imports(of module: Module) throws -> [(file: String, module: String)] {
         try files(of: module).flatMap { file in
-            try text(of: file).split(separator: "\n")
-                .filter { $0.hasPrefix("import ") || $0.contains(" import ") && $0.hasPrefix("@") }
-                .compactMap { $0.split(separator: " ").last?.split(separator: ".").first.map(String.init) }
-                .map { (file, $0) }
+            try text(of: file).split(separator: "\n").compactMap(importedModule).map { (file, $0) }
         }
     }
 }
 
 private func text(of file: String) throws -> String { try String(contentsOf: Repository.file(file), encoding: .utf8) }
 
+private func importedModule(in line: Substring) -> String? {
+    guard line.contains("import ") else { return nil }
+    return line.prefixMatch(of: /\s*(?:(?:@\S+|[a-z]+) )*import (?:[a-z]+ )?([A-Z]\w*)/).map { String($0.1) }
+}
+
 private func quotedWords(_ text: Substring) -> [String] { text.matches(of: /"(\w+)"/).map { String($0.1) } }
 
 /// The modules of the toolchain that a module need not declare. Not `Foundation`: its Unicode tables would add 44 MB to a
 /// static program.
 private let toolchain: Set = ["FoundationEssentials", "Glibc", "PackagePlugin"]
+
+@Test(arguments: [
+    "import Glibc", "    import Glibc", "internal import Glibc", "@preconcurrency public import Glibc",
+    "import func Glibc.time", "import Glibc  // for time",
+])
+func eachFormOfAnImportIsSeen(line: String) {
+    #expect(importedModule(in: line[...]) == "Glibc")
+    #expect(importedModule(in: "// \(line)") == nil)
+}
 
 @Test func theManifestHasEachFolderOfTheSources() throws {
     func names(in folder: String) throws -> Set<String> {

@@ -6,12 +6,8 @@ import FoundationEssentials
 import HTTP
 import NIOConcurrencyHelpers
 import NIOCore
+import NIOSSL
 import Transport
-
-// The fuzzers build this module without TLS; they make no calls.
-#if canImport(NIOSSL)
-    import NIOSSL
-#endif
 
 /// The token and the TLS settings for calls to the peers' APIs.
 public struct Credentials: Sendable {
@@ -56,16 +52,12 @@ public struct CredentialChoice: Hashable, Sendable {
         guard (certificate == nil) == (key == nil) else {
             throw .credentials("a certificate and its key belong together; give --cert and --key, or neither")
         }
-        #if canImport(NIOSSL)
-            let tls = ClientTLS(
-                authority: authority, pair: certificate.flatMap { file in key.map { (file, $0) } },
-                remedies: ("see --cacert", "see --cert"))
-            // Check the operator's files before any request. The system's CA list is long, so it is loaded on demand.
-            if authority != nil || certificate != nil { try tls.readFiles() }
-            return Credentials(token: token, security: tls.security)
-        #else
-            return Credentials(token: token, security: nil)
-        #endif
+        let tls = ClientTLS(
+            authority: authority, pair: certificate.flatMap { file in key.map { (file, $0) } },
+            remedies: ("see --cacert", "see --cert"))
+        // Check the operator's files before any request. The system's CA list is long, so it is loaded on demand.
+        if authority != nil || certificate != nil { try tls.readFiles() }
+        return Credentials(token: token, security: tls.security)
     }
 
     /// Reads the last word of the first line that is not blank or a comment, so a peer's own token file works too.
@@ -86,88 +78,85 @@ public struct CredentialChoice: Hashable, Sendable {
     }
 }
 
-#if canImport(NIOSSL)
-    extension ClientSecurity {
-        /// For a server that is no peer. Like curl, it trusts the authorities in SSL_CERT_FILE, or else the system's.
-        package static let forOtherServers = ClientTLS(
-            authority: ProcessInfo.processInfo.environment["SSL_CERT_FILE"].flatMap { $0.isEmpty ? nil : $0 },
-            pair: nil,
-            remedies: ("SSL_CERT_FILE can name a file of trusted authorities", "name a server that asks for none")
-        ).security
+extension ClientSecurity {
+    /// For a server that is no peer. Like curl, it trusts the authorities in SSL_CERT_FILE, or else the system's.
+    package static let forOtherServers = ClientTLS(
+        authority: ProcessInfo.processInfo.environment["SSL_CERT_FILE"].flatMap { $0.isEmpty ? nil : $0 },
+        pair: nil,
+        remedies: ("SSL_CERT_FILE can name a file of trusted authorities", "name a server that asks for none")
+    ).security
+}
+
+/// Loads the client's TLS context once, and explains handshake errors.
+private final class ClientTLS: Sendable {
+    private let authority: String?
+    private let pair: (certificate: String, key: String)?
+    /// For a certificate that is refused: the server's, and the client's.
+    private let remedies: (server: String, client: String)
+    private let context = NIOLockedValueBox<TLSDialer?>(nil)
+
+    init(authority: String?, pair: (certificate: String, key: String)?, remedies: (server: String, client: String)) {
+        self.remedies = remedies
+        self.authority = authority
+        self.pair = pair
     }
 
-    /// Loads the client's TLS context once, and explains handshake errors.
-    private final class ClientTLS: Sendable {
-        private let authority: String?
-        private let pair: (certificate: String, key: String)?
-        /// For a certificate that is refused: the server's, and the client's.
-        private let remedies: (server: String, client: String)
-        private let context = NIOLockedValueBox<TLSDialer?>(nil)
+    var security: ClientSecurity {
+        ClientSecurity(
+            prepare: { channel, url in
+                try channel.pipeline.syncOperations.addHandler(try self.readFiles().handler(for: url))
+            }, failure: { self.failure($0) })
+    }
 
-        init(authority: String?, pair: (certificate: String, key: String)?, remedies: (server: String, client: String))
-        {
-            self.remedies = remedies
-            self.authority = authority
-            self.pair = pair
-        }
-
-        var security: ClientSecurity {
-            ClientSecurity(
-                prepare: { channel, url in
-                    try channel.pipeline.syncOperations.addHandler(try self.readFiles().handler(for: url))
-                }, failure: { self.failure($0) })
-        }
-
-        @discardableResult
-        func readFiles() throws(CommandError) -> TLSDialer {
-            if let cached = context.withLockedValue({ $0 }) { return cached }
-            var tls = TLSConfiguration.makeClientConfiguration()
-            tls.minimumTLSVersion = .tlsv12
-            var files: [String] = []
-            do {
-                if let authority {
-                    files = [authority]
-                    let authorities = try NIOSSLCertificate.fromPEMFile(authority)
-                    guard !authorities.isEmpty else {
-                        throw CommandError.credentials("\(authority) holds no certificate")
-                    }
-                    tls.trustRoots = .certificates(authorities)
+    @discardableResult
+    func readFiles() throws(CommandError) -> TLSDialer {
+        if let cached = context.withLockedValue({ $0 }) { return cached }
+        var tls = TLSConfiguration.makeClientConfiguration()
+        tls.minimumTLSVersion = .tlsv12
+        var files: [String] = []
+        do {
+            if let authority {
+                files = [authority]
+                let authorities = try NIOSSLCertificate.fromPEMFile(authority)
+                guard !authorities.isEmpty else {
+                    throw CommandError.credentials("\(authority) holds no certificate")
                 }
-                if let pair {
-                    files = [pair.certificate, pair.key]
-                    tls.certificateChain = try NIOSSLCertificate.fromPEMFile(pair.certificate).map { .certificate($0) }
-                    tls.privateKey = .privateKey(try NIOSSLPrivateKey(file: pair.key, format: .pem))
-                }
-                let loaded = try TLSDialer(tls)
-                context.withLockedValue { $0 = loaded }
-                return loaded
-            } catch let error as CommandError {
-                throw error
-            } catch {
-                throw .credentials(
-                    "\(files.map(Scrubber.quotable(_:)).joined(separator: " or ")) cannot be used for TLS: check that the files exist, are PEM, and match"
-                )
+                tls.trustRoots = .certificates(authorities)
             }
-        }
-
-        private func failure(_ error: any Error) -> ClientSecurity.Failure? {
-            switch error {
-            case let error as NIOSSLExtraError where error == .failedToValidateHostname:
-                return .handshake("its certificate is for another host")
-            case is NIOSSLError, is BoringSSLError: break
-            default: return nil
+            if let pair {
+                files = [pair.certificate, pair.key]
+                tls.certificateChain = try NIOSSLCertificate.fromPEMFile(pair.certificate).map { .certificate($0) }
+                tls.privateKey = .privateKey(try NIOSSLPrivateKey(file: pair.key, format: .pem))
             }
-            switch TLSFailure(error) {
-            // With TLS 1.3 this alert arrives after the handshake, but before the server reads the request.
-            case .ownCertificateRefused:
-                return .certificateRefused("it does not take this certificate; \(remedies.client)")
-            case .otherCertificateInvalid:
-                return .handshake(
-                    "its certificate has expired, is not valid yet (compare the clocks), or is not trusted; \(remedies.server)"
-                )
-            case .otherSideIsPlain: return .handshake("it does not speak TLS; try http")
-            case nil: return .handshake("TLS failed: \(String(describing: error).prefix(200))")
-            }
+            let loaded = try TLSDialer(tls)
+            context.withLockedValue { $0 = loaded }
+            return loaded
+        } catch let error as CommandError {
+            throw error
+        } catch {
+            throw .credentials(
+                "\(files.map(Scrubber.quotable(_:)).joined(separator: " or ")) cannot be used for TLS: check that the files exist, are PEM, and match"
+            )
         }
     }
-#endif
+
+    private func failure(_ error: any Error) -> ClientSecurity.Failure? {
+        switch error {
+        case let error as NIOSSLExtraError where error == .failedToValidateHostname:
+            return .handshake("its certificate is for another host")
+        case is NIOSSLError, is BoringSSLError: break
+        default: return nil
+        }
+        switch TLSFailure(error) {
+        // With TLS 1.3 this alert arrives after the handshake, but before the server reads the request.
+        case .ownCertificateRefused:
+            return .certificateRefused("it does not take this certificate; \(remedies.client)")
+        case .otherCertificateInvalid:
+            return .handshake(
+                "its certificate has expired, is not valid yet (compare the clocks), or is not trusted; \(remedies.server)"
+            )
+        case .otherSideIsPlain: return .handshake("it does not speak TLS; try http")
+        case nil: return .handshake("TLS failed: \(String(describing: error).prefix(200))")
+        }
+    }
+}
