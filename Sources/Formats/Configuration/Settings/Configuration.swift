@@ -85,8 +85,8 @@ public struct Configuration: FileObject, Hashable, Sendable {
             """
             Whether the region of a new group starts active, so that it may produce, or standby. After the first \
             start the group's own state decides, and an edit takes effect once a quorum of peers has read it. An \
-            edit to true takes effect only when all other regions say that they are not active. `prodha(5)` has the \
-            exact rules, under EDITING THE FLAG.
+            edit to true takes effect only when all other regions say that they are not active. The section EDITING \
+            THE FLAG of `man 5 prodha` has the exact rules.
             """),
         FileKey(
             "leader_election_quorum_size", \.quorumSize, .integer, is: .taurus,

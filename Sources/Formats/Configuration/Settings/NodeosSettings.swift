@@ -216,8 +216,8 @@ extension NodeosSettings.Signer.Entry: FileObject {
     fileprivate static let sample = "give the key of the block producer: EOS..."
     fileprivate static let publicKeyHelp = "A key that signs blocks, `EOS...`, `PUB_K1_...` or `PUB_R1_...`."
     fileprivate static let keyFileHelp =
-        "The file with its private key on one line, and a mode as for `api.token_file`. Give either this or `keosd_url`."
-    fileprivate static let keosdHelp = "The keosd that has its private key and signs."
+        "The file with the private key on one line. Its mode is as for `api.token_file`. Give this or `keosd_url`."
+    fileprivate static let keosdHelp = "The keosd that has the private key and signs."
 
     static let keys: [FileKey<Self>] = [
         FileKey("public_key", \.publicKey, .publicKey, required: sample, publicKeyHelp),
