@@ -14,17 +14,24 @@ extension Repository {
     /// Whether a file, or its section between `<!-- NAME -->` and `<!-- end -->`, consists of these lines.
     /// `PRODHA_UPDATE_SNAPSHOTS=1` writes them there first.
     package static func isUpToDate(_ path: String, section name: String? = nil, lines: [String]) throws -> Bool {
+        let marks = name.map { ("<!-- \($0) -->\n", "<!-- end -->") }
+        return try isUpToDate(path, between: marks, text: lines.map { $0 + "\n" }.joined())
+    }
+
+    /// The same for any text and any marks.
+    package static func isUpToDate(_ path: String, between marks: (start: String, end: String)?, text: String) throws
+        -> Bool
+    {
         writing.lock()
         defer { writing.unlock() }
         var content = try String(contentsOf: file(path), encoding: .utf8)
         var range = content.startIndex..<content.endIndex
-        if let name {
-            guard let start = content.firstRange(of: "<!-- \(name) -->\n")?.upperBound,
-                let end = content[start...].firstRange(of: "<!-- end -->")?.lowerBound
-            else { throw MissingSection(path: path, name: name) }
+        if let marks {
+            guard let start = content.firstRange(of: marks.start)?.upperBound,
+                let end = content[start...].firstRange(of: marks.end)?.lowerBound
+            else { return false }
             range = start..<end
         }
-        let text = lines.map { $0 + "\n" }.joined()
         guard ProcessInfo.processInfo.environment["PRODHA_UPDATE_SNAPSHOTS"] == "1" else {
             return content[range] == text
         }

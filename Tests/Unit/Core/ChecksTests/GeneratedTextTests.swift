@@ -8,16 +8,8 @@ import Testing
 /// The sample alerts and the reference follow from the table. `PRODHA_UPDATE_SNAPSHOTS=1` writes them anew.
 @Suite struct GeneratedTextTests {
     private func expect(_ text: String, in path: String, after start: String, before end: String) throws {
-        let file = Repository.file(path)
-        var content = try String(contentsOf: file, encoding: .utf8)
-        let first = try #require(content.firstRange(of: start)).upperBound
-        let range = try first..<#require(content[first...].firstRange(of: end)).lowerBound
-        guard ProcessInfo.processInfo.environment["PRODHA_UPDATE_SNAPSHOTS"] == "1" else {
-            #expect(content[range] == text, "PRODHA_UPDATE_SNAPSHOTS=1 writes \(path) anew")
-            return
-        }
-        content.replaceSubrange(range, with: text)
-        try content.write(to: file, atomically: true, encoding: .utf8)
+        let isUpToDate = try Repository.isUpToDate(path, between: (start, end), text: text)
+        #expect(isUpToDate, "PRODHA_UPDATE_SNAPSHOTS=1 writes \(path) anew")
     }
 
     @Test func theSampleHasAnAlertForEveryCheckThatPeersMake() throws {
