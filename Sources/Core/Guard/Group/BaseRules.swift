@@ -139,7 +139,8 @@ extension Replica {
             // if another region has taken over, or if another block of that height has come from outside. Say the group
             // has committed and published 101b, while the leader's nodeos still has 101a, which it signed in an earlier
             // term. A forced start at that nodeos's head would orphan 101b for a block that nobody else has. A base is
-            // also refused while a block's commit is pending (`Replica.proposeChange`).
+            // also refused while a block's commit is pending (`Replica.proposeChange`). A planned switch has the one
+            // exception below.
             guard let own = state.head?.block.id, base.discards(own) else { return nil }
             let isReplaced = wasOvertaken || base.isFromOutside && base.id.blockNumber == own.blockNumber
             if mode == .forced, isReplaced { return nil }
