@@ -5,7 +5,7 @@ import Foundation
 extension Repository {
     package struct MissingSection: Error {
         let path: String
-        let name: String
+        let start: String
     }
 
     /// Tests run in parallel, and several of them write sections of one page.
@@ -29,7 +29,7 @@ extension Repository {
         if let marks {
             guard let start = content.firstRange(of: marks.start)?.upperBound,
                 let end = content[start...].firstRange(of: marks.end)?.lowerBound
-            else { return false }
+            else { throw MissingSection(path: path, start: marks.start) }
             range = start..<end
         }
         guard ProcessInfo.processInfo.environment["PRODHA_UPDATE_SNAPSHOTS"] == "1" else {
