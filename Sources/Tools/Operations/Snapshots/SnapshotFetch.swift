@@ -33,6 +33,11 @@ extension Inspector {
                         Endpoints.snapshotContent, query: "\(query)&offset=\(offset)", to: peer,
                         timeoutMS: Self.partTimeoutMS, maxBytes: step, isBulk: true)
                 }
+            }.map { answer in
+                // On the event loop, because the caller's thread limits a copy on a local network: it hashes and writes.
+                // A damaged part stays as it is, and is reported below.
+                guard answer.status == .ok, let part = answer.snapshotPart else { return answer }
+                return HTTPAnswer(status: .ok, headers: [:], body: ByteBuffer(bytes: part))
             }
         }
         func dropUnsent() { eventLoop.execute { calls.value.dropWaiting() } }
