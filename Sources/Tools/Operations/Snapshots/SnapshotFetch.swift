@@ -37,7 +37,9 @@ extension Inspector {
                 // On the event loop, because the caller's thread limits a copy on a local network: it hashes and writes.
                 // A damaged part stays as it is, and is reported below.
                 guard answer.status == .ok, let part = answer.snapshotPart else { return answer }
-                return HTTPAnswer(status: .ok, headers: [:], body: ByteBuffer(bytes: part))
+                var plain = answer
+                (plain.headers, plain.body) = ([:], ByteBuffer(bytes: part))
+                return plain
             }
         }
         func dropUnsent() { eventLoop.execute { calls.value.dropWaiting() } }
