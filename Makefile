@@ -69,7 +69,7 @@ test-all: test-packages
 test-released: test-packages
 	released=$$(SWIFT="$(SWIFT)" Tests/System/Released/prepare) && \
 	    PRODHA_RELEASED=$$released SWIFT="$(SWIFT)" Tests/run all ReleasedVersionTests && \
-	    Tests/System/Released/way-back "$$released/81efd15/prodha" && Tests/System/Released/way-back "$$released/a1cdbd3/prodha" && \
+	    for commit in 3bec6e6 81efd15 a1cdbd3; do Tests/System/Released/way-back "$$released/$$commit/prodha" || exit; done && \
 	    Tests/System/Hosts/queue refusals --release "$$released/3bec6e6/prodha"
 
 # The pages that an operator follows, on machines with systemd. They need root, and take too long for Tests/parts.txt.
