@@ -78,13 +78,28 @@ package enum HeadLag {
 
 extension NodeosGuard {
     /// The local nodeos's head, unless the group could not build on it.
-    package func chainHead(_ facts: Facts) -> ChainHead? {
+    func chainHead(_ facts: Facts) -> ChainHead? {
         guard status.condition == .well, let head = status.head, let slot = status.headTime else { return nil }
         // A nodeos that is busy producing may report its head late.
         if status.production == .resumed, let own = facts.state.head?.block, own.number > head.blockNumber {
             return ChainHead(number: own.number, slot: own.slot)
         }
         return ChainHead(number: head.blockNumber, slot: slot)
+    }
+
+    /// The other peers' heads that show how far the chain has come.
+    ///
+    /// The east is cut off after block 13, and produces up to 113. The west continues from 13. The first nodeos of the east
+    /// that is restored follows the west at block 60, and lacks nothing, although the second one is still at 113.
+    func headsOfPeers(_ facts: Facts) -> [ChainHead] {
+        peers.values.filter { $0.nodeos.map { !endsInOrphanedBlocks($0, facts) } ?? true }.compactMap(\.chain?.head)
+    }
+
+    /// In a standby region the log does not show whether a nodeos is behind. Only the status asks for this.
+    package func lagOnStandby(_ facts: Facts) -> UInt32? {
+        guard let own = chainHead(facts), let clock = BlockTimestamp(containingUnixMilliseconds: facts.wallClock)
+        else { return nil }
+        return HeadLag.blocks(own: own, peers: headsOfPeers(facts), clock: clock)
     }
 
     /// See `HeadLag`. Where the group makes all blocks, the log shows whether a nodeos is behind.

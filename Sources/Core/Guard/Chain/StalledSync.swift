@@ -29,7 +29,7 @@ struct StalledSync {
 extension NodeosGuard {
     /// Call this once a second.
     mutating func watchSync(_ facts: Facts) {
-        let furthest = peers.values.compactMap(\.chain?.head?.number).max() ?? 0
+        let furthest = headsOfPeers(facts).map(\.number).max() ?? 0
         let distance = Int64(furthest) - Int64(status.head?.blockNumber ?? furthest)
         let isBehind = isKnownPaused && !status.isDiverged && distance > HeadLag.toleratedBlocks
         guard stalledSync.shouldRelink(behindAt: isBehind ? status.head : nil, at: facts.now) else { return }

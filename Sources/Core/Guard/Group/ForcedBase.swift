@@ -44,9 +44,8 @@ extension NodeosGuard {
             report.chain?.head == nil ? nil : report.nodeos.map { (peer, $0) }
         }
         return ([own].compactMap(\.self) + others).compactMap { peer, nodeos in
-            let ends = nodeos.recentBlocks.filter { $0 == nodeos.head || $0.blockNumber == nodeos.irreversible }
             guard nodeos.chainID == chainID ?? nodeos.chainID, let head = nodeos.head,
-                !ends.contains(where: { record(of: $0, facts) == .orphaned })
+                !endsInOrphanedBlocks(nodeos, facts)
             else { return nil }
             return UsableNodeos(peer: peer, head: head, recentBlocks: nodeos.recentBlocks)
         }

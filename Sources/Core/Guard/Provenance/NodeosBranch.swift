@@ -59,6 +59,12 @@ extension NodeosGuard {
         status.irreversible.map { record(of: $0, facts) } == .orphaned
     }
 
+    func endsInOrphanedBlocks(_ nodeos: GuardReport.Nodeos, _ facts: Facts) -> Bool {
+        nodeos.recentBlocks.contains {
+            ($0 == nodeos.head || $0.blockNumber == nodeos.irreversible) && record(of: $0, facts) == .orphaned
+        }
+    }
+
     /// nodeos has the log's last block or can get it from the log, and has not followed another region beyond it. Among other
     /// producers a region has no branch of its own.
     package func holdsLastBlock(_ facts: Facts) -> Bool {

@@ -27,7 +27,6 @@ extension NodeosAttachment {
     var status: NodeosStatus { nodeosGuard.status }
     var turns: OwnTurns { nodeosGuard.turns }
     var isAmongOthers: Bool { nodeosGuard.isAmongOthers }
-    var peerChains: [PeerID: GuardReport.Chain] { nodeosGuard.peers.compactMapValues(\.chain) }
     var isHealthy: Bool { nodeosGuard.isHealthy(facts) }
     var isOrphaned: Bool { nodeosGuard.isOrphaned(facts) }
     var hasFinalBlocks: Bool { nodeosGuard.hasFinalBlocks(facts) }

@@ -82,18 +82,13 @@ extension NodeosAttachment {
         if nodeosGuard.isSignerFailing(at: now) {
             chain.signerTest = .init(problem: chain.signerTest?.problem ?? "nodeos's last requests got no signature")
         }
-        if let clock = BlockTimestamp(containingUnixMilliseconds: wall) {
-            // In a standby region the log does not show whether a nodeos is behind, and nothing else compares them.
-            let isStandby = group.replica.state.region.activity != .active
-            let heads = peerChains.values.compactMap(\.head)
-            chain.lagBlocks =
-                isStandby
-                ? nodeosGuard.chainHead(facts).flatMap { HeadLag.blocks(own: $0, peers: heads, clock: clock) }
-                : nodeosGuard.lag(facts)
-            if isAmongOthers, let slot = turns.schedule?.nextSlot(of: settings.producers.contains, after: clock) {
-                let isOn = slot.slot == clock.slot + 1
-                chain.nextTurnInMS = Milliseconds(isOn ? 0 : Double(slot.unixMilliseconds - wall))
-            }
+        let isStandby = group.replica.state.region.activity != .active
+        chain.lagBlocks = isStandby ? nodeosGuard.lagOnStandby(facts) : nodeosGuard.lag(facts)
+        if isAmongOthers, let clock = BlockTimestamp(containingUnixMilliseconds: wall),
+            let slot = turns.schedule?.nextSlot(of: settings.producers.contains, after: clock)
+        {
+            let isOn = slot.slot == clock.slot + 1
+            chain.nextTurnInMS = Milliseconds(isOn ? 0 : Double(slot.unixMilliseconds - wall))
         }
         guard let p2p, let gate = settings.p2p else { return chain }
         chain.nodeID = p2p.localNode

@@ -187,6 +187,32 @@ import Vocabulary
         #expect(found == seconds)
     }
 
+    /// The west has continued from block 13. The local nodeos is restored, and the other one is at a block 100.
+    @Test(arguments: [false, true]) func aNodeosDoesNotLagBehindAnOrphanedBranch(isOrphaned: Bool) throws {
+        let peer = try GuardRig()
+        let last = try #require(peer.groupState.head?.block.id)
+        let fork = BlockID(number: 13, digest: .zero)
+        let west = RegionReport(
+            name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true, inherited: fork)
+        peer.value.committedIDs.insert(last)
+        peer.groupState.region.activity = .standby
+        peer.groupState.region.superseded = .init(by: west, orphanedFrom: 14, head: last, at: 0)
+        let slot = BlockTimestamp(slot: 500)
+        (peer.nodeosStatus.head, peer.nodeosStatus.headTime) = (BlockID(number: 60, digest: .zero), slot)
+        peer.facts.wallClock = slot.unixMilliseconds
+        let head = isOrphaned ? last : BlockID(number: 100, digest: .sha256([1]))
+        var report = peer.value.report(votingKeys: [], peer.facts)
+        report.nodeos = .init(fitness: .faulty, chainID: .zero, irreversible: 99, recentBlocks: [head])
+        report.chain?.head = ChainHead(number: 100, slot: BlockTimestamp(slot: 400))
+        peer.value.keep(report, of: PeerID(2))
+        #expect(peer.value.lagOnStandby(peer.facts) == (isOrphaned ? nil : 40))
+        for _ in 0...10 {
+            peer.facts.now = peer.facts.now + .seconds(1)
+            peer.value.watchSync(peer.facts)
+        }
+        #expect(peer.value.actions.contains { if case .relink = $0 { true } else { false } } == !isOrphaned)
+    }
+
     @Test(arguments: [false, true]) func aPeerWhoseSignerWorksAgainOffersToLead(wasBrief: Bool) throws {
         let peer = try GuardRig()
         peer.value.signer?.confirmedPaused()
