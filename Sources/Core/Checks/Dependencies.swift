@@ -165,13 +165,22 @@ extension Facts {
                 "unless finalizers in a third place vote, no block becomes irreversible; then \(Check.finalityRunbook)")
     }
 
-    /// This peer's nodeos votes and can go on voting, or it has had the chance and has no key that counts.
-    private var areVotesKnown: Bool {
-        guard let nodeos = status.nodeos else { return true }
+    private var doesNodeosFollowChain: Bool {
         let needed = [
             "nodeos_answers", "nodeos_obeys", "nodeos_fits", "nodeos_branch", "nodeos_head", "p2p_node", "p2p_links",
         ]
-        guard peerResults.filter({ needed.contains($0.check.name) }).obstacle == nil else { return false }
+        return peerResults.filter { needed.contains($0.check.name) }.obstacle == nil
+    }
+
+    /// A nodeos without the chain's data finds no key in the chain's table, whatever is registered.
+    private var isFinalizerKeyUnregistered: Bool {
+        status.liveChain?.finalizerRegistered == false && doesNodeosFollowChain
+    }
+
+    /// This peer's nodeos votes and can go on voting, or it has had the chance and has no key that counts.
+    private var areVotesKnown: Bool {
+        guard let nodeos = status.nodeos else { return true }
+        guard doesNodeosFollowChain else { return false }
         guard nodeos.finalizers?.isEmpty == false else { return status.peer.uptimeMS.value > Margin.firstVote.value }
         return !finalizerKeys(of: [status.peer.id]).isEmpty
     }
@@ -207,8 +216,9 @@ extension Facts {
                 text: "the other finalizer keys do not reach the threshold, and nodeos stops at max-reversible-blocks",
                 remedy: outage.region == nil ? ofMachine : ofRegion)
         }
-        let canActivate = candidates.allSatisfy {
-            $0.nodeos?.finalizerActivation != nil && $0.liveChain?.finalizerRegistered != false
+        let ids = candidates.map(\.peer.id)
+        let canActivate = ofEachPeer.filter { ids.contains($0.status.peer.id) }.allSatisfy {
+            $0.status.nodeos?.finalizerActivation != nil && !$0.isFinalizerKeyUnregistered
         }
         guard left.isEmpty, !canActivate || !isAmongOthers else { return nil }
         return Dependency(

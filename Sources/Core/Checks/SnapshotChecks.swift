@@ -18,7 +18,9 @@ extension Check {
             return .failed("no peer keeps a snapshot of nodeos, which you need if all machines lose power")
         }
         let age = Double(facts.now.unixMilliseconds - newest.time.unixMilliseconds)
-        return .failed("the newest snapshot of nodeos is \(span(age)) old, and peer \(newest.peer) keeps it")
+        return .failed(
+            "the newest snapshot of nodeos is \(span(age)) old, and peer \(newest.peer) keeps it",
+            remedy: age < Margin.snapshotRuns.value ? "none, as long as a timer runs prodha snapshot" : nil)
     }
 
     /// The leader always refuses, so refusals count only while no other machine of the region makes a snapshot.

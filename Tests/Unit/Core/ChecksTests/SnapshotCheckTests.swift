@@ -27,6 +27,12 @@ import Testing
         #expect(Facts(group.peers[0], others: [], now: Group.inDays(0)).isInSnapshotPause == isPlanned)
     }
 
+    @Test(arguments: [0, -1]) func onlyAnOldSnapshotAsksForANewOne(day: Int64) throws {
+        let group = Group { $0.everywhere { $0.evidence?.snapshots = .init(count: 1, newest: Group.inDays(day)) } }
+        let note = try #require(group.findings.first { $0.check.name == "snapshots" })
+        #expect(note.remedy.hasPrefix(day == 0 ? "none" : "prodha snapshot makes one"))
+    }
+
     @Test func refusalsCountOnlyIfTheyLastAndNoOtherMachineMakesSnapshots() {
         func fails(_ group: Group) -> Bool { group.findings.contains { $0.check.name == "snapshot_runs" } }
         #expect(!fails(Group { $0.failSnapshots(forHours: 8, refused: true) }))

@@ -125,6 +125,19 @@ private struct TwoRegions {
         #expect(!regions.doctor.contains("west, loss of region east: survives"))
     }
 
+    @Test(arguments: [false, true]) func onlyANodeosOnTheChainCanTellThatItsKeyIsNotRegistered(isOnChain: Bool) {
+        let regions = TwoRegions { regions in
+            regions.west.everywhere { status in
+                status.evidence?.chain?.amongOthers = true
+                status.nodeos?.finalizers = []
+                status.nodeos?.finalizerActivation = .init(finalizerKey: "KEY-west-\(status.peer.id)", state: .waiting)
+            }
+            regions.west.peers[0].evidence?.chain?.finalizerRegistered = false
+            if !isOnChain { regions.west.peers[0].nodeos?.condition = .wrongChain }
+        }
+        #expect(regions.status.contains("votes stop") == isOnChain, "\(regions.status)")
+    }
+
     @Test func aStandbyWithoutLinksIsNotSaidToReachOtherProducers() {
         let regions = TwoRegions {
             $0.west.everywhere { status in
