@@ -178,7 +178,7 @@ extension RegionSwitch {
                 "\(to.name) produces"
             } else if to.awaitsTurn {
                 "\(to.name) may produce, and waits for its producer's turn"
-            } else { "\(to.name) is active; that it produces was not seen" }
+            } else { "no block of \(to.name) was seen" }
         if !fromIsLost, let from, isOpen(from) { return end(.close, .from, summary, gapMS: to.gapMS) }
         if isOpen(to) { return end(.close, .to, summary, gapMS: to.gapMS) }
         return .end(.done(witnessed: isWitnessed, gapMS: to.gapMS, summary: summary))

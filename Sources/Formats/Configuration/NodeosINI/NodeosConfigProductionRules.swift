@@ -248,7 +248,7 @@ extension NodeosConfigRules {
         let new = "/var/lib/nodeos-finalizers-\((server ?? NodeosHTTPServer.usual).port)"
         findings.warn(
             ([name] + Self.near).lazy.compactMap { config.last($0)?.position }.first ?? .start, name,
-            "the finalizer's record of votes, safety.dat, is in the data directory, and a recovery would remove it",
+            "the finalizer's record of votes, safety.dat, is in the data directory, and is lost if you delete that",
             "stop nodeos, move the folder \(folder.quoted) from its data directory to \(new), and write: \(name) = \(new)"
         )
     }

@@ -45,7 +45,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         }
         let outcome = try await Operator(fakes)(forced)
         #expect(outcome.kind == .done && outcome.proof == nil)
-        #expect(outcome.message.contains("west is active; that it produces was not seen"), "\(outcome.message)")
+        #expect(outcome.message.contains("west is active now; no block of west was seen"), "\(outcome.message)")
     }
 
     @Test func aForcedSwitchContinuesFromTheLostRegionsLastKnownBlock() async throws {
