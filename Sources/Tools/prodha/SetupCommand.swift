@@ -16,7 +16,7 @@ struct SetupCommand: Command {
             Makes a folder with an archive for each machine, which --install unpacks there, and with the group's \
             own authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Then \
             prints the commands for each machine, in a safe order. --add-peer, --add-region, --remove-peer and --remove-region change an \
-            existing folder, as do --queue and --remote-clients without regions, and --new-key and --keep-key rotate its signing key, as `prodha key` does on the machines. Every form can be repeated: it then changes nothing, and exits with 0.
+            existing folder, as do --queue and --remote-clients without regions, and --new-key and --keep-key rotate its signing key, as `prodha key` does on the machines. Every form can be repeated: it then changes nothing, and exits with 0. Only --new-finalizer-key makes another key each time.
 
             With --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
             `nodeos.ini`, to take the place of config.ini. Keys that sign blocks move from it to prodha; those of a \
@@ -168,6 +168,12 @@ struct SetupCommand: Command {
             "Take all signing keys out of the archives but this public key; once for each.", valueName: "key"))
     var keepKey: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Replace the finalizer key in a machine's archive, like east-1, before you reinstall that machine.",
+            valueName: "peer"))
+    var newFinalizerKey: String?
+
     @Flag(
         name: [.long, .customLong("remote-prometheus")],
         help: "Let the APIs listen on the network, with TLS and a reading token, for clients or a Prometheus elsewhere."
@@ -191,7 +197,8 @@ struct SetupCommand: Command {
     var printsErrorsAsJSON: Bool { output == .json }
 
     private var changes: [String] {
-        [addPeer, addRegion, removePeer, removeRegion, update, install, newKey, keepKey.first].compactMap { $0 }
+        [addPeer, addRegion, removePeer, removeRegion, update, install, newKey, keepKey.first, newFinalizerKey]
+            .compactMap { $0 }
     }
     /// Without regions or a config.ini, these options are for the folder that exists.
     private var changesServices: Bool {
@@ -207,8 +214,9 @@ struct SetupCommand: Command {
         ].joined()
         guard changes.isEmpty || changes.count == 1 && ofNewGroup.isEmpty && !soleProducer else {
             throw ValidationError(
-                "give one of --add-peer, --add-region, --remove-peer, --remove-region, --new-key, --keep-key, --update and --install, "
-                    + "without the arguments of a new group: the archives in the folder have the rest")
+                "give one of --add-peer, --add-region, --remove-peer, --remove-region, --new-key, --keep-key, --new-finalizer-key, "
+                    + "--update and --install, without the arguments of a new group: the archives in the folder have the rest"
+            )
         }
         if queue.isEmpty, queuePassword != nil || queueCa != nil || queueName != "trx" {
             throw ValidationError("--queue-name, --queue-password and --queue-ca need --queue")
@@ -267,6 +275,7 @@ struct SetupCommand: Command {
         if let addPeer { try change.addPeer(addPeer, witnesses: witness) }
         if let addRegion { try change.addRegion(addRegion, witnesses: witness) }
         if let removePeer { try change.removePeer(removePeer) }
+        if let newFinalizerKey { try change.replaceFinalizerKey(of: newFinalizerKey) }
         return try change.write(isDryRun: dryRun)
     }
 

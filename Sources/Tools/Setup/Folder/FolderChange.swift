@@ -9,7 +9,8 @@ import Operations
 import Vocabulary
 
 /// Changes the folder of a group that runs: its machines, its regions, its queue, or who may call its API. A new machine gets
-/// the files of an existing one, with its own addresses, secret and certificate. Repeating a change gives the same archives.
+/// the files of an existing one, with its own addresses, secret and certificate. Repeating a change gives the same archives,
+/// except that each `replaceFinalizerKey` makes another key.
 public struct FolderChange {
     /// The archives of removed machines keep their ids from being used again.
     private static let removedSuffix = ".removed"
@@ -105,9 +106,31 @@ public struct FolderChange {
         if let site = machine.site { command = "\(command) --site \(site)" }
         if machine.isWitness { command = "\(command) --witness" }
         summary = ["made \(folder.path)/\(machine.name).tar"]
-        steps = [SetupStep(["On \(member.address.host):"], on: member, ["\(command) --wait 1s\(plan.configOption)"])]
+        let joining = SetupStep(
+            ["On \(member.address.host):"], on: member, ["\(command) --wait 1s\(plan.configOption)"])
         named = [machine]
-        steps += updates(of: others) + installation(on: [machine]) + finalizerSteps(of: [machine])
+        steps = withFinalizerSteps(around: [joining] + updates(of: others) + installation(on: named))
+    }
+
+    /// For a machine that has lost nodeos's record of votes. With its former key it could vote for two branches.
+    /// - Parameter name: like `east-1`.
+    public mutating func replaceFinalizerKey(of name: String) throws(CommandError) {
+        guard let index = archives.firstIndex(where: { $0.machine.name == name }) else { throw noPeer(name) }
+        guard archives[index].hasNodeos else { throw .usage("\(name) has no nodeos, so it needs no finalizer key") }
+        archives[index].replaceFinalizerKeys(with: try newFinalizerKey(for: name))
+        summary = ["\(folder.path)/\(name).tar has a new finalizer key"]
+        named = [archives[index].machine]
+        steps = withFinalizerSteps(around: [installation.preface, installation.step(for: named[0])])
+    }
+
+    private func newFinalizerKey(for name: String) throws(CommandError) -> FinalizerKeyPair {
+        do { return try springUtil.key() } catch {
+            throw .badConfiguration("\(name) needs a finalizer key: \(error); run setup where Spring is installed")
+        }
+    }
+
+    private func noPeer(_ name: String) -> CommandError {
+        .usage("\(folder.path) has no peer \(name); it has \(enumeration(plan.machines.map(\.name)))")
     }
 
     /// - Parameter text: like `west=HOST,HOST,HOST`.
@@ -121,9 +144,10 @@ public struct FolderChange {
         for machine in wanted { named.append(try add(machine)) }
         admitsRemoteClients = true
         summary = named.map { "made \(folder.path)/\($0.name).tar" }
-        steps = installation(on: named) + updates(of: plan.machines.filter { !named.contains($0) })
+        let start = installation(on: named) + updates(of: plan.machines.filter { !named.contains($0) })
         proposePolicy()
-        steps += (policy?.steps(in: folder.path) ?? finalizerSteps(of: named)) + [hintForClients]
+        steps =
+            (policy.map { start + $0.steps(in: folder.path) } ?? withFinalizerSteps(around: start)) + [hintForClients]
     }
 
     /// The peers, as the folder can reach them. Nil unless their APIs are on the network.
@@ -197,9 +221,7 @@ public struct FolderChange {
 
     /// - Parameter name: like `east-1`.
     public mutating func removePeer(_ name: String) throws(CommandError) {
-        guard let archive = (archives + removed).first(where: { $0.machine.name == name }) else {
-            throw .usage("\(folder.path) has no peer \(name); it has \(enumeration(plan.machines.map(\.name)))")
-        }
+        guard let archive = (archives + removed).first(where: { $0.machine.name == name }) else { throw noPeer(name) }
         let machine = archive.machine
         archives.removeAll { $0.machine == machine }
         removed.append(archive)
@@ -231,12 +253,9 @@ public struct FolderChange {
         if !machine.isPortGiven { machine.address.port = model.machine.address.port }
         var copy = model.copy(for: machine)
         if copy.hasNodeos, archives.contains(where: { $0.finalizer != nil }) {
-            do { copy.add(try springUtil.key()) } catch {
+            do { copy.replaceFinalizerKeys(with: try newFinalizerKey(for: machine.name)) } catch {
                 // The copy would activate its model's key. Without that setting, the steps tell the operator to add one.
-                guard model.configuration.nodeos.finalizer == nil else {
-                    throw .badConfiguration(
-                        "\(machine.name) needs a finalizer key: \(error); run setup where Spring is installed")
-                }
+                guard model.configuration.nodeos.finalizer == nil else { throw error }
             }
         }
         let service = service(of: model.machine)
@@ -258,14 +277,15 @@ public struct FolderChange {
             + (guarded.isEmpty ? [] : [SetupStep(hints)])
     }
 
-    private func finalizerSteps(of machines: [GroupPlan.Machine]) -> [SetupStep] {
-        let steps = archives.filter { machines.contains($0.machine) && $0.hasNodeos }.map(finalizerStep).uniqued()
-        guard plan.regions.count > 1, !steps.isEmpty,
-            archives.contains(where: { $0.hasNodeos && $0.configuration.nodeos.producers == .all })
-        else { return steps }
+    /// Adds those for the keys of the named machines. A peer's checks want its key registered when it starts, but a policy
+    /// may only get keys that vote already.
+    private func withFinalizerSteps(around start: [SetupStep]) -> [SetupStep] {
+        let keys = archives.filter { named.contains($0.machine) && $0.hasNodeos }.map(finalizerStep).uniqued()
+        let isSole = archives.contains { $0.hasNodeos && $0.configuration.nodeos.producers == .all }
+        guard isSole else { return keys + start }
         let risk =
             "With Savanna, finality survives the loss of a region only with a finalizer in a third place: see sole-producer.md."
-        return steps + [SetupStep([risk])]
+        return start + keys + (plan.regions.count > 1 && !keys.isEmpty ? [SetupStep([risk])] : [])
     }
 
     private func finalizerStep(for archive: MachineArchive) -> SetupStep {

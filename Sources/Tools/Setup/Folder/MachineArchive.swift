@@ -84,10 +84,20 @@ struct MachineArchive {
         entries.elementsEqual(other.entries) { $0.name == $1.name && $0.bytes == $1.bytes }
     }
 
-    /// Gives a copy a finalizer key in place of its model's.
-    mutating func add(_ key: FinalizerKeyPair) {
-        edit(Self.nodeosFile) { $0 + "signature-provider = \(key.provider)\n" }
+    mutating func replaceFinalizerKeys(with key: FinalizerKeyPair) {
+        edit(Self.nodeosFile) {
+            (Self.linesWithoutFinalizerKeys(of: $0) + ["signature-provider = \(key.provider)"]).map(String.init)
+                .joinedLines
+        }
         nameOwnFinalizerKey()
+    }
+
+    private static func linesWithoutFinalizerKeys(of text: String) -> [Substring] {
+        let finalizers = Set(
+            NodeosConfigFile.options(in: text)["signature-provider"]
+                .filter { NodeosSignatureProvider($0.value)?.isFinalizer == true }.map(\.line))
+        let lines = text.split(separator: "\n", omittingEmptySubsequences: false).dropLast().enumerated()
+        return lines.filter { !finalizers.contains($0.offset + 1) }.map(\.element)
     }
 
     /// Makes the peer activate the key of its own nodeos.
@@ -126,11 +136,7 @@ struct MachineArchive {
         let (secret, former) = (SigningSecret(), text(of: Self.secretFile)?.filter { !$0.isNewline })
         copy.edit(Self.secretFile) { _ in "\(secret.text)\n" }
         copy.edit(Self.nodeosFile) { text in
-            let finalizers = Set(
-                NodeosConfigFile.options(in: text)["signature-provider"]
-                    .filter { NodeosSignatureProvider($0.value)?.isFinalizer == true }.map(\.line))
-            let lines = text.split(separator: "\n", omittingEmptySubsequences: false).dropLast().enumerated()
-            return lines.filter { !finalizers.contains($0.offset + 1) }.map { _, line in
+            Self.linesWithoutFinalizerKeys(of: text).map { line in
                 guard line.hasPrefix("signature-provider") else { return moved(line, to: new) }
                 let moved = line.replacing(":\(machine.signerPort)/", with: ":\(new.signerPort)/")
                 return String(former.map { moved.replacing($0, with: secret.text) } ?? moved)

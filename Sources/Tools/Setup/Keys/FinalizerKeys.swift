@@ -92,7 +92,7 @@ struct FinalizerKeys: Sendable {
         }
         registration.append(
             SetupStep(
-                ["With the same wallet, make a permission that can only activate these keys:"],
+                ["With the wallet of \(account), make a permission that can only activate these keys:"],
                 [
                     "cleos set account permission \(account) \(permission) \(activation.key.publicKey) active -p \(account)",
                     "cleos set action permission \(account) eosio actfinkey \(permission) -p \(account)",

@@ -37,11 +37,11 @@ private struct Folder {
 
     var archives: [MachineArchive] { get throws { try FolderChange(folder).archives } }
 
-    func change(_ body: (inout FolderChange) throws -> Void) throws {
+    @discardableResult func change(_ body: (inout FolderChange) throws -> Void) throws -> SetupReport {
         var change = try FolderChange(folder)
         change.springUtil = tool
         try body(&change)
-        try change.write()
+        return try change.write()
     }
 
     func archive(_ name: String) throws -> MachineArchive { try MachineArchive(reading: "\(folder.path)/\(name).tar") }
@@ -119,6 +119,39 @@ private struct Folder {
         }
         let keys = archives.compactMap(\.finalizer?.publicKey)
         #expect(Set(keys).count == archives.count(where: \.hasNodeos))
+    }
+
+    @Test func aNewFinalizerKeyReplacesTheOldOneAndNothingElse() throws {
+        let group = try Folder()
+        let before = try group.archives
+        let report = try group.change { try $0.replaceFinalizerKey(of: "east-1") }
+        let (after, key) = (try group.archives, try #require(group.archive("east-1").finalizer?.publicKey))
+        #expect(!before.contains { $0.finalizer?.publicKey == key })
+        #expect(after[0].configuration.nodeos.finalizer?.finalizerKey == key)
+        let lines = [before, after].map { Set($0[0].nodeosText?.split(separator: "\n") ?? []) }
+        #expect(lines[0].subtracting(lines[1]) == ["signature-provider = \(SpringUtil.standInKeys[0])=KEY:PVT_BLS_0"])
+        #expect(lines[1].subtracting(lines[0]).count == 1)
+        #expect(before[0].text(of: "tls/peer.key") == after[0].text(of: "tls/peer.key"))
+        #expect(zip(before, after).dropFirst().allSatisfy { $0.hasSameFiles(as: $1) })
+        #expect(report.steps.first?.commands.first?.contains(key) == true, "\(report.text)")
+        #expect(report.text.contains("--install east-1.tar"))
+    }
+
+    @Test(arguments: ["east-3", "east-9", "east-2"]) func noFinalizerKeyForAWitnessOrWithoutSpring(name: String) throws
+    {
+        let group = try Folder(GroupPlan(["east=192.0.2.1,192.0.2.2,192.0.2.3"], witnesses: ["192.0.2.3"]))
+        #expect(throws: CommandError.self) {
+            try group.change {
+                if name == "east-2" { $0.springUtil = .missing }
+                try $0.replaceFinalizerKey(of: name)
+            }
+        }
+    }
+
+    @Test func theKeysOfANewRegionAreRegisteredBeforeItStarts() throws {
+        let report = try Folder().change { try $0.addRegion("west=192.0.2.11,192.0.2.12,192.0.2.13", witnesses: []) }
+        #expect(
+            report.steps.prefix(3).allSatisfy { $0.commands.first?.contains("regfinkey") == true }, "\(report.text)")
     }
 
     @Test func aChangeCorrectsAnArchiveThatNamesAnotherMachinesKey() throws {
