@@ -1153,7 +1153,7 @@ _prodha_setup() {
     repeating_flags=()
     non_repeating_flags=(--sole-producer --start --remote-clients --remote-prometheus --dry-run --yes -y --version -h --help)
     repeating_options=(--nodeos-config --nodeos-script --nodeos-arguments --accept --witness --p2p-peer --queue --keep-key)
-    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --remove-region --queue-name --queue-password --queue-ca --update --install --restart --new-key --directory --output -o)
+    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --remove-region --queue-name --queue-password --queue-ca --update --install --restart --new-key --new-finalizer-key --directory --output -o)
     __prodha_offer_flags_options -1
 
     # Offer option value completions
@@ -1233,6 +1233,9 @@ _prodha_setup() {
         return
         ;;
     '--keep-key')
+        return
+        ;;
+    '--new-finalizer-key')
         return
         ;;
     '--directory')

@@ -61,7 +61,7 @@ function __prodha_parse_tokens -S
         case 'rejoin'
             __prodha_parse_subcommand 1 'wait=' 'config=' 'peer=+' 'cacert=' 'cert=' 'key=' 'timeout=' 'o/output=' 'no-color' 'region=' 'reason=' 'y/yes' 'version' 'h/help'
         case 'setup'
-            __prodha_parse_subcommand -r 1 'nodeos-config=+' 'nodeos-script=+' 'nodeos-arguments=+' 'nodeos-url=' 'nodeos-version=' 'finalizer-permission=' 'sole-producer' 'accept=+' 'name=' 'witness=+' 'add-peer=' 'add-region=' 'remove-peer=' 'remove-region=' 'p2p-peer=+' 'queue=+' 'queue-name=' 'queue-password=' 'queue-ca=' 'update=' 'install=' 'start' 'restart=' 'new-key=' 'keep-key=+' 'remote-clients' 'directory=' 'dry-run' 'y/yes' 'o/output=' 'version' 'h/help'
+            __prodha_parse_subcommand -r 1 'nodeos-config=+' 'nodeos-script=+' 'nodeos-arguments=+' 'nodeos-url=' 'nodeos-version=' 'finalizer-permission=' 'sole-producer' 'accept=+' 'name=' 'witness=+' 'add-peer=' 'add-region=' 'remove-peer=' 'remove-region=' 'p2p-peer=+' 'queue=+' 'queue-name=' 'queue-password=' 'queue-ca=' 'update=' 'install=' 'start' 'restart=' 'new-key=' 'keep-key=+' 'new-finalizer-key=' 'remote-clients' 'directory=' 'dry-run' 'y/yes' 'o/output=' 'version' 'h/help'
         case 'validate'
             __prodha_parse_subcommand -r 1 'nodeos-config=+' 'self=' 'user=' 'live' 'timeout=' 'cacert=' 'cert=' 'key=' 'o/output=' 'version' 'h/help'
         case 'activate'
@@ -508,6 +508,7 @@ complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options 
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup" restart' -l 'restart' -d 'With --start: the shell command that restarts nodeos, if its script alone does not.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup" new-key' -l 'new-key' -d 'Add the signing key in this file to the archives; a missing file gets a new key. For a keosd, give the public key.' -rF
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup"' -l 'keep-key' -d 'Take all signing keys out of the archives but this public key; once for each.' -rfka ''
+complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup" new-finalizer-key' -l 'new-finalizer-key' -d 'Replace the finalizer key in a machine\'s archive, like east-1, before you reinstall that machine.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup" remote-clients remote-prometheus' -l 'remote-clients' -l 'remote-prometheus' -d 'Let the APIs listen on the network, with TLS and a reading token, for clients or a Prometheus elsewhere.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup" directory' -l 'directory' -d 'The folder to create or change.' -rfa '(__prodha_complete_directories)'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha setup" dry-run' -l 'dry-run' -d 'Show what would be written, and write nothing.'
