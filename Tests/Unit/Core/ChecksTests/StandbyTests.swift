@@ -130,7 +130,8 @@ private struct TwoRegions {
             regions.west.everywhere { status in
                 status.evidence?.chain?.amongOthers = true
                 status.nodeos?.finalizers = []
-                status.nodeos?.finalizerActivation = .init(finalizerKey: "KEY-west-\(status.peer.id)", state: .waiting)
+                let key = "KEY-west-\(status.peer.id)"
+                status.nodeos?.finalizerActivation = .init(finalizerKey: key, state: .waiting)
             }
             regions.west.peers[0].evidence?.chain?.finalizerRegistered = false
             if !isOnChain { regions.west.peers[0].nodeos?.condition = .wrongChain }
