@@ -28,6 +28,7 @@ struct OutgoingRun {
     init(_ blocks: [NodeosHeader]) { self.blocks = blocks }
 
     var count: Int { blocks.count }
+    var first: BlockID? { blocks.first?.id }
 
     /// - Parameter height: it was irreversible already when the question was sent.
     mutating func answered(_ id: BlockID?, at height: UInt32) { irreversible[height] = .some(id) }

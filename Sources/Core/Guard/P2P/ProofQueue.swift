@@ -115,6 +115,14 @@ extension NodeosGuard {
 
     /// Returns the height about which nodeos must be asked, or nil after it has settled the run.
     private mutating func decide(_ run: ProofQueue.Run, _ facts: Facts) -> UInt32? {
+        // A node syncs from those that announce the highest block. Say a restored nodeos stands at the fork, block 13, the
+        // west is at 60, and two nodeos of the east are at 159. If their gates only held the blocks, it would wait for
+        // each of them in turn until the west had passed 159. A run that begins below the fork still delivers that part.
+        if let first = run.blocks.first, record(of: first, facts) == .orphaned {
+            let reason = "the local nodeos has sent its orphaned block \(first.blockNumber)"
+            actions.append(.verdict(.failed(run.ticket, reason: reason)))
+            return nil
+        }
         switch run.blocks.judge(standing: { standing(of: $0, facts) }, last: irreversibleChain(facts)) {
         case .ask(let height): return height
         case .undecidable(let height):

@@ -173,6 +173,9 @@ import Vocabulary
         peer.nodeosStatus.irreversible = blocks[5].id
         let ticket = peer.submit(outgoing: blocks)
         #expect(peer.advanceProofs() == [.judged(ticket, [.pass, .pass, .pass, .hold, .hold, .hold])])
+        // The node that has reached the fork must ask elsewhere.
+        let rest = peer.submit(outgoing: Array(blocks[3...]))
+        #expect(peer.advanceProofs() == [.failed(rest, reason: "the local nodeos has sent its orphaned block 97")])
     }
 
     @Test(arguments: [false, true], [false, true])
