@@ -138,7 +138,7 @@ fuzz: packages
 	SWIFT="$(SWIFT)" Fuzz/run $(SECONDS) $(TARGETS)
 
 lint:
-	$(SWIFT) format lint --strict --parallel --recursive $(CODE)
+	@SWIFT="$(SWIFT)" Tests/lint-format $(CODE)
 	@Tests/Simulation/Mutations/find.py --check
 	@Tests/lint-sources Sources
 	@! grep -rnE 'try!|Thread\.sleep' Sources || (echo 'Sources must not use these' && false)
