@@ -86,7 +86,8 @@ struct Field {
         var fields: [String: Field] = [:]
         for member in given {
             let key = member.key
-            let field = Field(node: member.value, path: path(of: key.shortened), findings: findings)
+            let shown = names.contains(key) ? key : key.shortened
+            let field = Field(node: member.value, path: path(of: shown), findings: findings)
             if let earlier = first.add(member, for: key) {
                 let isSame = earlier.value == member.value
                 findings.report(

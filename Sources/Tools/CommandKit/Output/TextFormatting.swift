@@ -39,8 +39,9 @@ package func clause(_ sentence: String) -> String { sentence.hasSuffix(".") ? St
 private func shellWords(_ text: String) -> [String] {
     var (words, rest) = ([""], text.unicodeScalars[...])
     while let character = rest.popFirst() {
-        let isApostrophe =
+        var isApostrophe: Bool {
             words.last?.last.map { $0.unicodeScalars.last != "'" && ($0.isLetter || $0.isNumber) } ?? false
+        }
         var kept = rest.prefix(0)
         if character == "'", !isApostrophe, let end = rest.firstIndex(of: "'") { kept = rest[...end] }
         if character == "\\" { kept = rest.prefix(1) }

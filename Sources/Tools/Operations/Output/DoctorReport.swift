@@ -5,6 +5,9 @@ import Checks
 import CommandKit
 import Vocabulary
 
+/// Of the column with the checks' names.
+private let nameWidth = Check.all.map(\.name.count).max() ?? 0
+
 /// The result of `prodha doctor`: every check for every peer, and what the loss of each machine, site and region would mean.
 public struct Examination: TreeValue, Sendable {
     public struct Layout: Sendable {
@@ -110,7 +113,6 @@ extension Report<Examination> {
         let (mark, name) = (
             result.outcome == .passed ? "ok" : result.finding?.severity.rawValue ?? "-", result.check.name
         )
-        let nameWidth = Check.all.map(\.name.count).max() ?? 0
         let head = "  \(mark)\(spaces(9 - mark.count))\(name)\(spaces(nameWidth + 1 - name.count))"
         let found = result.findings.flatMap { finding in
             [

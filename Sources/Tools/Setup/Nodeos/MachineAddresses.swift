@@ -34,8 +34,8 @@ struct MachineAddresses: Sendable {
     /// Takes the first free port from `wanted` on.
     mutating func takePort(from wanted: Int) -> Int {
         let unprivileged = 1024...65535
-        let port =
-            unprivileged.first { $0 >= wanted && !taken.contains($0) } ?? unprivileged.first { !taken.contains($0) }
+        let preferred = stride(from: max(wanted, unprivileged.lowerBound), through: unprivileged.upperBound, by: 1)
+        let port = preferred.first { !taken.contains($0) } ?? unprivileged.first { !taken.contains($0) }
         guard let port else { preconditionFailure("a file of limited size names every port") }
         taken.insert(port)
         return port
