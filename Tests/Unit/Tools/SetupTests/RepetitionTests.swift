@@ -13,13 +13,15 @@ import Testing
     private let scratch: Scratch
     private let folder: SetupFolder
 
-    private static func request(_ ini: String = producer, options: String = "-e", hosts: String = "a,b,c") throws
+    /// The hosts are addresses, because an installation would look up names.
+    private static func request(_ ini: String = producer, options: String = "-e", lastHost: Int = 3) throws
         -> SetupRequest
     {
         var choices = GroupSetup.Choices()
         choices.scripts = [InputFile(name: "n.service", text: "ExecStart=nodeos --config-dir /n \(options)")]
         return SetupRequest(
-            try GroupPlan(["east=\(hosts)"], name: "wax"), files: [InputFile(name: "config.ini", text: ini)],
+            try GroupPlan(["east=203.0.113.1,203.0.113.2,203.0.113.\(lastHost)"], name: "wax"),
+            files: [InputFile(name: "config.ini", text: ini)],
             choices: choices)
     }
 
@@ -42,7 +44,7 @@ import Testing
         let others = [
             "--nodeos-config": try Self.request(producer + chainAPI),
             "--nodeos-script": try Self.request(options: "-p x"),
-            "the machines": try Self.request(hosts: "a,b,d"),
+            "the machines": try Self.request(lastHost: 4),
         ]
         let before = try scratch.state()
         for (name, request) in others {
@@ -56,7 +58,7 @@ import Testing
     @Test func aFolderWithoutARecordIsComparedByItsFiles() throws {
         unlink("\(folder.path)/setup.json")
         #expect(try folder.repetition(of: Self.request())?.isChanged == false)
-        for other in [try Self.request(producer + chainAPI), try Self.request(hosts: "a,b,d")] {
+        for other in [try Self.request(producer + chainAPI), try Self.request(lastHost: 4)] {
             #expect(throws: CommandError.self) { try folder.repetition(of: other) }
         }
     }
