@@ -1,5 +1,6 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """The pages that programs, manual pages, alerts and sample files name, each with the heading that they name there, or None."""
+import functools
 import re
 
 from outputs import PROJECT
@@ -24,6 +25,7 @@ RELEASED = [
 REFERENCE = re.compile(r"""(?:['"]([A-Z][\w ]+)\\?['"] in )?((?:Documentation/[\w/]*?)?[a-z-]+\.md)\b""")
 
 
+@functools.cache
 def references():
     """Those of the releases, and those of this version."""
     files = [*PROJECT.glob('Config/*'), *PROJECT.glob('Man/Templates/*'), *PROJECT.glob('Sources/**/*.swift'), PROJECT / 'Packaging/install']

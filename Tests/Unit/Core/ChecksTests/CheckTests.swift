@@ -210,13 +210,15 @@ import Vocabulary
 
     @Test(arguments: faulty.indices) func aFaultyGroupFailsItsCheck(_ index: Int) throws {
         let (name, text, group) = Self.faulty[index]
-        let finding = try #require(group.findings.first { $0.check.name == name }, "\(name): \(group.status)")
+        let view = group.view
+        let findings = view.regions[0].findings
+        let finding = try #require(findings.first { $0.check.name == name }, "\(name): \(group.status)")
         #expect(finding.sentence.contains(text) && !finding.remedy.contains("{"), "\(finding.sentence)")
-        #expect(group.view.exitCode == (finding.check.severity == .note ? 0 : 2))
-        #expect(group.doctor(width: 1000).contains(finding.cause.map { "follows from: \($0.check)" } ?? finding.remedy))
-        #expect(!group.findings.contains { $0.remedy.contains(/\bID\b|its file|its machine/) })
-        #expect(wrapped(group.view.headline, width: 80).count <= 2)
-        for output in [group.status, group.doctor(width: 80)] {
+        #expect(view.exitCode == (finding.check.severity == .note ? 0 : 2))
+        #expect(view.doctor(width: 1000).contains(finding.cause.map { "follows from: \($0.check)" } ?? finding.remedy))
+        #expect(!findings.contains { $0.remedy.contains(/\bID\b|its file|its machine/) })
+        #expect(wrapped(view.headline, width: 80).count <= 2)
+        for output in [view.status(width: 80), view.doctor(width: 80)] {
             #expect(output.split(separator: "\n").allSatisfy { $0.count <= 80 }, "\(output)")
         }
     }

@@ -145,8 +145,11 @@ struct Group: Sendable {
     }
 
     var findings: [Finding] { view.regions[0].findings }
-    var status: String { Report<ClusterView>(format: .table, width: 80).text(view) }
-    func doctor(width: Int = 200) -> String {
-        Report<Examination>(format: .table, width: width).text(Examination(view))
-    }
+    var status: String { view.status(width: 80) }
+    func doctor(width: Int = 200) -> String { view.doctor(width: width) }
+}
+
+extension ClusterView {
+    func status(width: Int) -> String { Report<ClusterView>(format: .table, width: width).text(self) }
+    func doctor(width: Int) -> String { Report<Examination>(format: .table, width: width).text(Examination(self)) }
 }

@@ -64,8 +64,8 @@ private struct TwoRegions {
             })
     }
 
-    var status: String { Report<ClusterView>(format: .table, width: 1000).text(view) }
-    var doctor: String { Report<Examination>(format: .table, width: 1000).text(Examination(view)) }
+    var status: String { view.status(width: 1000) }
+    var doctor: String { view.doctor(width: 1000) }
 }
 
 @Suite struct StandbyTests {
@@ -151,11 +151,12 @@ private struct TwoRegions {
 
     @Test(arguments: dependencies.indices) func statusDoctorAndThePlanNameWhatOnlyTheActiveRegionHas(_ index: Int) {
         let (verdict, regions) = Self.dependencies[index]
-        let plan = Preflight(regions.view.regions, to: "west", kind: .planned)
-        for text in [regions.status, regions.doctor, plan.findings.map(\.text).joined()] {
+        let view = regions.view
+        let plan = Preflight(view.regions, to: "west", kind: .planned)
+        for text in [view.status(width: 1000), view.doctor(width: 1000), plan.findings.map(\.text).joined()] {
             #expect(text.contains(verdict), "\(text)")
         }
-        #expect(regions.view.exitCode == 2 && regions.view.regions[1].readiness?.isReady == false)
+        #expect(view.exitCode == 2 && view.regions[1].readiness?.isReady == false)
         #expect(!plan.refusals.contains { $0.check == .regionLoss })
     }
 

@@ -34,15 +34,16 @@ private func pair(
 private func stop(_ peers: PeerHandle...) async throws { for peer in peers { try await peer.stop() } }
 
 @Suite struct TLSTests {
+    private static let payload = (0..<3_000_000).map { UInt8(truncatingIfNeeded: $0) }
+
     @Test(arguments: [bp02Line, "bp02", "bp02.example", "127.0.0.1", "::1", "0:0:0:0:0:0:0:1"])
     func aPeerIsLetInByAnyOfItsNames(name: String) async throws {
         let (one, two) = try await pair(oneAllows: ["someone", name], twoAllows: [bp01Line])
         try await eventually("they link up") { try await two.isLinked(to: 1) }
-        let payload = (0..<3_000_000).map { UInt8(truncatingIfNeeded: $0) }
         let message = Message.installSnapshot(
             InstallSnapshot(
                 term: 1, round: Round(sentAt: Instant(nanoseconds: 0), grant: .zero),
-                snapshot: Snapshot(index: 1, term: 1, state: payload)))
+                snapshot: Snapshot(index: 1, term: 1, state: Self.payload)))
         try await two.send(message, to: 1)
         try await one.send(message, to: 2)
         for peer in [one, two] {

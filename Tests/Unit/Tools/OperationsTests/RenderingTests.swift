@@ -211,12 +211,11 @@ private enum Scene: String, CaseIterable {
     @Test(arguments: Scene.allCases)
     fileprivate func aLowWindowShowsEveryFindingAndSaysWhatIsLeftOut(_ scene: Scene) {
         func findings(_ lines: [String]) -> [String] { lines.filter { $0.hasPrefix("! ") || $0.contains("remedy:") } }
-        let (all, least) = (
-            StatusScreen(width: 80).lines(scene.view), StatusScreen(width: 80, height: 1).lines(scene.view)
-        )
-        #expect((least == all) == (scene.view.verdict != .degraded))
+        let view = scene.view
+        let (all, least) = (StatusScreen(width: 80).lines(view), StatusScreen(width: 80, height: 1).lines(view))
+        #expect((least == all) == (view.verdict != .degraded))
         for height in min(least.count, all.count)...all.count {
-            let lines = StatusScreen(width: 80, height: height).lines(scene.view)
+            let lines = StatusScreen(width: 80, height: height).lines(view)
             #expect(lines.count <= height && findings(lines) == findings(all))
             #expect(lines == all || lines.last?.hasSuffix("prodha status --all") == true)
         }
@@ -226,13 +225,14 @@ private enum Scene: String, CaseIterable {
         #expect(StatusScreen(width: 80).lines(Scene.fiveByTwo.view).count < 24)
     }
 
-    @Test(arguments: [1, 20, 30, 40, 47, 61, 79, 300])
-    func anyWidthShowsEveryPeer(_ width: Int) {
-        for scene in Scene.allCases {
-            let lines = StatusScreen(width: width).lines(scene.view)
+    @Test(arguments: Scene.allCases)
+    fileprivate func anyWidthShowsEveryPeer(_ scene: Scene) {
+        let view = scene.view
+        for width in [1, 20, 30, 40, 47, 61, 79, 300] {
+            let lines = StatusScreen(width: width).lines(view)
             let rows = lines.filter { $0.hasPrefix("* ") || $0.hasPrefix("x ") || $0.hasPrefix("  ") }
-            #expect(rows.count >= scene.view.regions.reduce(0) { $0 + $1.total })
-            #expect(lines.allSatisfy { $0.count <= max(20, width) || !$0.trimmed.contains(" ") })
+            #expect(rows.count >= view.regions.reduce(0) { $0 + $1.total }, "\(width) columns")
+            #expect(lines.allSatisfy { $0.count <= max(20, width) || !$0.trimmed.contains(" ") }, "\(width) columns")
         }
     }
 
