@@ -6,10 +6,16 @@ import Testing
 
 /// Shows in the debug build that each simulator runs, and finds the mistakes that break most seeds. `make ci` runs 200 of each.
 @Suite struct FewSeeds {
-    private let runner = Runner(firstSeed: 1, seeds: 2)
+    // With two regions on a chain, seed 2 alone would take twice as long as these.
+    private let runner = Runner(firstSeed: 3, seeds: 2)
 
-    @Test func aGroupKeepsItsPromises() { #expect(runner.run().1 == nil) }
-    @Test func twoRegionsKeepTheirPromises() { #expect(runner.runRegions().1 == nil) }
+    @Test func aGroupKeepsItsPromises() {
+        var runner = runner
+        runner.change = { $0.duration = .seconds(20) }
+        #expect(runner.run().1 == nil)
+    }
+
+    @Test func twoRegionsKeepTheirPromises() { #expect(runner.runRegions { $0.duration = .seconds(20) }.1 == nil) }
     @Test func aSurvivorKeepsItsPromises() { #expect(runner.runSurvivors().1 == nil) }
     @Test func aGroupOnAChainKeepsItsPromises() { #expect(runner.runChains().1 == nil) }
     @Test func twoRegionsOnAChainKeepTheirPromises() { #expect(runner.runChainsWithTwoRegions().1 == nil) }

@@ -8,8 +8,14 @@ import Testing
 extension Guarded {
     /// kill -9 on the machine of the leader.
     @Suite struct KillTests {
-        @Test(arguments: Machine.Part.allCases)
-        func theChainGoesOnElsewhereAndTheKilledOneComesBack(_ part: Machine.Part) async throws {
+        @Test func theLossOfBothProgramsIsSurvived() async throws { try await theChainGoesOn(without: .both) }
+
+        @Test(arguments: [Machine.Part.nodeos, .prodha])
+        func theLossOfOneProgramIsSurvived(_ part: Machine.Part) async throws {
+            try await theChainGoesOn(without: part)
+        }
+
+        private func theChainGoesOn(without part: Machine.Part) async throws {
             try await withGuardedChain { chain in
                 var outages = Outages("kill -9 of \(part)")
                 for _ in 0..<rounds {
