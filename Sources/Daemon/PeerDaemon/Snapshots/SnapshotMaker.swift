@@ -87,6 +87,7 @@ final class SnapshotMaker {
         group.logger.warning("no snapshot was kept: \(printable(problem, limit: 1000))")
     }
 
+    /// In place, because the file is a signal: the path unit acts when it is closed, and nobody needs it after a crash.
     private static func write(_ text: String, to path: String) throws(SystemError) {
         let descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o640)
         guard descriptor >= 0 else { throw SystemError(number: errno) }
