@@ -499,7 +499,7 @@ import Vocabulary
         var bounds = TransactionTracker.Bounds()
         bounds.waiting = 10
         let stage = Stage(leader: 2, bounds: bounds)
-        for number: UInt64 in 1...1000 {
+        for number: UInt64 in 1...10_000 {
             stage.handIn(number, trx(number), timeout: .seconds(300))
             stage.step(.outcome(number, executed(number)))
             stage.commit(UInt32(number), [number])
