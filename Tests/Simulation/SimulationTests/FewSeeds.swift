@@ -6,7 +6,7 @@ import Testing
 
 /// Shows in the debug build that each simulator runs, and finds the mistakes that break most seeds. `make ci` runs 200 of each.
 @Suite struct FewSeeds {
-    // With two regions on a chain, seed 2 alone would take twice as long as these.
+    // The first seed and the durations are chosen for a short run. `make ci` begins at seed 1, and shortens no run.
     private let runner = Runner(firstSeed: 3, seeds: 2)
 
     @Test func aGroupKeepsItsPromises() {

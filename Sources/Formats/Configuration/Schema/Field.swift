@@ -86,6 +86,7 @@ struct Field {
         var fields: [String: Field] = [:]
         for member in given {
             let key = member.key
+            // Only an unknown key can be a misplaced secret, or too long for a message.
             let shown = names.contains(key) ? key : key.shortened
             let field = Field(node: member.value, path: path(of: shown), findings: findings)
             if let earlier = first.add(member, for: key) {

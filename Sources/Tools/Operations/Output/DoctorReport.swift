@@ -5,7 +5,7 @@ import Checks
 import CommandKit
 import Vocabulary
 
-/// Of the column with the checks' names.
+/// The width of the column with the checks' names.
 private let nameWidth = Check.all.map(\.name.count).max() ?? 0
 
 /// The result of `prodha doctor`: every check for every peer, and what the loss of each machine, site and region would mean.

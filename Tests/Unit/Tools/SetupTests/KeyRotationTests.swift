@@ -14,8 +14,6 @@ import Vocabulary
 private let old = NewKey()
 private let new = NewKey()
 private let spare = NewKey()
-/// Names would be looked up, to find out which of them is this machine.
-private let region = "east=203.0.113.1,203.0.113.2,203.0.113.3"
 
 private func plainFile(_ key: NewKey) -> String {
     "producer-name = bp\nsignature-provider = \(key.publicKey)=KEY:\(key.privateText)\n"
@@ -58,7 +56,8 @@ private final class Machine: OwnPeer {
         choices.scripts = [InputFile(name: "n.service", text: "ExecStart=nodeos --config-dir \(scratch.path)/n")]
         choices.running = running
         let files = [old, spare].map { InputFile(name: "config.ini", text: plainFile($0)) }
-        let plan = try GroupPlan([region], witnesses: ["203.0.113.3"])
+        // The hosts are addresses, because an installation would look up names.
+        let plan = try GroupPlan(["east=203.0.113.1,203.0.113.2,203.0.113.3"], witnesses: ["203.0.113.3"])
         try folder.create(GroupSetup(SetupRequest(plan, files: files, choices: choices)))
         _ = try ArchiveInstallation.run("\(folder.path)/east-\(id).tar", in: scratch.path)
         try scratch.write("group.yaml", scratch.read("group.yaml").replacing(UsualFile.folder, with: scratch.path))
