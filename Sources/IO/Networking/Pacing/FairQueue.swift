@@ -59,6 +59,12 @@ struct FairQueue<Sender: Hashable & Sendable, Element: Sendable> {
         return (first.element, sender)
     }
 
+    /// Takes out the first of the sender's elements that matches. Returns whether there was one.
+    mutating func remove(from sender: Sender, where matches: (Element) -> Bool) -> Bool {
+        guard let index = backlogs[sender]?.elements.firstIndex(where: { matches($0.element) }) else { return false }
+        return remove(at: index, from: sender) != nil
+    }
+
     mutating func charge(_ cost: TimeAmount, to sender: Sender) {
         let before = account(of: sender)
         // Work for which nobody had to wait leaves no lasting debt.
@@ -93,11 +99,16 @@ struct FairQueue<Sender: Hashable & Sendable, Element: Sendable> {
     }
 
     private mutating func dropNewest(of sender: Sender) -> Element? {
-        guard let last = backlogs[sender]?.elements.popLast() else { return nil }
-        if !subtract(last.bytes, from: sender), let turn = turns.lastIndex(where: { $0.sender == sender }) {
+        guard let last = backlogs[sender]?.elements.indices.last else { return nil }
+        return remove(at: last, from: sender)
+    }
+
+    private mutating func remove(at index: Int, from sender: Sender) -> Element? {
+        guard let removed = backlogs[sender]?.elements.remove(at: index) else { return nil }
+        if !subtract(removed.bytes, from: sender), let turn = turns.lastIndex(where: { $0.sender == sender }) {
             turns.remove(at: turn)
         }
-        return last.element
+        return removed.element
     }
 
     /// Accounts for a removed element. Returns whether the sender has more.

@@ -54,10 +54,23 @@ public struct Lane: Sendable {
         from sender: Sender = Sender(), bytes: Int = 0, run: @escaping @Sendable () -> Void,
         refuse: @escaping @Sendable () -> Void = { preconditionFailure("a lane without limits refused a job") }
     ) {
-        let job = WorkQueue.Job(run: run, refuse: refuse)
+        add(WorkQueue.Job(run: run, refuse: refuse), from: sender, bytes: bytes)
+    }
+
+    func add(_ job: WorkQueue.Job, from sender: Sender, bytes: Int = 0) {
         let refused = queue.state.withLockedValue { $0.lanes[index].waiting.add(job, bytes: bytes, from: sender) }
         for job in refused { job.refuse() }
         queue.wake()
+    }
+
+    /// Takes out the waiting job of `owner`, if it has one, and calls neither of its functions. Call it on the loop.
+    func withdraw(jobOf owner: ObjectIdentifier, from sender: Sender) {
+        eventLoop.preconditionInEventLoop()
+        let wasWaiting = queue.state.withLockedValue {
+            $0.lanes[index].waiting.remove(from: sender) { $0.owner == owner }
+        }
+        // `CommonLimit` learns only from a charge that a backlog has ended.
+        if wasWaiting { charge(.zero, to: sender) }
     }
 
     /// Runs `work` at once if no job waits, the lane has time left and no pause is due. Returns whether it did. Call it

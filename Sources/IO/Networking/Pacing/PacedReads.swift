@@ -57,6 +57,8 @@ public final class PacedReads: ChannelDuplexHandler {
     }
 
     public func channelInactive(context: ChannelHandlerContext) {
+        // Otherwise the jobs of closed connections would fill a resting lane, and it would refuse those of open ones.
+        if isBusy { lane.withdraw(jobOf: ObjectIdentifier(self), from: sender) }
         var room = bytesReadAtEnd
         while room > 0, var first = waiting.popFirst() {
             let piece = first.readSlice(length: room) ?? first
@@ -76,7 +78,8 @@ public final class PacedReads: ChannelDuplexHandler {
                     handler.value.passOn()
                     handler.value.proceed(isInJob: true)
                 }
-                return lane.add(from: sender, run: run) { channel.close(promise: nil) }
+                let job = WorkQueue.Job(owner: ObjectIdentifier(self), run: run) { channel.close(promise: nil) }
+                return lane.add(job, from: sender)
             }
         }
     }

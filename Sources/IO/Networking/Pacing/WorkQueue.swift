@@ -22,6 +22,8 @@ public final class WorkQueue: Sendable {
     static let longestWait = TimeAmount.milliseconds(50)
 
     struct Job: Sendable {
+        /// Who may withdraw it.
+        var owner: ObjectIdentifier?
         let run: @Sendable () -> Void
         let refuse: @Sendable () -> Void
     }

@@ -29,10 +29,9 @@ private final class Reader: ChannelDuplexHandler {
         return channel
     }
 
-    @Test func unauthenticatedClientsWaitForTheirShareOfTheLoopAndAnExemptOneDoesNot() throws {
-        let loop = EmbeddedEventLoop()
+    /// A lane with a tenth of the time, in which each job takes 10 ms, like a slow signature.
+    private func slowLane(on loop: EmbeddedEventLoop, jobs: Int = .max) -> Lane {
         loop.advanceTime(by: .hours(1))
-        // Each job takes 10 ms, like a slow signature.
         let used = NIOLockedValueBox(TimeAmount.zero)
         let queue = WorkQueue(eventLoop: loop, beside: nil) {
             used.withLockedValue { time in
@@ -40,7 +39,19 @@ private final class Reader: ChannelDuplexHandler {
                 return time
             }
         }
-        let lane = queue.lane(.init(share: TimeShare(oneIn: 10, burst: .milliseconds(25))))
+        return queue.lane(.init(jobs: jobs, share: TimeShare(oneIn: 10, burst: .milliseconds(25))))
+    }
+
+    /// A connection whose first bytes have arrived.
+    private func greet(_ reader: Reader, in lane: Lane, on loop: EmbeddedEventLoop) throws -> EmbeddedChannel {
+        let channel = try connect(PacedReads(lane, sender: Sender()), reader, on: loop)
+        channel.pipeline.fireChannelRead(ByteBuffer(string: "hello"))
+        return channel
+    }
+
+    @Test func unauthenticatedClientsWaitForTheirShareOfTheLoopAndAnExemptOneDoesNot() throws {
+        let loop = EmbeddedEventLoop()
+        let lane = slowLane(on: loop)
         let (flood, exempt) = (Reader(), Reader())
         let channels = try (0...64).map { number in
             let reads = PacedReads(lane, sender: Sender())
@@ -54,6 +65,36 @@ private final class Reader: ChannelDuplexHandler {
         #expect(flood.pieces.count == 13)
         loop.advanceTime(by: .hours(1))
         #expect(flood.pieces.count == 64)
+    }
+
+    @Test func closedConnectionsLeaveTheirPlacesInTheLaneToOpenOnes() throws {
+        let loop = EmbeddedEventLoop()
+        let lane = slowLane(on: loop, jobs: 2)
+        lane.charge(.seconds(1), to: Sender())
+        let (first, closed, last) = (Reader(), Reader(), Reader())
+        var open = [try greet(first, in: lane, on: loop)]
+        for _ in 0..<10 { try greet(closed, in: lane, on: loop).close(promise: nil) }
+        open.append(try greet(last, in: lane, on: loop))
+        #expect(lane.waiting.jobs == 2)
+        loop.advanceTime(by: .hours(1))
+        #expect(open.map(\.isActive) == [true, true])
+        #expect([first, closed, last].map(\.pieces) == [[5], [], [5]])
+    }
+
+    @Test func aLaneIsNoLongerFloodedWhenTheWaitingConnectionsHaveClosed() throws {
+        let loop = EmbeddedEventLoop()
+        let lane = slowLane(on: loop)
+        let flood = try (0..<64).map { _ in try greet(Reader(), in: lane, on: loop) }
+        loop.advanceTime(by: .seconds(1))
+        #expect(lane.waiting.jobs > 0)
+        for channel in flood { channel.close(promise: nil) }
+        loop.advanceTime(by: .hours(1))
+        // A flooded lane would now give way.
+        lane.queue.expectResult(by: loop.now)
+        lane.add(run: {})
+        loop.run()
+        #expect(lane.waiting.jobs == 0)
+        loop.advanceTime(by: .hours(1))
     }
 
     @Test func bytesArePassedOnInPiecesAndOnlyOnDemand() throws {
