@@ -155,7 +155,16 @@ final class RawConnection: Sendable {
         try await received { String(decoding: $0, as: UTF8.self).contains(part) }
     }
 
-    func received(endingWith end: String) async throws -> String { try await received { $0.ends(with: end) } }
+    /// For a long text. It waits for each 64 KiB anew, because a busy machine needs more than `patience` for the whole.
+    func received(endingWith end: String) async throws -> String {
+        var text = ""
+        while !text.hasSuffix(end) {
+            let before = text.utf8.count
+            text = try await received { $0.count > before + (64 << 10) || $0.ends(with: end) }
+            try #require(text.utf8.count > before, "the other side has closed the connection")
+        }
+        return text
+    }
 
     /// Everything up to the other side's end.
     func receivedToTheEnd() async throws -> String {
