@@ -38,10 +38,14 @@ struct LastResort: Sendable {
         let untried = candidates.filter { !wasTried($0, replica) }
         let longestAgo = candidates.min { (replica.lastTerm(ledBy: $0), $0) < (replica.lastTerm(ledBy: $1), $1) }
         guard let next = replica.bestSuccessor(among: untried, at: now) ?? longestAgo else { return nil }
-        if nodeos.hasEnded || now - since >= (untried.isEmpty ? Self.retryInterval : Self.patience) {
+        // Say peer 1's nodeos holds a rival of the group's block 20, and peer 2's an uncommitted block 21. Peer 2 has led since,
+        // but lost its quorum at once. It counts as tried, and is still the only one that can continue.
+        let hasBetterPeer = nodeos.isUnfit && candidates.contains { replica.fitness(of: $0) >= .degraded }
+        let isPromising = !untried.isEmpty || hasBetterPeer
+        if nodeos.hasEnded || now - since >= (isPromising ? Self.patience : Self.retryInterval) {
             return .successor(next)
         }
-        return .stay(untried.isEmpty ? .othersWereTried(next: next) : .awaitsOwnNodeos(next: next))
+        return .stay(isPromising ? .awaitsOwnNodeos(next: next) : .othersWereTried(next: next))
     }
 
     /// It is known to make no blocks, or has led in vain since the group's last block.

@@ -55,7 +55,7 @@ public struct ChainReport: Sendable {
     public func shortfalls() -> [String] { shortfalls(of: Self.minima) }
 
     public func shortfallsOfLastingFaults() -> [String] {
-        shortfalls(of: [(LastingFault.allCases.map { "\($0)" }, 0.2), (["last resorts"], 0.03)])
+        shortfalls(of: [(LastingFault.drawn.map { "\($0)" }, 0.2), (["last resorts"], 0.03)])
     }
 
     func shortfalls(of minima: Minima) -> [String] {

@@ -225,7 +225,7 @@ extension ChainPlan {
         isStrict = true
     }
 
-    fileprivate mutating func makeSole() {
+    mutating func makeSole() {
         (otherProducers, schedules) = ([], [(Turn(number: 0), [Self.ownProducer])])
         (group.producers, producesOnStaleHead, hasBlockLog) = (.sole, true, true)
     }

@@ -21,6 +21,10 @@ enum LastingFault: CaseIterable, Sendable {
     case clocksAreSlow, clocksAreFast
     /// The other producers' finalizers stop for good.
     case votesEnd
+    /// See `cutOffLeadersInTurn`. It needs a deployment of its own.
+    case leadersAreCutOffInTurn
+
+    static let drawn = allCases.filter { $0 != .leadersAreCutOffInTurn }
 }
 
 extension ChainPlan {
@@ -33,7 +37,14 @@ extension ChainPlan {
             schedules[0].producers = [Self.ownProducer] + otherProducers
         }
         group.witnesses = random.pick([0, 1, 1])
-        lastingFaults = (0..<Int.random(in: 2...4, using: &random)).map { _ in random.pick(LastingFault.allCases) }
+        lastingFaults = (0..<Int.random(in: 2...4, using: &random)).map { _ in random.pick(LastingFault.drawn) }
+    }
+
+    /// A sole producer with two nodeos and a witness, whose leaders lose their quorum again and again, as on overloaded machines.
+    mutating func makeLeadershipFlap() {
+        removeFaults()
+        makeSole()
+        (group.witnesses, lastingFaults) = (1, [.leadersAreCutOffInTurn])
     }
 }
 
@@ -138,6 +149,31 @@ extension GuardedRun {
             advance(by: chain.random.milliseconds(1000...30_000))
             for host in group.hosts.indices { group.setClockError(0, of: host) }
         case .votesEnd: chain.network.finalizer = nil
+        case .leadersAreCutOffInTurn: cutOffLeadersInTurn(first: leader)
         }
+    }
+
+    /// The first leader is left with a rival of the group's head, and the second with an uncommitted child of it. Only that one
+    /// can continue. It then loses another leadership before it has committed the child.
+    private func cutOffLeadersInTurn(first: Int) {
+        guard let second = running.first(where: { $0.host != first })?.host else { return }
+        let state = { [self] (host: Int) in machines[host]?.peer?.process.replica?.state }
+        let hasSigned = { [self] (host: Int) in machines[host]?.peer?.nodeosGuard.outstandingDigest != nil }
+        let length = milliseconds(5000)
+        advance(by: Turn.length) { hasSigned(first) }
+        group.cutOff(first, for: length)
+        advance(by: length) { state(second)?.head?.term != state(first)?.head?.term }
+        advance(by: length) { !hasSigned(second) }
+        advance(by: length) { hasSigned(second) }
+        group.cutOff(second, for: length)
+        let (head, records) = (state(second)?.head?.block, state(second)?.history.items.count ?? 0)
+        advance(by: 4 * Turn.length) {
+            state(second)?.history.items.dropFirst(records).contains { $0.event == .leads(PeerID(second + 1)) } ?? false
+        }
+        group.cutOff(second, for: length)
+        advance(by: length)
+        guard group.leader == first, state(first)?.head?.block == head else { return }
+        checkers.count("leaders on a rival block")
+        checkers.check(bringsBlocks(within: 2 * Turn.length), "no fault outlives its cause", standstill)
     }
 }

@@ -1,9 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import ChainSimulation
 import LongProofs
 import Simulation
 import Testing
+
+@testable import ChainSimulation
 
 /// Whole peers on a chain; how many seeds, and which, as for `RandomRuns`.
 @Suite(.serialized, .longProof) struct ChainRuns {
@@ -49,5 +50,17 @@ import Testing
         print(report)
         if let violation { Issue.record("\(violation)") }
         if runner.seeds >= 100 { #expect(report.shortfallsOfLastingFaults() == []) }
+    }
+
+    @Test func blocksComeSoonAfterLeadershipHasFlapped() {
+        var cases = 0
+        for seed in UInt64(1)...6 {
+            var plan = ChainPlan(seed: seed)
+            plan.makeLeadershipFlap()
+            let (report, violation) = plan.run()
+            #expect(violation == nil)
+            cases += report.counts["leaders on a rival block", default: 0]
+        }
+        #expect(cases > 0)
     }
 }

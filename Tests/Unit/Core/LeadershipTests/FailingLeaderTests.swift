@@ -111,6 +111,27 @@ import Vocabulary
         #expect(firstHandOver(within: 100) == 60)
     }
 
+    @Test(
+        arguments: [(true, .degraded, 3), (true, .faulty, 60), (false, .degraded, 60)] as [(Bool, NodeosFitness, Int)])
+    func aPeerThatHasFailedIsTriedSoonOnlyIfItAloneCouldContinue(isUnfit: Bool, other: NodeosFitness, leavesAt: Int)
+        throws
+    {
+        try passLeadership(through: [2, 1, 0])
+        fail(.nodeosDiverged)
+        nodeos.isUnfit = isUnfit
+        report(other, .faulty)
+        #expect(firstHandOver(within: 100) == leavesAt)
+    }
+
+    @Test(arguments: [[1, 0], [2, 1, 0]]) func aBetterNodeosDoesNotTakeAnotherPeersTurn(leaders: [Int]) throws {
+        try passLeadership(through: leaders)
+        fail(.nodeosDiverged)
+        nodeos.isUnfit = true
+        report(.degraded, .faulty)
+        #expect(decide() == .stay(despite: .lastResort, because: .awaitsOwnNodeos(next: two)))
+        #expect(decide(at: 3) == .handOver(to: two, .lastResort))
+    }
+
     @Test func aSpareThatFailedItsTestIsTriedOnlyIfTheLeaderMakesNoBlocks() {
         report(.healthy, .unusable)
         trio.replicas[0].leadingRecords[one] = LeadingRecord(failedInTerm: 1, expectedLoss: 12)
