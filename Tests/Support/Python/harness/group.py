@@ -103,9 +103,14 @@ class Group:
 
     def leader(self) -> Peer:
         """The peer that may produce, as soon as there is one."""
-        def look() -> Peer | None:
-            return next((peer for peer in self.running() if peer.get('can_produce').get('can_produce')), None)
-        return until('a peer may produce', look, every=0.02)
+        def look() -> tuple[Peer | None, dict[int, str]]:
+            reasons: dict[int, str] = {}
+            for peer in self.running():
+                if (answer := peer.get('can_produce')).get('can_produce'):
+                    return peer, reasons
+                reasons[peer.id] = answer.get('reason', 'no answer')
+            return None, reasons
+        return eventually('a peer may produce', look, every=0.02)
 
     def followers(self) -> list[Peer]:
         leader = self.leader()
