@@ -26,7 +26,10 @@ STATIC := --scratch-path .build-static -c release --static-swift-stdlib -Xlinker
 # The C libraries that are linked into the static program.
 LINKED := $(CURDIR)/.build-static/linked
 CODE := Sources Tests Fuzz/Targets Fuzz/Package.swift Package.swift
-SOAK := .build-soak/release/soak
+# The simulator, and the program for the rehearsal.
+OPTIMIZED := .build-optimized
+BUILD_OPTIMIZED := Tests/prebuilt.py $(SWIFT) build --scratch-path $(OPTIMIZED) -c release -Xswiftc -gline-tables-only
+SOAK := $(OPTIMIZED)/release/soak
 
 export PRODHA_ROUNDS = $(ROUNDS)
 export PRODHA_SYSTEM_TESTS = 1
@@ -79,10 +82,13 @@ test-runbooks: test-packages
 	Tests/System/Runbooks/run sole
 	Tests/System/Runbooks/run several
 
-# Disaster recovery between two regions in all deployments, as root. Two need Spring: make test-rehearsal SPRING=/usr/bin/nodeos
+# Disaster recovery between two regions in all DEPLOYMENTS, as root. Two need Spring: make test-rehearsal SPRING=/usr/bin/nodeos
+# Six peers of a debug build would keep two cores so busy that they miss each other's heartbeats. Without root, the script skips
+# all deployments and needs no program.
+test-rehearsal: export PRODHA ?= $(OPTIMIZED)/release/prodha
 test-rehearsal: test-packages
-	$(SWIFT) build --product prodha
-	Tests/System/Hosts/rehearsal $(if $(SPRING),--nodeos "$(SPRING)")
+	$(if $(filter $(OPTIMIZED)/%,$(PRODHA)),[ "$$(id -u)" != 0 ] || $(BUILD_OPTIMIZED) --product prodha)
+	Tests/System/Hosts/rehearsal $(DEPLOYMENTS) $(if $(SPRING),--nodeos "$(SPRING)")
 	$(if $(SPRING),PRODHA_NODEOS="$(SPRING)" Tests/System/Hosts/finality)
 
 # The test targets under a sanitizer, in a folder of its own; those beside three real nodeos would take hours. A crash
@@ -114,7 +120,7 @@ replay: $(SOAK)
 
 .PHONY: $(SOAK)
 $(SOAK): packages
-	Tests/prebuilt.py $(SWIFT) build --scratch-path .build-soak -c release -Xswiftc -gline-tables-only --product soak
+	$(BUILD_OPTIMIZED) --product soak
 
 # Every mutation of Tests/Simulation/Mutations must be found.
 mutations: packages

@@ -424,9 +424,9 @@ for target in layers where small.contains(target.name) {
 }
 
 if let library = prebuilt.first {
-    // The simulator calls these a few times in a run, or only links them. Optimizing them would take longer than its seeds.
-    for target in layers
-    where ["Checks", "CommandKit", "Configuration", "HTTP", "Operations", "Transport"].contains(target.name) {
+    // The simulator and the rehearsal spend little of their time in these, and optimizing them would take minutes.
+    let plain = Set(tools.map(\.name) + ["ChainFiles", "Checks", "Configuration", "HTTP", "PeerDaemon", "Transport"])
+    for target in layers where plain.contains(target.name) {
         target.swiftSettings?.append(.unsafeFlags(["-Onone"]))
     }
     for target in compiled {
