@@ -100,7 +100,7 @@ let io = folder(
         module(
             "HTTP",
             uses: [
-                "Networking", "POSIX", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
+                "Networking", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
                 "NIOPosix", "NIOSSL", "NIOTLS",
             ]),
         module("NodeosAPI", uses: ["Antelope", "HTTP", "Keys", "Vocabulary", "NIOCore", "NIOHTTP1"]),
@@ -141,7 +141,7 @@ let tools = folder(
             "Operations",
             uses: [
                 "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "HTTP", "Networking",
-                "POSIX", "SwitchEngine", "Transport", "Vocabulary", "Crypto", "NIOConcurrencyHelpers", "NIOCore",
+                "SwitchEngine", "Transport", "Vocabulary", "Crypto", "NIOConcurrencyHelpers", "NIOCore",
                 "NIOHTTP1", "NIOPosix", "NIOSSL",
             ]),
         module(
@@ -299,7 +299,8 @@ let toolsTests = folder(
         tests(
             "SetupTests",
             uses: [
-                "APITypes", "Antelope", "Checks", "CommandKit", "Configuration", "Keys", "NodeosAPI", "Operations",
+                "APITypes", "Antelope", "Checks", "CommandKit", "Configuration", "Keys", "Networking", "NodeosAPI",
+                "Operations",
                 "POSIX", "Repository", "ScratchFiles", "Setup", "Vocabulary", "NIOConcurrencyHelpers", "SwiftASN1",
                 "X509",
             ]),

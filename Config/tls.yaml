@@ -21,7 +21,7 @@ allowed_ssl_subject_names: [bp1, bp2, bp3]    # common names; nobody else is let
 
 # For operators and monitoring, from other machines too.
 api:
-  listen: "0.0.0.0:9988"
+  listen: "[::]:9988"
   tls:
     cert_file: /etc/prodha/tls/api.pem        # for the host's name in `peers`
     key_file: /etc/prodha/tls/api.key

@@ -31,7 +31,7 @@ root_cert_file: /etc/prodha/tls/ca.pem
 allowed_ssl_subject_names: [west1, west2, west3]
 
 api:
-  listen: "0.0.0.0:9988"          # the other region asks here
+  listen: "[::]:9988"             # the other region asks here
   tls:
     cert_file: /etc/prodha/tls/api.pem
     key_file: /etc/prodha/tls/api.key

@@ -75,7 +75,7 @@ let package = Package(
         module("Checks", uses: ["APITypes", "Vocabulary"], in: "Core"),
         module("Networking", uses: ["POSIX", "Vocabulary"], in: "IO"),
         module("Transport", uses: ["Configuration", "Networking", "POSIX", "Raft", "Vocabulary"], in: "IO"),
-        module("HTTP", uses: ["Networking", "POSIX", "Vocabulary"], in: "IO"),
+        module("HTTP", uses: ["Networking", "Vocabulary"], in: "IO"),
         module("NodeosAPI", uses: ["Antelope", "HTTP", "Keys", "Vocabulary"], in: "IO"),
         module(
             "Gate",
@@ -88,7 +88,7 @@ let package = Package(
             "Operations",
             uses: [
                 "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "HTTP", "Networking",
-                "POSIX", "SwitchEngine", "Transport", "Vocabulary",
+                "SwitchEngine", "Transport", "Vocabulary",
             ], in: "Tools"),
         program(
             "fuzz",

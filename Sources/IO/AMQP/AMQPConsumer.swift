@@ -40,8 +40,8 @@ public final class AMQPConsumer {
     private var phase = Phase.connecting
     private let link = BrokerLink()
     private var publisher: BrokerLink?
-    /// Those of the broker. Empty until its name is looked up, and until then no thread runs.
-    private var addresses: [SocketAddress] = []
+    /// Where the broker is reached. No thread runs before that is known.
+    private var address: SocketAddress?
     /// Deliveries that are neither acknowledged nor rejected.
     private var outstanding: Set<UInt64> = []
     private var acknowledgements = HeldAcknowledgements()
@@ -66,24 +66,30 @@ public final class AMQPConsumer {
         )
         runWatchdog()
         NameResolver.shared.addresses(of: settings.address.endpoint, within: settings.connectTimeout, on: eventLoop)
+            .flatMap { settings.ordered($0).firstAccepting(within: settings.connectTimeout, on: eventLoop) }
             .assumeIsolated().whenComplete(connect)
     }
 
-    private func connect(to found: Result<[SocketAddress], any Error>) {
+    private func connect(to found: Result<SocketAddress, any Error>) {
         guard phase == .connecting else { return }
-        guard case .success(let found) = found else {
+        do {
+            address = try found.get()
+            startThread(.consumer, link, handleConsumerEvent)
+        } catch {
+            let reason =
+                error is NameResolver.Failure
+                ? settings.unknownHostText : error.isConnectTimeout ? settings.silentHostText : settings.unreachableText
             // Deferred, because the handler must not be called from within `init`.
-            return end(.cannotConnect(settings.unknownHostText), after: .zero)
+            end(.cannotConnect(reason), after: .zero)
         }
-        addresses = settings.ordered(found)
-        startThread(.consumer, link, handleConsumerEvent)
     }
 
     private func startThread(
         _ role: BrokerThread.Role, _ link: BrokerLink, _ handle: @escaping (BrokerThread.Event) -> Void
     ) {
+        guard let address else { preconditionFailure("a thread needs the broker's address") }
         let handle = NIOLoopBound(handle, eventLoop: eventLoop)
-        BrokerThread(role: role, settings: settings, addresses: addresses, link: link, logger: logger) { events in
+        BrokerThread(role: role, settings: settings, address: address, link: link, logger: logger) { events in
             handle.eventLoop.execute { events.forEach(handle.value) }
         }.start()
     }
@@ -204,7 +210,7 @@ public final class AMQPConsumer {
         let wasOpen = phase == .open
         guard wasOpen || phase == .connecting else { return }
         phase = .closing
-        end(.asked, after: addresses.isEmpty ? .zero : Self.closeTimeout)
+        end(.asked, after: address == nil ? .zero : Self.closeTimeout)
         if wasOpen { return releaseAcknowledgements() }
         link.requestClose()
         link.shut()

@@ -51,6 +51,15 @@ public struct AMQPSettings: Sendable {
         "no address was found for the name \(self.address.endpoint.host): check the broker's address and the name service"
     }
 
+    var silentHostText: String {
+        "\(self.address.endpoint) did not answer in time: check that the broker's host is up, and the firewalls"
+    }
+
+    var unreachableText: String {
+        "the connection to \(self.address.endpoint) was refused, or there is no way to it: check that the broker runs and "
+            + "listens there, and the network"
+    }
+
     /// The limit for one write. A broker that reads nothing for this long does not receive the heartbeats either.
     var writeTimeout: TimeAmount { .seconds(Int64(2 * configured.heartbeatSeconds)) }
 }

@@ -42,8 +42,8 @@ final class BrokerConnection {
     // MARK: - Opening
 
     /// - Returns: the count, if that is the session's purpose.
-    func open(_ addresses: [SocketAddress], as role: BrokerThread.Role) throws(AMQPCloseReason) -> QueueCount? {
-        try connect(addresses)
+    func open(_ address: SocketAddress, as role: BrokerThread.Role) throws(AMQPCloseReason) -> QueueCount? {
+        try connect(address)
         try logIn()
         do throws(AMQPCloseReason) {
             try expect("open a channel") { amqp_channel_open(state, Self.channel) }
@@ -76,16 +76,13 @@ final class BrokerConnection {
         return timeval(tv_sec: Int(microseconds / 1_000_000), tv_usec: Int(microseconds % 1_000_000))
     }
 
-    private func connect(_ addresses: [SocketAddress]) throws(AMQPCloseReason) {
+    private func connect(_ address: SocketAddress) throws(AMQPCloseReason) {
         guard let socket = settings.address.isTLS ? try makeTLSSocket() : amqp_tcp_socket_new(state) else {
             throw .cannotConnect("no memory is left for a socket")
         }
-        let hosts = hostIsIPAddress ? [host] : addresses.compactMap(\.ipAddress)
-        var status = AMQP_STATUS_SOCKET_ERROR.rawValue
-        for host in hosts where status == AMQP_STATUS_SOCKET_ERROR.rawValue {
-            var time = try timeLeft()
-            status = amqp_socket_open_noblock(socket, host, Int32(settings.address.endpoint.port), &time)
-        }
+        var time = try timeLeft()
+        let status = amqp_socket_open_noblock(
+            socket, hostIsIPAddress ? host : address.plainHost, Int32(settings.address.endpoint.port), &time)
         guard status == AMQP_STATUS_OK.rawValue else { throw .cannotConnect(whyNotConnected(status)) }
         guard link.adopt(amqp_get_sockfd(state)) else {
             throw .cannotConnect("no file descriptor is left: \(errorText())")
@@ -119,8 +116,7 @@ final class BrokerConnection {
     private func whyNotConnected(_ status: Int32) -> String {
         switch amqp_status_enum(status) {
         case AMQP_STATUS_HOSTNAME_RESOLUTION_FAILED: return settings.unknownHostText
-        case AMQP_STATUS_TIMEOUT:
-            return "\(endpoint) did not answer in time: check that the broker's host is up, and the firewalls"
+        case AMQP_STATUS_TIMEOUT: return settings.silentHostText
         case AMQP_STATUS_SSL_PEER_VERIFY_FAILED:
             return "the certificate of \(endpoint) does not descend from the roots in "
                 + "\(settings.tls?.rootFile ?? "amqp.root_cert_file"), or it has expired"
@@ -129,9 +125,7 @@ final class BrokerConnection {
             return "no TLS connection with \(endpoint): check that this is the broker's port for TLS (most often 5671)"
         case AMQP_STATUS_SOCKET_ERROR:
             // librabbitmq does not keep the operating system's reason.
-            return
-                "the connection to \(endpoint) was refused, or there is no way to it: check that the broker runs and "
-                + "listens there, and the network"
+            return settings.unreachableText
         default: return "no connection to \(endpoint): \(BrokerReply.text(status))"
         }
     }

@@ -30,7 +30,7 @@ struct BrokerThread: Sendable {
 
     let role: Role
     let settings: AMQPSettings
-    let addresses: [SocketAddress]
+    let address: SocketAddress
     let link: BrokerLink
     let logger: Logger
     /// The last event is `.closed`, exactly once.
@@ -61,7 +61,7 @@ struct BrokerThread: Sendable {
         }
         defer { connection.destroy() }
         do throws(AMQPCloseReason) {
-            if let count = try connection.open(addresses, as: role) { report([.counted(count)]) }
+            if let count = try connection.open(address, as: role) { report([.counted(count)]) }
             report([.opened])
             try serve(connection)
             connection.close()

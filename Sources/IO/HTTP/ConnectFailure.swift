@@ -1,8 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Glibc
 import NIOCore
-import NIOPosix
 import Networking
 
 /// Why no connection came about.
@@ -24,8 +22,7 @@ public struct ConnectFailure: Hashable, Sendable, CustomStringConvertible {
 
     private static func kind(of error: any Error) -> Kind {
         switch error {
-        case let error as NIOConnectionError: error.connectionErrors.last.map { kind(of: $0.error) } ?? .timedOut
-        case let error as IOError where error.errnoCode == ECONNREFUSED: .refused
+        case _ where error.isRefusedConnection: .refused
         case ChannelError.connectTimeout, NameResolver.Failure.noAnswer: .timedOut
         case NameResolver.Failure.unknown: .unknownHost
         default: .other

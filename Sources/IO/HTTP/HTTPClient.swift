@@ -33,6 +33,8 @@ public struct ClientSecurity: Sendable {
 public final class HTTPClient: Sendable {
     /// How long an unused connection stays open. Shorter than most servers' limit, so that this side closes it.
     public static let idleTime = TimeAmount.seconds(20)
+    /// Connecting ends so much before its call. If one address refuses and another is silent, the call reports the refusal.
+    private static let connectMargin = TimeAmount.milliseconds(5)
 
     public let eventLoop: any EventLoop
     private let security: ClientSecurity?
@@ -106,7 +108,7 @@ public final class HTTPClient: Sendable {
         let security = url.scheme == .https ? security : nil
         let connection = NIOLoopBound(
             ClientConnection(url: url, pool: pool, security: security), eventLoop: eventLoop)
-        let limit = max(exchange.deadline - .now(), .milliseconds(1))
+        let limit = max(exchange.deadline - .now() - Self.connectMargin, .milliseconds(1))
         let bootstrap = ClientBootstrap(group: eventLoop)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {

@@ -12,7 +12,6 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import Networking
-import POSIX
 import Vocabulary
 
 /// TLS for `HTTPServer`. The caller supplies it, so that this module does not depend on a TLS library.
@@ -111,11 +110,11 @@ public final class HTTPServer {
 
     /// Starts to listen on a unix socket, whose file must not exist. Fails with `PlainError`.
     public func start(unixSocket path: String) -> EventLoopFuture<Void> {
-        listen(on: path) { $0.bind(unixDomainSocketPath: path) }
+        listen(on: path) { $0.bind(unixDomainSocketPath: path).map { [$0] } }
     }
 
     private func listen(
-        on address: String, _ bind: (ServerBootstrap) -> EventLoopFuture<any Channel>
+        on address: String, _ bind: (ServerBootstrap) -> EventLoopFuture<[any Channel]>
     ) -> EventLoopFuture<Void> {
         eventLoop.preconditionInEventLoop()
         precondition(!isStopping, "an HTTP server that stops does not listen")
@@ -130,7 +129,7 @@ public final class HTTPServer {
                 channel.eventLoop.makeCompletedFuture { try bound.value.accept(channel) }
             }
         return bind(bootstrap)
-            .map { channel in bound.value.listeners.append(channel) }
+            .map { bound.value.listeners += $0 }
             .flatMapErrorThrowing { error in
                 let why =
                     (error as? IOError)?.errnoCode == EADDRINUSE
@@ -214,17 +213,3 @@ public final class HTTPServer {
 
 @available(*, unavailable)
 extension HTTPServer: Sendable {}
-
-/// Explains an error of the operating system or of NIO to an operator.
-public func plainReason(_ error: any Error) -> String {
-    switch error {
-    case let error as NIOConnectionError:
-        return plainReason(error.connectionErrors.last?.error ?? ChannelError.connectTimeout(.zero))
-    case let error as IOError:
-        // Without the name of the system call.
-        return errorText(error.errnoCode)
-    case ChannelError.connectTimeout: return "no answer to the connection attempt"
-    case NameResolver.Failure.unknown: return "the host name is not known"
-    default: return "\(error)"
-    }
-}

@@ -14,4 +14,10 @@ extension SocketAddress {
         case .unixDomainSocket: []
         }
     }
+
+    /// The IP address. An IPv4 address that has arrived on an IPv6 socket is shown as IPv4.
+    public var plainHost: String {
+        let host = ipAddress ?? ""
+        return host.contains(".") ? String(host.trimmingPrefix("::ffff:")) : host
+    }
 }

@@ -84,10 +84,7 @@ final class Acceptor {
 
     /// Gives the channel's socket a new channel on the loop of the links. The caller closes the old one.
     func move(_ channel: any Channel, with session: TLSSession?) {
-        let copy = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) {
-            fcntl($0, F_DUPFD_CLOEXEC, 0)
-        }
-        guard let socket = copy, socket >= 0 else { return session?.discard() ?? () }
+        guard let socket = try? channel.duplicateSocket() else { return session?.discard() ?? () }
         let sender = Sender(ClientOrigin(channel.remoteAddress))
         let setUp: @Sendable () -> Void = { [arrivals, adopt] in
             arrivals.charge(Self.costOutsideJobs, to: sender)

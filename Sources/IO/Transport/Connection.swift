@@ -440,9 +440,5 @@ func failureReason(_ error: any Error) -> String? {
 
 extension SocketAddress {
     /// `1.2.3.4:5` or `[::1]:5`. IPv4 addresses on an IPv6 socket are shown as IPv4.
-    var hostAndPort: String {
-        guard var host = ipAddress, let port else { return description }
-        if host.hasPrefix("::ffff:"), host.contains(".") { host.removeFirst(7) }
-        return HostPort(host: host, port: port).description
-    }
+    var hostAndPort: String { port.map { HostPort(host: plainHost, port: $0).description } ?? description }
 }

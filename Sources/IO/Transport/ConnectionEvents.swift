@@ -123,7 +123,7 @@ extension PeerLinks {
         guard case .dialed(let peer) = connection.role, let remote = remotes[peer] else { return }
         // Another program may listen at this address.
         if connection.upSince == nil {
-            remote.advanceAddress()
+            NameResolver.shared.order.skipLastAddress(of: remote.address)
             reportFailedAttempt(remote)
         }
         dialLater(remote)

@@ -1,11 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Glibc
 import Logging
 import NIOCore
 import NIOPosix
 import Networking
-import POSIX
 import Vocabulary
 
 /// Opens outgoing connections, with name look-ups and a growing pause between failed attempts.
@@ -27,25 +25,23 @@ extension PeerLinks {
         // is down.
         remote.attemptBegan = .now()
         lookUp(remote)
-        guard let address = remote.next else { return }
+        guard !remote.addresses.isEmpty else { return }
         remote.isBusy = true
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         let id = remote.id
         let dial = ClientBootstrap(group: eventLoop)
-            .connectTimeout(TimeAmount(settings.limits.connectTimeout))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try bound.value.prepare(channel, role: .dialed(id)) }
             }
-            .connect(to: address)
+            .connect(
+                to: remote.address, at: remote.addresses, within: TimeAmount(settings.limits.connectTimeout),
+                on: eventLoop)
         remote.dial = dial.map { _ in }
         dial.assumeIsolated().whenComplete { result in
             remote.dial = nil
             // A connection reports its own end.
-            if case .failure(let error) = result {
-                let text = (error as? IOError).map { errorText($0.errnoCode) }
-                self.dialFailed(remote, reason: text ?? "\(error)")
-            }
+            if case .failure(let error) = result { self.dialFailed(remote, reason: plainReason(error)) }
         }
     }
 
@@ -55,10 +51,10 @@ extension PeerLinks {
         NameResolver.shared.addresses(of: remote.address, on: eventLoop).assumeIsolated().whenComplete { result in
             remote.isLookingUp = false
             guard self.isRunning else { return }
-            let isFirst = remote.next == nil
+            let isFirst = remote.addresses.isEmpty
             switch result {
             case .success(let addresses):
-                remote.setAddresses(addresses)
+                remote.addresses = addresses
                 if isFirst { self.dial(remote) }
             case .failure(let error): if isFirst { self.dialFailed(remote, reason: "\(error)") }
             }
@@ -75,7 +71,6 @@ extension PeerLinks {
         logThrottled(
             isPersistent ? .warning : .info, kind: "\(remote.id) dial\(isPersistent ? "" : " \(reason)")",
             "peer \(remote.id) at \(remote.address) is not reached: \(reason)")
-        remote.advanceAddress()
         dialLater(remote)
         reportFailedAttempt(remote)
     }

@@ -26,7 +26,7 @@ public struct LinkSettings: Sendable {
     public var highestID: PeerID?
     /// The first wire version whose peers know that members change.
     public static let firstWithMembers: UInt16 = 5
-    /// The address to listen on; nil for all addresses. The port is that of this peer's entry in `peers`.
+    /// The IP address to listen on; nil for all addresses. The port is that of this peer's entry in `peers`.
     public var listenHost: String?
     public var limits: LinkLimits
     public var wire = WireFormat.current

@@ -250,22 +250,7 @@ public final class PeerLinks {
     private func listen() -> EventLoopFuture<any Channel> {
         let port = settings.peers[settings.id]?.port ?? 0
         let address = HostPort(host: settings.listenHost ?? "*", port: port).description
-        let server: EventLoopFuture<any Channel>
-        if let host = settings.listenHost {
-            server = listen(host: host, port: port)
-        } else {
-            // This accepts IPv4, too, but fails if the kernel has no IPv6.
-            server = listen(host: "::", port: port).assumeIsolated().flatMapError { _ in
-                self.listen(host: "0.0.0.0", port: port)
-            }.nonisolated()
-        }
-        return server.flatMapErrorThrowing { error in
-            throw TransportError.cannotListen(address: address, reason: "\(error)")
-        }
-    }
-
-    private func listen(host: String, port: Int) -> EventLoopFuture<any Channel> {
-        ServerBootstrap(group: acceptor.eventLoop)
+        return ServerBootstrap(group: acceptor.eventLoop)
             .serverChannelOption(.backlog, value: 1024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -275,7 +260,8 @@ public final class PeerLinks {
                     try acceptor.accept(channel)
                 }
             }
-            .bind(to: HostPort(host: host, port: port), on: eventLoop).hop(to: eventLoop)
+            .bind(to: HostPort(host: settings.listenHost ?? "::", port: port), on: eventLoop).map { $0[0] }
+            .flatMapErrorThrowing { throw TransportError.cannotListen(address: address, reason: "\($0)") }
     }
 
     /// Sets up the pipeline of a new incoming or outgoing connection.

@@ -15,9 +15,7 @@ final class RemotePeer {
     let isDialed: Bool
     let isNamed: Bool
     /// The configured address, or all addresses from the last look-up of the name.
-    private var addresses: [SocketAddress]
-    /// Selects the next address.
-    private var addressIndex = 0
+    var addresses: [SocketAddress]
     /// When the first attempt failed since the last link.
     var unreachedSince: NIODeadline?
     var isLookingUp = false
@@ -54,16 +52,4 @@ final class RemotePeer {
     }
 
     var origins: [ClientOrigin] { addresses.map { ClientOrigin($0) } + expectedFrom + [linkedFrom].compactMap(\.self) }
-
-    /// nil before the name was looked up.
-    var next: SocketAddress? { addresses.isEmpty ? nil : addresses[addressIndex % addresses.count] }
-
-    /// Stores the result of a look-up. The next address stays the same if the name still has it.
-    func setAddresses(_ found: [SocketAddress]) {
-        addressIndex = next.flatMap(found.firstIndex) ?? 0
-        addresses = found
-    }
-
-    /// The next attempt uses another address.
-    func advanceAddress() { addressIndex += 1 }
 }

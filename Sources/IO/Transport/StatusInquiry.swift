@@ -1,12 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import Glibc
 import NIOCore
 import NIOPosix
 import NIOSSL
 import Networking
-import POSIX
 import Vocabulary
 
 /// Asks a peer for its status over the peers' port, for a command on a machine whose own peer is down. The APIs of the
@@ -17,6 +15,7 @@ import Vocabulary
 public enum StatusInquiry {
     public enum Failure: Error, Sendable {
         case refused
+        /// The machine has accepted the connection.
         case noAnswer
         case cannotConnect(String)
         /// Something listens there, and gave no status.
@@ -33,7 +32,7 @@ public enum StatusInquiry {
         _ address: HostPort, as identity: TLSIdentity?, timeout: TimeAmount, on eventLoop: any EventLoop
     ) -> EventLoopFuture<[UInt8]> {
         let answer = eventLoop.makePromise(of: [UInt8].self)
-        let timer = eventLoop.scheduleTask(in: timeout) { answer.fail(Failure.noAnswer) }
+        let deadline = NIODeadline.now() + timeout
         let connected = eventLoop.flatSubmit {
             ClientBootstrap(group: eventLoop).channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
@@ -45,16 +44,17 @@ public enum StatusInquiry {
                 }
             }.connect(to: address, within: timeout, on: eventLoop)
         }
-        connected.whenFailure { error in
-            let causes = (error as? NIOConnectionError)?.connectionErrors.map(\.error) ?? [error]
-            let isRefused = !causes.isEmpty && causes.allSatisfy { ($0 as? IOError)?.errnoCode == ECONNREFUSED }
-            let reason = (causes.first as? IOError).map { errorText($0.errnoCode) }
-            answer.fail(isRefused ? Failure.refused : .cannotConnect(reason ?? "\(causes.first ?? error)"))
+        connected.whenFailure {
+            answer.fail($0.isRefusedConnection ? Failure.refused : .cannotConnect(plainReason($0)))
         }
-        return answer.futureResult.always { _ in
-            timer.cancel()
-            connected.whenSuccess { $0.close(promise: nil) }
+        connected.whenSuccess { channel in
+            let timer = eventLoop.scheduleTask(deadline: deadline) { answer.fail(Failure.noAnswer) }
+            answer.futureResult.whenComplete { _ in
+                timer.cancel()
+                channel.close(promise: nil)
+            }
         }
+        return answer.futureResult
     }
 
     private final class Asker: ChannelInboundHandler {

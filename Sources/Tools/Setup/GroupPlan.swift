@@ -2,11 +2,15 @@
 
 import CommandKit
 import Configuration
+import NIOCore
+import NIOPosix
+import Networking
 import Vocabulary
 
 /// The regions of a new group, and the machines of their peers.
 public struct GroupPlan: Hashable, Sendable {
     public static let usualPort = 8988
+    private static let lookUpTimeout = TimeAmount.seconds(2)
 
     public struct Machine: Hashable, Sendable {
         public var region: String
@@ -31,6 +35,10 @@ public struct GroupPlan: Hashable, Sendable {
         var nodeosHTTPPort: Int { address.port + 4000 }
         var groupGatePort: Int { address.port + 5000 }
 
+        /// Where it must listen to be reached at its host. A name may lead to both families, and on the machine itself
+        /// it often leads to 127.0.1.1.
+        var wildcardHost: String { address.numeric?.protocol == .inet ? "0.0.0.0" : "::" }
+
         /// Used in file names and as the subject of its certificate.
         public var name: String { "\(region)-\(id)" }
     }
@@ -49,6 +57,8 @@ public struct GroupPlan: Hashable, Sendable {
     /// Clients and Prometheus can ask the peers from other machines, with a token that allows reading only.
     public var hasReaderToken = false
     public var queue: QueuePlan?
+    /// The host names that lead to no IPv4 address. See `lookUpHosts`.
+    var namesWithoutIPv4: Set<String> = []
     var chainErrors = ChainErrorForm.nodeos
     /// The files keep their list of regions after the last other one was removed, so that an update empties it.
     var hadOtherRegions = false
@@ -129,6 +139,20 @@ public struct GroupPlan: Hashable, Sendable {
         }
     }
 
+    /// Finds the names that a listener on 0.0.0.0, nodeos's default, would not serve. It blocks. A name that leads only to
+    /// loopback here, or that is not known here, is taken to be like the others.
+    public mutating func lookUpHosts() { lookUpHosts(with: .shared) }
+
+    mutating func lookUpHosts(with names: NameResolver) {
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        let named = guarded.map(\.address).filter { $0.numeric == nil }
+        let families = named.map { names.addresses(of: $0, within: Self.lookUpTimeout, on: loop) }.map { lookUp in
+            Set(((try? lookUp.wait()) ?? []).filter { !ClientOrigin($0).isLocal }.map(\.protocol))
+        }
+        guard families.contains([.inet6]) else { return }
+        namesWithoutIPv4 = Set(zip(named, families).filter { !$1.contains(.inet) }.map(\.0.host))
+    }
+
     /// The port may be left out.
     public static func address(_ text: String, usualPort: Int = usualPort) throws(CommandError) -> HostPort {
         let colons = text.count { $0 == ":" }
@@ -186,7 +210,7 @@ public struct GroupPlan: Hashable, Sendable {
         ]
         if isAPIOpen {
             let askers = regions.count > 1 ? "the other regions ask" : "clients and Prometheus ask"
-            let everywhere = HostPort(host: "0.0.0.0", port: Self.api(machine).port)
+            let everywhere = HostPort(host: machine.wildcardHost, port: Self.api(machine).port)
             lines += [
                 "  listen: \(quoted("\(everywhere)"))          # \(askers) here",
                 "  tls:", "    cert_file: \(folder)/tls/peer.pem",

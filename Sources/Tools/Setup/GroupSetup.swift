@@ -193,7 +193,7 @@ public struct GroupSetup: Sendable {
     private var oldProducer: InstallationSteps.Producer? {
         producer.map { machine in
             let own = nodeos[machine]
-            var old = InstallationSteps.Producer(machine: machine, listener: own?.formerListener)
+            var old = InstallationSteps.Producer(machine: machine, listener: own?.links.formerAddress)
             if let http = own?.formerHTTP, let names = own?.producers {
                 old.turn = .init(url: "http://\(http)", producers: names)
             }

@@ -311,6 +311,7 @@ struct SetupCommand: Command {
         do throws(CommandError) { plan = try GroupPlan(regions, witnesses: witness, name: name) } catch {
             throw ValidationError("\(error)")
         }
+        if !nodeosConfig.isEmpty { plan.lookUpHosts() }
         if remoteClients { plan.hasReaderToken = true }
         plan.queue = try queuePlan()
         for (option, values) in [("config", nodeosConfig), ("script", nodeosScript), ("arguments", nodeosArguments)]

@@ -156,6 +156,6 @@ extension Request {
     /// The caller's address, for logs and the history.
     var originText: String {
         if let voucher = voucher as? Access.Voucher { return voucher.from }
-        return origin == .unixSocket ? "this machine" : remoteAddress?.ipAddress ?? "?"
+        return origin == .unixSocket ? "this machine" : remoteAddress?.plainHost ?? "?"
     }
 }

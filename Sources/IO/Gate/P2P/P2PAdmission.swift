@@ -2,6 +2,7 @@
 
 import Configuration
 import NIOCore
+import Networking
 import Vocabulary
 
 /// Decides whether the gate accepts a connection from outside. The group's other gates and the configured peers have

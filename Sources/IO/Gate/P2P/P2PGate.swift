@@ -153,9 +153,11 @@ final class P2PGate {
                 let remedy = "give nodeos.p2p another port, or end what holds it"
                 throw PlainError("the p2p gate cannot listen on \(address): \($0); \(remedy)")
             }
-            .assumeIsolated().flatMap { server in
-                guard self.state == .starting else { return server.close() }
-                self.listeners.append((entrance, server))
+            .assumeIsolated().flatMap { servers in
+                guard self.state == .starting else {
+                    return .andAllComplete(servers.map { $0.close() }, on: self.eventLoop)
+                }
+                self.listeners += servers.map { (entrance, $0) }
                 self.logger.info(
                     "listens for \(entrance == .nodeos ? "the local nodeos" : "other nodes") on \(address) (p2p)")
                 return self.eventLoop.makeSucceededVoidFuture()

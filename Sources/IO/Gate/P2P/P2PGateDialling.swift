@@ -113,6 +113,8 @@ extension P2PGate {
             peer.failures = 0
             wait(peer, limits.duplicatePause)
         } else {
+            // The node may admit this machine in only one of the families.
+            NameResolver.shared.order.skipLastAddress(of: peer.address)
             redial(peer, reason: link.isOfAnotherChain ? "it is on another chain" : reason)
             peer.isOfAnotherChain = link.isOfAnotherChain
         }
@@ -306,7 +308,6 @@ extension P2PGate {
             .channelOption(.socketOption(.so_keepalive), value: 1)
             .channelOption(.writeBufferWaterMark, value: waterMark)
             .channelInitializer { channel in
-                // A name may have several addresses, and each gets a channel of its own.
                 channel.eventLoop.makeCompletedFuture {
                     guard gate.value.isRunning else { throw P2PGate.stoppedError }
                     try channel.pipeline.syncOperations.addHandler(P2PLinkEnd(side: side, gate: gate.value))

@@ -258,11 +258,3 @@ final class P2PLinkEnd: ChannelInboundHandler {
         }
     }
 }
-
-extension SocketAddress {
-    /// The IP address, without the prefix of an IPv4-mapped IPv6 address.
-    var plainHost: String {
-        let host = ipAddress ?? ""
-        return host.contains(".") ? String(host.trimmingPrefix("::ffff:")) : host
-    }
-}

@@ -4,6 +4,7 @@ import Antelope
 import Guard
 import HTTP
 import NIOCore
+import Networking
 
 /// The part of the p2p gate that runs on the owner's event loop: it calls the owner, and keeps the gate's last report.
 final class P2POwnerCalls {

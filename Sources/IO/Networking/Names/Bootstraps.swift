@@ -16,38 +16,59 @@ extension ClientBootstrap {
         to place: HostPort, owner: NameResolver.Owner = .producer, within limit: TimeAmount,
         afterLookUpOf lookUpLimit: TimeAmount? = nil, on eventLoop: any EventLoop, names: NameResolver = .shared
     ) -> EventLoopFuture<any Channel> {
-        if let address = place.numeric { return connectTimeout(limit).connect(to: address) }
         let deadline = eventLoop.now + limit
         let addresses = names.addresses(of: place, owner: owner, within: lookUpLimit ?? limit, on: eventLoop)
         return addresses.assumeIsolated().flatMap {
-            self.resolver(KnownAddresses(addresses: $0, eventLoop: eventLoop))
-                .connectTimeout(lookUpLimit == nil ? max(deadline - eventLoop.now, .milliseconds(1)) : limit)
-                .connect(host: place.host, port: place.port)
+            let rest = lookUpLimit == nil ? max(deadline - eventLoop.now, .milliseconds(1)) : limit
+            return self.connect(to: place, at: $0, within: rest, on: eventLoop, names: names)
         }.nonisolated()
+    }
+
+    /// The same, with the addresses of an earlier look-up. The channel initializer runs at most once.
+    public func connect(
+        to place: HostPort, at addresses: [SocketAddress], within limit: TimeAmount, on eventLoop: any EventLoop,
+        names: NameResolver = .shared
+    ) -> EventLoopFuture<any Channel> {
+        guard addresses.count > 1 else { return connectTimeout(limit).connect(to: addresses[0]) }
+        return AddressRace.run(names.order.sorted(addresses, of: place), within: limit, on: eventLoop)
+            .assumeIsolated().flatMap { winner in
+                names.order.noteAccepted(winner.address, of: place)
+                return self.withConnectedSocket(winner.socket)
+            }.nonisolated()
     }
 }
 
 extension ServerBootstrap {
-    /// Listens on the preferred address of `place`. Call it on `eventLoop`, which must be the bootstrap's.
+    /// Listens on each address of `place` that this machine has, and fails if it has none. `::` stands for all addresses
+    /// of both families, and for those of IPv4 if the kernel has no IPv6. Call it on `eventLoop`.
     public func bind(to place: HostPort, on eventLoop: any EventLoop, names: NameResolver = .shared)
-        -> EventLoopFuture<any Channel>
+        -> EventLoopFuture<[any Channel]>
     {
-        names.addresses(of: place, on: eventLoop).assumeIsolated().flatMap { self.bind(to: $0.preferred) }.nonisolated()
-    }
-}
-
-/// Hands the result of a look-up to NIO, which tries the addresses of both families side by side (RFC 8305).
-private struct KnownAddresses: Resolver, Sendable {
-    let addresses: [SocketAddress]
-    let eventLoop: any EventLoop
-
-    func initiateAQuery(host _: String, port _: Int) -> EventLoopFuture<[SocketAddress]> {
-        eventLoop.makeSucceededFuture(addresses.filter { $0.protocol == .inet })
+        names.addresses(of: place, on: eventLoop).assumeIsolated()
+            .flatMap { self.bind(toEach: $0[...], beside: [], on: eventLoop) }
+            .flatMapError { error in
+                guard place.numeric?.ipAddress == "::", error.isMissingAddress else {
+                    return eventLoop.makeFailedFuture(error)
+                }
+                return self.bind(to: HostPort(host: "0.0.0.0", port: place.port), on: eventLoop)
+            }.nonisolated()
     }
 
-    func initiateAAAAQuery(host _: String, port _: Int) -> EventLoopFuture<[SocketAddress]> {
-        eventLoop.makeSucceededFuture(addresses.filter { $0.protocol == .inet6 })
+    private func bind(
+        toEach addresses: ArraySlice<SocketAddress>, beside bound: [any Channel], on eventLoop: any EventLoop
+    )
+        -> EventLoopFuture<[any Channel]>
+    {
+        guard var address = addresses.first else { return eventLoop.makeSucceededFuture(bound) }
+        // The system may have chosen the port.
+        address.port = bound.first?.localAddress?.port ?? address.port
+        let rest = addresses.dropFirst()
+        return bind(to: address).hop(to: eventLoop).map { bound + [$0] }
+            .flatMapErrorThrowing { error in
+                if error.isMissingAddress, !bound.isEmpty || !rest.isEmpty { return bound }
+                for listener in bound { listener.close(promise: nil) }
+                throw error
+            }
+            .assumeIsolated().flatMap { self.bind(toEach: rest, beside: $0, on: eventLoop) }.nonisolated()
     }
-
-    func cancelQueries() {}
 }

@@ -56,6 +56,7 @@ public final class NameResolver: Sendable {
         var lastCaller: UInt64 = 0
     }
 
+    public let order = AddressOrder()
     private let lookUp: LookUp
     private let maxOtherNodeThreads: Int
     private let state = NIOLockedValueBox(State())

@@ -14,7 +14,7 @@ import NIOCore
     guard code == 0 else { return .failure(.unknown(String(cString: gai_strerror(code)))) }
     defer { freeaddrinfo(first) }
     let entries = first.map { Array(sequence(first: $0, next: { $0.pointee.ai_next })) } ?? []
-    return .success(
+    let addresses =
         entries.compactMap { entry -> SocketAddress? in
             guard let address = UnsafeRawPointer(entry.pointee.ai_addr) else { return nil }
             return switch entry.pointee.ai_family {
@@ -22,20 +22,20 @@ import NIOCore
             case AF_INET6: SocketAddress(address.loadUnaligned(as: sockaddr_in6.self), host: name)
             default: nil
             }
-        })
+        }
+    // /etc/hosts may list an address twice.
+    var seen: Set<SocketAddress> = []
+    return .success(addresses.filter { seen.insert($0).inserted })
 }
 
-extension [SocketAddress] {
-    /// The address for a caller that can use only one, such as a listener. Of a name's addresses, which must not be empty, it
-    /// is the first in a family that this machine has outside loopback, as with `AI_ADDRCONFIG`. So `localhost` is 127.0.0.1
-    /// on a machine without IPv6.
-    public var preferred: SocketAddress {
-        guard count > 1 else { return self[0] }
-        return preferred(onMachineWith: ((try? System.enumerateDevices()) ?? []).compactMap(\.address))
-    }
-
-    func preferred(onMachineWith own: [SocketAddress]) -> SocketAddress {
-        let families = own.filter { $0.ipAddress != "127.0.0.1" && $0.ipAddress != "::1" }.map(\.protocol)
-        return first { families.contains($0.protocol) } ?? self[0]
+extension SocketAddress {
+    /// Whether this machine has the IP address.
+    public var isOfThisMachine: Bool {
+        let descriptor = socket(self.protocol.rawValue, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { return false }
+        defer { close(descriptor) }
+        var address = self
+        address.port = 0
+        return address.withSockAddr { bind(descriptor, $0, socklen_t($1)) } == 0
     }
 }

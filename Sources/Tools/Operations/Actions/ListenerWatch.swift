@@ -1,62 +1,62 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import CommandKit
-import Glibc
 import NIOCore
+import NIOPosix
 import Networking
-import POSIX
 import Vocabulary
 
 /// Waits for the end of a process on another machine. Only a refused connection proves it: that machine is there, and
 /// nothing listens any more. A network that fails gives timeouts instead. Blocks the calling thread.
+///
+/// Only the address that has accepted counts. A nodeos listens on IPv4 alone, so its IPv6 address always refuses. If IPv4
+/// failed for a moment, the name as a whole would seem to refuse, and the group would begin beside a running producer.
 struct ListenerWatch {
-    /// The pause between two connections, and the longest wait before ^C is noticed.
-    private static let intervalMS: Int32 = 100
-    private static let connectSeconds = 2
+    /// The pause between two connections.
+    private static let interval = Duration.milliseconds(100)
+    private static let connectTimeout = TimeAmount.seconds(2)
 
-    private let address: SocketAddress?
+    private let address: SocketAddress
+    private let first: any Channel
+    private let inspector: Inspector
 
-    init(_ listener: HostPort, _ inspector: Inspector) {
-        let addresses = NameResolver.shared.addresses(of: listener, on: inspector.eventLoop)
-        address = try? inspector.wait(for: addresses).preferred
-    }
-
-    /// Why the listener cannot be watched.
-    var problem: String? {
-        guard address != nil else { return "is not a known host" }
-        let error = connect { _ in }
-        return error == 0 ? nil : "accepts no connection: \(errorText(error == EINPROGRESS ? ETIMEDOUT : error))"
+    /// Fails with the reason why the listener cannot be watched.
+    init(_ listener: HostPort, _ inspector: Inspector) throws(PlainError) {
+        self.inspector = inspector
+        let loop = inspector.eventLoop
+        let attempt = loop.flatSubmit {
+            ClientBootstrap(group: loop).connect(
+                to: listener, within: Self.connectTimeout, afterLookUpOf: NameResolver.longestWait, on: loop
+            ).flatMapThrowing { channel in
+                guard let address = channel.remoteAddress else { throw ChannelError.ioOnClosedChannel }
+                return (channel, address)
+            }
+        }
+        do {
+            (first, address) = try inspector.wait(for: attempt)
+        } catch {
+            attempt.whenSuccess { $0.0.close(promise: nil) }
+            throw PlainError(
+                error is NameResolver.Failure ? "is not a known host" : "accepts no connection: \(plainReason(error))")
+        }
     }
 
     /// Returns false after ^C.
     func waitUntilClosed() -> Bool {
+        var attempt = inspector.eventLoop.makeSucceededFuture(first)
+        defer { attempt.whenSuccess { $0.close(promise: nil) } }
         while !Invocation.current.isStopped {
-            if connect(thenWait: readToEnd) == ECONNREFUSED { return true }
-            poll(nil, 0, Self.intervalMS)
+            do {
+                // An open connection shows the end at once, and spares the listener a stream of new ones.
+                try inspector.wait(for: attempt.flatMap { $0.closeFuture })
+            } catch {
+                if error.isRefusedConnection { return true }
+                if error is Inspector.Stopped { return false }
+            }
+            Pause.until(.now + Self.interval)
+            attempt = ClientBootstrap(group: inspector.eventLoop).connectTimeout(Self.connectTimeout).connect(
+                to: address)
         }
         return false
-    }
-
-    /// An open connection shows the end at once, and spares the listener a stream of new ones.
-    private func readToEnd(_ descriptor: Int32) {
-        var buffer = [UInt8](repeating: 0, count: 4096)
-        while !Invocation.current.isStopped {
-            var request = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
-            if poll(&request, 1, Self.intervalMS) > 0, read(descriptor, &buffer, buffer.count) <= 0 { return }
-        }
-    }
-
-    /// Returns 0, or the error number.
-    private func connect(thenWait body: (Int32) -> Void) -> Int32 {
-        guard let address else { return EINVAL }
-        let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
-        let descriptor = socket(address.protocol.rawValue, type, 0)
-        guard descriptor >= 0 else { return errno }
-        defer { close(descriptor) }
-        var limit = timeval(tv_sec: Self.connectSeconds, tv_usec: 0)
-        setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
-        let error = address.withSockAddr { Glibc.connect(descriptor, $0, socklen_t($1)) == 0 ? 0 : errno }
-        if error == 0 { body(descriptor) }
-        return error
     }
 }

@@ -2,7 +2,6 @@
 
 import APITypes
 import Configuration
-import Glibc
 import NIOCore
 import NIOPosix
 import Networking
@@ -39,18 +38,12 @@ struct PeerPorts: Hashable, Sendable {
 
     private var candidates: [Peer] { configuration.peers.filter { !isSelfGiven || $0.id == configuration.selfID } }
 
-    /// The address of each peer that may be this machine's; nil if its name does not resolve in time.
-    func candidateAddresses(timeoutMS: Int64, on eventLoop: any EventLoop) -> EventLoopFuture<[SocketAddress?]> {
-        let addresses = candidates.map {
-            NameResolver.shared.addresses(
-                of: HostPort(host: $0.address.host, port: 0), within: .milliseconds(timeoutMS), on: eventLoop)
-        }
-        return EventLoopFuture.whenAllComplete(addresses, on: eventLoop).map { $0.map { try? $0.get().preferred } }
+    /// Nil on an operator's own machine.
+    private func localPeer(timeoutMS: Int64, on eventLoop: any EventLoop) -> EventLoopFuture<LocalPeer?> {
+        candidates.ofThisMachine(within: .milliseconds(timeoutMS), on: eventLoop).map(localPeer)
     }
 
-    /// Nil on an operator's own machine.
-    func localPeer(candidateAddresses: [SocketAddress?]) -> LocalPeer? {
-        let local = zip(candidates, candidateAddresses).filter { $1.map(Self.isOfThisMachine) == true }.map(\.0)
+    private func localPeer(among local: [Peer]) -> LocalPeer? {
         // Behind NAT a peer's address is not the machine's, but the unit's own file is there.
         let peer =
             local.count == 1
@@ -58,13 +51,6 @@ struct PeerPorts: Hashable, Sendable {
         return peer.map {
             LocalPeer(region: region, id: $0.id, service: UsualFile.service(of: configuration.file, peer: $0.id))
         }
-    }
-
-    fileprivate static func isOfThisMachine(_ address: SocketAddress) -> Bool {
-        let descriptor = socket(address.protocol.rawValue, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        guard descriptor >= 0 else { return false }
-        defer { close(descriptor) }
-        return address.withSockAddr { bind(descriptor, $0, socklen_t($1)) } == 0
     }
 
     private func hasHiddenAPI(_ peer: Peer) -> Bool {
@@ -165,12 +151,12 @@ extension PeerPorts {
         guard purpose == .looking || configuration.peers.contains(where: hasHiddenAPI) else { return round }
         let eventLoop = round.eventLoop
         // Beside the round, so that a name that does not resolve adds no second timeout.
-        let addresses = candidateAddresses(timeoutMS: timeoutMS, on: eventLoop)
+        let local = localPeer(timeoutMS: timeoutMS, on: eventLoop)
         return round.flatMap { inspection in
             let own = inspection.reports.filter { $0.target.region == region }
             guard own.contains(where: { $0.failure == .refused }) else { return round }
             let isAllSilent = own.allSatisfy { $0.failure?.isSilence == true }
-            return addresses.map(localPeer).flatMap { local in
+            return local.flatMap { local in
                 let ask = isAllSilent ? askAll : examineRefusals
                 return ask(inspection.reports, local, timeoutMS, eventLoop).map { reports in
                     var result = inspection
@@ -198,11 +184,16 @@ extension PeerPorts {
 extension Configuration {
     /// The peers whose addresses this machine has. It blocks while their names are looked up.
     package var peersOfThisMachine: [Peer] {
-        let eventLoop = MultiThreadedEventLoopGroup.singleton.next()
-        let lookUps = peers.map {
-            NameResolver.shared.addresses(
-                of: HostPort(host: $0.address.host, port: 0), within: .seconds(2), on: eventLoop)
+        (try? peers.ofThisMachine(within: .seconds(2), on: MultiThreadedEventLoopGroup.singleton.next()).wait()) ?? []
+    }
+}
+
+extension [Peer] {
+    /// A name that does not resolve in time is not this machine's.
+    fileprivate func ofThisMachine(within limit: TimeAmount, on eventLoop: any EventLoop) -> EventLoopFuture<[Peer]> {
+        let lookUps = map { NameResolver.shared.addresses(of: $0.address, within: limit, on: eventLoop) }
+        return EventLoopFuture.whenAllComplete(lookUps, on: eventLoop).map { results in
+            zip(self, results).filter { (try? $1.get().contains(where: \.isOfThisMachine)) == true }.map(\.0)
         }
-        return zip(peers, lookUps).filter { (try? $1.wait().preferred).map(PeerPorts.isOfThisMachine) == true }.map(\.0)
     }
 }

@@ -2,6 +2,8 @@
 
 import Configuration
 import Keys
+import NIOCore
+import Networking
 import Vocabulary
 
 // Moves nodeos's listeners, peers and limits to the p2p gate, so that the same nodes link with it as before.
@@ -16,6 +18,8 @@ struct GateLinks: Sendable {
     var groupListen: HostPort?
     /// Where the group's other gates connect to this one.
     var address = HostPort(host: "127.0.0.1", port: 0)
+    /// Where the group's other machines reach nodeos with its old file.
+    var formerAddress: HostPort?
     var peers: [P2PEndpoint] = []
     var maxLinks = 0
     var maxLinksPerAddress = 0
@@ -155,17 +159,19 @@ extension GuardedNodeos {
     /// If no listener serves the group's other gates, they get one that unlisted nodes cannot use.
     private mutating func findAddressForTheGroup() {
         let own = addresses.machine.address
-        let isIPv6 = own.host.contains(":")
-        let suitable = links.listeners.first { listener in
+        let serving = links.listeners.filter { listener in
             let host = listener.address.host
             return listener.traffic == .all
-                && (host == "::" || host == "0.0.0.0" && !isIPv6 || addresses.isOwn(listener.address))
+                && (host == "::" || host == "0.0.0.0" && !addresses.lacksIPv4 || addresses.isOwn(listener.address))
         }
+        links.formerAddress = serving.first.map { HostPort(host: own.host, port: $0.address.port) }
+        // On the machine itself, its name may lead to 127.0.1.1.
+        let suitable = serving.first { $0.address.numeric != nil || own.isLoopback }
         links.address = HostPort(
             host: own.host, port: suitable?.address.port ?? addresses.takePort(from: addresses.machine.groupGatePort))
         guard suitable == nil else { return }
         links.groupListen = HostPort(
-            host: own.isLoopback ? own.host : isIPv6 ? "::" : "0.0.0.0", port: links.address.port)
+            host: own.isLoopback ? own.host : addresses.machine.wildcardHost, port: links.address.port)
         ini.note(
             at: ini.options.last(Self.listenOption),
             "no listener of this file serves the group's other gates, so they link at port \(links.address.port), which "

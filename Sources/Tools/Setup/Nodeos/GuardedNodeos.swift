@@ -46,8 +46,6 @@ struct GuardedNodeos: Sendable {
     private var keys: [Key] = []
     /// Nil if the group makes all blocks.
     private(set) var producers: [String]?
-    /// Where the group's other machines reach nodeos with its old file.
-    var formerListener: HostPort? { links.groupListen == nil ? links.address : nil }
     /// Where this machine reaches the chain API of nodeos with its old file.
     let formerHTTP: HostPort?
 

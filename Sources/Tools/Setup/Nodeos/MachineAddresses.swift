@@ -8,12 +8,15 @@ struct MachineAddresses: Sendable {
     let machine: GroupPlan.Machine
     /// Whether the file is this machine's own, and not a copy of another one's.
     let ownsFile: Bool
+    /// Whether the others reach the machine only by IPv6.
+    let lacksIPv4: Bool
     private let groupHosts: Set<String>
     private var taken: Set<Int>
 
     init(of machine: GroupPlan.Machine, in plan: GroupPlan, ownsFile: Bool, taken: Set<Int>) {
         self.machine = machine
         self.ownsFile = ownsFile
+        lacksIPv4 = machine.address.host.contains(":") || plan.namesWithoutIPv4.contains(machine.address.host)
         groupHosts = Set(plan.machines.map(\.address.inUsualSpelling.host))
         self.taken = taken.union(machine.ports)
     }

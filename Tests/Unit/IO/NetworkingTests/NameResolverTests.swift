@@ -127,7 +127,7 @@ extension NameResolver {
         service.waitUntilHanging(1)
         let server = try await loop.flatSubmit {
             ServerBootstrap(group: loop).bind(to: HostPort(host: "listener", port: 0), on: loop, names: resolver)
-        }.get()
+        }.get()[0]
         let port = try #require(server.localAddress?.port)
         for host in ["nodeos", "127.0.0.1"] { try await connect(host, port).get().close() }
         try await server.close()
@@ -151,12 +151,5 @@ extension NameResolver {
         service.release(1)
         try await connections[0].get().close()
         try await server.close()
-    }
-
-    @Test func aListenerPrefersAFamilyThatTheMachineHas() {
-        let localhost = [address("::1"), address("127.0.0.1")]
-        #expect(localhost.preferred(onMachineWith: localhost + [address("192.0.2.1")]) == address("127.0.0.1"))
-        #expect(localhost.preferred(onMachineWith: [address("192.0.2.1"), address("fe80::1")]) == address("::1"))
-        #expect(localhost.preferred(onMachineWith: localhost) == address("::1"))
     }
 }

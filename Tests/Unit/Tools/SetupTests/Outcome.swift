@@ -3,6 +3,7 @@
 import Configuration
 import Foundation
 import Keys
+import Networking
 import ScratchFiles
 import Testing
 import Vocabulary
@@ -33,14 +34,17 @@ struct Outcome {
 
     init(
         _ text: String, start: String = producer + chainAPI, hosts: String = "192.0.2.1,192.0.2.2,192.0.2.3",
-        name: String? = nil, others: [String] = [], choose: (inout GroupSetup.Choices) -> Void = { _ in }
+        name: String? = nil, others: [String] = [], addresses: [String: [String]] = [:],
+        choose: (inout GroupSetup.Choices) -> Void = { _ in }
     ) throws {
         let files = zip(1..., [text] + others).map { InputFile(name: "\($0).ini", text: start + $1) }
         var choices = GroupSetup.Choices()
         choices.springUtil = .missing
         choose(&choices)
-        let setup = try GroupSetup(
-            SetupRequest(GroupPlan(["east=\(hosts)"], name: name), files: files, choices: choices))
+        var plan = try GroupPlan(["east=\(hosts)"], name: name)
+        plan.lookUpHosts(
+            with: NameResolver { .success((addresses[$0] ?? []).compactMap { HostPort(host: $0, port: 0).numeric }) })
+        let setup = try GroupSetup(SetupRequest(plan, files: files, choices: choices))
         guard setup.isUsable else { throw PlainError("\(setup.notes) \(setup.findings)") }
         self.setup = setup
         machines = try setup.plan.machines.map { machine in

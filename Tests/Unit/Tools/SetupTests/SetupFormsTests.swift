@@ -204,6 +204,23 @@ private struct SeededNumbers: RandomNumberGenerator {
         #expect(gate.groupListen?.description == "0.0.0.0:13988" && gate.peers.first?.description == "192.0.2.2:13988")
     }
 
+    @Test func theGatesListenWhereTheirNamesLead() throws {
+        func listeners(_ line: String, _ addresses: [String]) throws -> [String?] {
+            try Outcome(line, hosts: "a,b,c", addresses: ["a": ["127.0.1.1"], "b": addresses, "c": addresses])
+                .machines.map(\.gate.groupListen?.description)
+        }
+        let ofGroup = [String?](repeating: "[::]:13988", count: 3)
+        #expect(try listeners("", ["2001:db8::2", "192.0.2.2"]) == [nil, nil, nil])
+        #expect(try listeners("", ["2001:db8::2"]) == ofGroup)
+        #expect(try listeners("p2p-listen-endpoint = a:9876", ["192.0.2.2"]) == ofGroup)
+    }
+
+    @Test(arguments: [("a", "[::]:9988"), ("2001:db8::1", "[::]:9988"), ("192.0.2.1", "0.0.0.0:9988")])
+    func anOpenAPIListensWhereItsHostLeads(host: String, listener: String) throws {
+        let plan = try GroupPlan(["east=\(host),b,c", "west=d,e,f"])
+        #expect(plan.configuration(of: plan.machines[0]).contains("  listen: \"\(listener)\""))
+    }
+
     // MARK: - Production
 
     @Test func onlyTheOperatorOrTheChainSaysThatTheGroupMakesAllBlocks() throws {

@@ -46,12 +46,12 @@ public struct ActivateAct: Act {
     /// Returns nil once the former producer has ended.
     public func waitUntilDue(_ run: inout ActRun, runner: ActRunner) -> ActOutcome? {
         guard let old = takeOver, !run.hasProducerEnded else { return nil }
-        let watch = ListenerWatch(old, runner.inspector)
-        if Invocation.current.isStopped { return run.stopped() }
-        if let problem = watch.problem {
+        let watch: ListenerWatch
+        do { watch = try ListenerWatch(old, runner.inspector) } catch {
+            if Invocation.current.isStopped { return run.stopped() }
             return run.outcome(
                 .refused, reason: "no_producer",
-                "nothing was done: \(old) \(problem). If that nodeos has ended already, leave out --take-over")
+                "nothing was done: \(old) \(error). If that nodeos has ended already, leave out --take-over")
         }
         Invocation.current.sink.writeError(line: "Ready. Now restart the nodeos at \(old) with its new configuration.")
         guard watch.waitUntilClosed() else { return run.stopped() }
