@@ -21,6 +21,8 @@ public struct HTTPCall: Sendable {
     public var body: ByteBuffer
     /// Includes name look-up, connecting and the complete response.
     public var timeout: TimeAmount
+    /// A shorter limit for the connection alone, without the look-up.
+    public var connectTimeout: TimeAmount?
     /// Largest body of the response, in bytes.
     public var maxAnswerBytes: Int
     public var repetition: Repetition

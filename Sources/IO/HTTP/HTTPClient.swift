@@ -120,6 +120,8 @@ public final class HTTPClient: Sendable {
         let channel =
             if let path = url.unixSocket {
                 bootstrap.connectTimeout(limit).connect(unixDomainSocketPath: path)
+            } else if let shorter = exchange.call.connectTimeout {
+                byTCP.connect(to: url.endpoint, within: shorter, afterLookUpOf: limit, on: eventLoop)
             } else {
                 byTCP.connect(to: url.endpoint, within: limit, on: eventLoop)
             }

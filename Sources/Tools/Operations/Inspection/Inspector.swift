@@ -27,6 +27,9 @@ public final class Inspector: Sendable {
     /// The head start of a direct status request over a relayed one.
     private static let relayDelay = TimeAmount.milliseconds(200)
 
+    /// The share of a timeout for a connection that is likely to get no answer at all.
+    static func probeTimeout(of timeoutMS: Int64) -> TimeAmount { .microseconds(timeoutMS * 1000 / 4) }
+
     let source: PeerSource
     let timeoutMS: Int64
     let credentials: Credentials
@@ -95,7 +98,11 @@ public final class Inspector: Sendable {
     public func inspect(_ purpose: Purpose = .calling) -> EventLoopFuture<Inspection> {
         guard eventLoop.inEventLoop else { return eventLoop.flatSubmit { self.inspect(purpose) } }
         let inspection = askAPIs()
-        return source.ports?.complete(inspection, for: purpose, timeoutMS: timeoutMS) ?? inspection
+        let completed = source.ports?.complete(inspection, for: purpose, timeoutMS: timeoutMS) ?? inspection
+        guard purpose == .looking else { return completed }
+        return completed.flatMap {
+            $0.findingStoppedPeers(within: Self.probeTimeout(of: self.timeoutMS), on: self.eventLoop)
+        }
     }
 
     private func askAPIs() -> EventLoopFuture<Inspection> {

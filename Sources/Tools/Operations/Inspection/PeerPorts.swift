@@ -53,22 +53,24 @@ struct PeerPorts: Hashable, Sendable {
         }
     }
 
+    /// An https address in a file without `api.tls` is that of a proxy, or the file is an operator's own.
     private func hasHiddenAPI(_ peer: Peer) -> Bool {
         configuration.apiListen.isLoopback && !peer.api.endpoint.isLoopback
+            && (peer.api.scheme == .http || configuration.apiTLS != nil)
     }
 
-    /// The peer, if its API has refused the connection only because it listens on the loopback of another machine.
+    /// The peer, if its API was not reached only because it listens on the loopback of another machine.
     private func hiddenPeer(of report: StatusReply, local: LocalPeer?) -> Peer? {
-        guard report.target.region == region, report.failure == .refused else { return nil }
+        guard report.target.region == region, report.failure?.mayBeOfFirewall == true else { return nil }
         return configuration.peers.first {
             $0.id == report.target.id && $0.id != local?.id && hasHiddenAPI($0)
         }
     }
 
-    /// Replaces the refusals of such APIs by what the peers' ports show. A status from there is not used: its peer has no
+    /// Replaces the failures of such APIs by what the peers' ports show. A status from there is not used: its peer has no
     /// link to those that answered, and may belong to another group by now. The exception is a peer that has seen a copy,
     /// because this machine may be that copy, and has no other way to find out.
-    private func examineRefusals(
+    private func examineHidden(
         _ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop
     )
         -> EventLoopFuture<[StatusReply]>
@@ -84,7 +86,7 @@ struct PeerPorts: Hashable, Sendable {
                     return StatusReply(target: report.target, outcome: .failure(.unlinked))
                 }
                 return StatusReply(target: report.target, outcome: .success(answer))
-            }.recover { StatusReply(target: report.target, outcome: .failure(Self.failure($0, timeoutMS: timeoutMS))) }
+            }.recover { Self.judged(report, byPort: $0, timeoutMS: timeoutMS) }
         }
         return EventLoopFuture.whenAllSucceed(answers, on: eventLoop)
     }
@@ -103,13 +105,17 @@ struct PeerPorts: Hashable, Sendable {
         }
     }
 
-    private static func failure(_ error: any Error, timeoutMS: Int64) -> PeerFailure {
-        switch error as? StatusInquiry.Failure {
-        case .refused: .refused
-        case .declined: .unlinked
-        case .cannotConnect(let reason): .portUnreachable(reason)
-        case .noAnswer, nil: .portUnreachable("no answer within \(timeoutMS) ms")
-        }
+    private static func judged(_ ofAPI: StatusReply, byPort error: any Error, timeoutMS: Int64) -> StatusReply {
+        let failure: PeerFailure? =
+            switch error as? StatusInquiry.Failure {
+            case .refused: .refused
+            case .declined: .unlinked
+            case .noAnswer: .portUnreachable("no answer within \(timeoutMS) ms")
+            // Only the API's refusal shows that the machine runs.
+            case .cannotConnect(let reason) where ofAPI.failure == .refused: .portUnreachable(reason)
+            case .cannotConnect, nil: nil
+            }
+        return failure.map { StatusReply(target: ofAPI.target, outcome: .failure($0)) } ?? ofAPI
     }
 
     /// Asks the peers of the file's region whose APIs refused the connection, or were silent.
@@ -133,8 +139,7 @@ struct PeerPorts: Hashable, Sendable {
             }.recover { error in
                 guard case StatusInquiry.Failure.declined(let why) = error else {
                     guard hiddenPeer(of: report, local: local) != nil else { return report }
-                    return StatusReply(
-                        target: report.target, outcome: .failure(Self.failure(error, timeoutMS: timeoutMS)))
+                    return Self.judged(report, byPort: error, timeoutMS: timeoutMS)
                 }
                 return unasked("its peer port gives no status (\(why))")
             }
@@ -154,10 +159,13 @@ extension PeerPorts {
         let local = localPeer(timeoutMS: timeoutMS, on: eventLoop)
         return round.flatMap { inspection in
             let own = inspection.reports.filter { $0.target.region == region }
-            guard own.contains(where: { $0.failure == .refused }) else { return round }
+            // The peer of this machine refuses if it is stopped, because no firewall stands before loopback.
+            guard own.contains(where: { $0.failure == .refused || hiddenPeer(of: $0, local: nil) != nil }) else {
+                return round
+            }
             let isAllSilent = own.allSatisfy { $0.failure?.isSilence == true }
             return local.flatMap { local in
-                let ask = isAllSilent ? askAll : examineRefusals
+                let ask = isAllSilent ? askAll : examineHidden
                 return ask(inspection.reports, local, timeoutMS, eventLoop).map { reports in
                     var result = inspection
                     result.reports =
@@ -169,6 +177,8 @@ extension PeerPorts {
                                 ? ofPort : Self.uncallable(ofAPI, "no peer here passes requests on")
                         }
                     result.localPeer = local
+                    result.triedPorts = own.filter { isAllSilent || hiddenPeer(of: $0, local: local) != nil }.map(
+                        \.target)
                     return result
                 }
             }
@@ -178,6 +188,36 @@ extension PeerPorts {
     private static func uncallable(_ report: StatusReply, _ why: String) -> StatusReply {
         let text = "its API listens on loopback only, and \(why); run this on another machine of the group"
         return StatusReply(target: report.target, outcome: .failure(.cannotBeCalled(text)))
+    }
+}
+
+extension Inspection {
+    /// Tells a stopped peer from a dead machine where no file has led to its peer port. The other members name that port, and
+    /// their firewalls must leave it open, unlike that of the API.
+    func findingStoppedPeers(within limit: TimeAmount, on eventLoop: any EventLoop) -> EventLoopFuture<Inspection> {
+        let judged = reports.map { report -> EventLoopFuture<StatusReply> in
+            guard report.failure?.mayBeOfFirewall == true, report.failure != .refused,
+                !triedPorts.contains(report.target),
+                let port = peerPort(of: report.target)
+            else { return eventLoop.makeSucceededFuture(report) }
+            return ClientBootstrap(group: eventLoop).connect(to: port, within: limit, on: eventLoop)
+                .flatMap { $0.close() }.map { report }
+                .recover {
+                    $0.isRefusedConnection ? StatusReply(target: report.target, outcome: .failure(.refused)) : report
+                }
+        }
+        return EventLoopFuture.whenAllSucceed(judged, on: eventLoop).map { reports in
+            var result = self
+            result.reports = reports
+            return result
+        }
+    }
+
+    /// Nil for loopback, which through a tunnel would be that of another machine.
+    private func peerPort(of target: PeerTarget) -> HostPort? {
+        let links = reports.compactMap(\.answer?.status).filter { $0.peer.region == target.region }.flatMap(\.peers)
+        let addresses = links.filter { $0.id == target.id }.compactMap { try? HostPort(parsing: $0.address) }
+        return addresses.first { !$0.isLoopback }
     }
 }
 

@@ -111,10 +111,14 @@ final class PeerRouter {
         // The token never goes to an address that a peer reported, and never in plaintext to another machine.
         if let token, target.isNamed, api.keepsSecrets { headers.add(name: "authorization", value: "Bearer \(token)") }
         if !request.body.isEmpty { headers.add(name: "content-type", value: "application/json") }
-        return client.send(
-            HTTPCall(
-                request.method, api.appending(request.path), headers: headers, body: ByteBuffer(bytes: request.body),
-                timeout: .milliseconds(request.timeoutMS), maxAnswerBytes: request.maxBytes))
+        var call = HTTPCall(
+            request.method, api.appending(request.path), headers: headers, body: ByteBuffer(bytes: request.body),
+            timeout: .milliseconds(request.timeoutMS), maxAnswerBytes: request.maxBytes)
+        // A peer speaks plain HTTP on loopback only. Unless a proxy serves this address, a firewall drops the packets.
+        if !api.keepsSecrets, target.origin != .given, !relays.contains(where: { $0.api == api }) {
+            call.connectTimeout = Inspector.probeTimeout(of: request.timeoutMS)
+        }
+        return client.send(call)
     }
 
     /// Tries the relays in turn until one delivers the request, starting with those in the target's region.

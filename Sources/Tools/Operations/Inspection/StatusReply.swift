@@ -112,6 +112,14 @@ public enum PeerFailure: Error, Hashable, Sendable {
         return [ErrorKind.unauthorized.name, ErrorKind.forbidden.name].contains(name)
     }
 
+    /// A firewall in front of the API can cause it, whether or not the peer runs.
+    var mayBeOfFirewall: Bool {
+        switch self {
+        case .refused, .cannotConnect, .noAnswer: true
+        default: false
+        }
+    }
+
     /// The peer sent nothing at all.
     var isSilence: Bool {
         switch self {
@@ -156,6 +164,8 @@ public struct Inspection: Hashable, Sendable {
     public var quorumInFile: [String: Int]
     /// Nil unless the command has looked for this machine's peer.
     var localPeer: PeerPorts.LocalPeer?
+    /// The peers whose peer ports the command has asked.
+    var triedPorts: [PeerTarget] = []
 
     /// Peers that were removed from their group are left out, unless they still answer.
     public init(reports: [StatusReply], quorumInFile: [String: Int] = [:]) {
