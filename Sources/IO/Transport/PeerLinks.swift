@@ -123,7 +123,15 @@ public final class PeerLinks {
                 self.remotes[id] = nil
             }
         }
-        for (id, address) in peers where id != settings.id && remotes[id]?.address != address {
+        setAddresses(peers)
+    }
+
+    /// Connects to the members at these addresses from now on.
+    public func setAddresses(_ peers: [PeerID: HostPort]) {
+        eventLoop.preconditionInEventLoop()
+        for (id, address) in peers
+        where id != settings.id && settings.peers[id] != nil && remotes[id]?.address != address {
+            settings.peers[id] = address
             // An established link survives a change of the address.
             let known = remotes[id]
             add(id, address)

@@ -60,7 +60,7 @@ struct Admission {
         }
         // Health checks are exempt, because load balancers send their own name or that of the service.
         guard !request.path.hasPrefix(Endpoints.healthPrefix),
-            let name = group.settings.apiNames.foreignName(in: request)
+            let name = live.apiNames.foreignName(in: request)
         else { return nil }
         return .error(
             .misdirected,

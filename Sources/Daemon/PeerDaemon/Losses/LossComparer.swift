@@ -96,8 +96,7 @@ final class LossComparer {
 
     /// Those that answer come first.
     private func peers(of region: RegionReport, _ beacon: RegionBeacon) -> [Region.Member] {
-        let configuration = group.settings.atStart
-        let all = configuration.regions.first { $0.name == region.name }?.peers ?? []
+        let all = beacon.allRegions.first { $0.name == region.name }?.peers ?? []
         let silent =
             region.name == group.settings.region
             ? group.others.filter { !group.isLinked(to: $0) }.map(\.value)

@@ -100,12 +100,17 @@ final class Membership {
         }
     }
 
-    /// A file that has caught up with the group's log describes what runs, so its list needs no restart.
-    func adoptList(of file: Configuration) {
-        let addresses = { (peers: [Peer]) in Dictionary(peers.map { ($0.id, $0.address) }) { $1 } }
-        guard group.replica.state.members != nil, addresses(file.peers) == addresses(peers) else { return }
-        (live.configuration.peers, live.configuration.quorumSize) = (file.peers, file.quorumSize)
-        if let hosts = file.nodeos.p2p?.memberHosts { live.configuration.nodeos.p2p?.memberHosts = hosts }
+    /// Lets the links and the gate follow the addresses of a reloaded file.
+    func follow(reloaded file: Configuration) {
+        // A file that has caught up with the group's log describes what runs, so its list needs no restart.
+        if group.replica.state.members != nil, Set(file.peers.map(\.id)) == Set(peers.map(\.id)),
+            file.selfPeer?.listeningPort == live.configuration.selfPeer?.listeningPort
+        {
+            (live.configuration.peers, live.configuration.quorumSize) = (file.peers, file.quorumSize)
+            live.configuration.findMemberHosts()
+        }
+        group.links?.setAddresses(Dictionary(peers.map { (PeerID($0.id), $0.address) }) { $1 })
+        followWithGate()
     }
 
     // MARK: - Votes
@@ -153,7 +158,7 @@ final class Membership {
 
     // MARK: - The p2p gate
 
-    func followWithGate() {
+    private func followWithGate() {
         guard let gate = attachment?.p2p, let file = live.configuration.nodeos.p2p else { return }
         guard group.replica.state.members != nil else {
             return gate.setPeers(file.peers, memberHosts: file.memberHosts)

@@ -47,7 +47,7 @@ final class RunningPeer {
             configuration.otherRegions.isEmpty
             ? nil
             : RegionBeacon(
-                configuration.otherRegions, security: security.regions, fetchesHeads: attachment == nil, group: node)
+                configuration, security: security.regions, fetchesHeads: attachment == nil, group: node)
         self.node = node
         live = LiveSettings(configuration, security: security)
         self.attachment = attachment

@@ -80,8 +80,8 @@ final class Services {
         let signer = live.configuration.nodeos.signer
         live.configuration = live.configuration.reloaded(from: configuration)
         live.configuration.nodeos.signer = signer
-        peer.membership.adoptList(of: configuration)
-        peer.membership.followWithGate()
+        peer.membership.follow(reloaded: configuration)
+        peer.regions.beacon?.allRegions = live.configuration.regions
         peer.readiness.reloaded()
     }
 

@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import HTTP
 import Raft
 import ReplicatedState
 import Storage
@@ -18,8 +17,6 @@ struct NodeSettings: Sendable {
     var startedAt = Clock.now()
     var links: LinkSettings
     let versions: Versions
-    /// The names that requests may have in their `Host` header.
-    var apiNames: HostNames
     /// The configuration at the start of the process.
     var atStart: Configuration
 
@@ -59,9 +56,6 @@ struct NodeSettings: Sendable {
             id: raft.id, region: configuration.regionName, peers: addresses, quorum: raft.quorum,
             tls: configuration.tls)
         links.wire = versions.wire.convertingSnapshots
-        var names = configuration.apiHostNames + [configuration.apiListen.host]
-        if let own = configuration.selfPeer { names += [own.api.host, own.address.host] }
-        apiNames = HostNames(names)
     }
 }
 

@@ -30,7 +30,9 @@ final class RegionBeacon {
     /// Called for each answer, with the peer that gave it.
     var onReport: (RegionReport, PeerID, _ age: Duration) -> Void = { _, _, _ in }
     var onDocument: (RegionReportDocument, _ askedAt: Instant) -> Void = { _, _ in }
-    let regions: [Region]
+    /// With this peer's own. A reload changes their addresses.
+    var allRegions: [Region]
+    var regions: [Region] { allRegions.filter { $0.name != group.settings.region } }
     private var client: HTTPClient
     /// On the API's loop, because callers choose how many TLS handshakes it makes.
     private(set) var forwardingClient: HTTPClient
@@ -41,9 +43,9 @@ final class RegionBeacon {
     /// First-hand reports only; the replica also has second-hand ones.
     private(set) var watch: RegionWatch
 
-    init(_ regions: [Region], security: ClientSecurity?, fetchesHeads: Bool, group: any Group) {
-        self.regions = regions
-        watch = RegionWatch(others: regions.map(\.name))
+    init(_ configuration: Configuration, security: ClientSecurity?, fetchesHeads: Bool, group: any Group) {
+        allRegions = configuration.regions
+        watch = RegionWatch(others: configuration.otherRegions.map(\.name))
         self.fetchesHeads = fetchesHeads
         self.group = group
         client = HTTPClient(eventLoop: group.eventLoop, security: security)

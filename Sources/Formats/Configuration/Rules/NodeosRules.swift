@@ -38,9 +38,7 @@ extension ConfigurationRules {
         for (key, endpoint) in p2p.allListeners {
             listeners.append(("the p2p gate (\(key))", endpoint, "nodeos.p2p.\(key)"))
         }
-        let others = configuration.peers.filter { $0.id != configuration.selfID && !$0.isWitness }
-        let abroad = configuration.regions.filter { $0.name != configuration.regionName }.flatMap(\.peers)
-        configuration.nodeos.p2p?.memberHosts = others.map(\.address.host) + abroad.map(\.api.host)
+        configuration.findMemberHosts()
     }
 
     private mutating func checkSigner() {

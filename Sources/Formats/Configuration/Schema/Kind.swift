@@ -246,6 +246,20 @@ extension Kind {
             parse: { field, _ throws(Malformed) in try field.list().compactMap { kind.read($0) } })
     }
 
+    /// A list of objects, each of which a reload finds again by `identity`. A reload adds and removes none.
+    static func objects<Element: FileObject>(by identity: @escaping @Sendable (Element) -> some Equatable & Sendable)
+        -> Kind
+    where Value == [Element] {
+        var objects = list(of: Kind<Element>.object)
+        objects.reload = { list, new in
+            for index in list.indices {
+                guard let same = new.first(where: { identity($0) == identity(list[index]) }) else { continue }
+                for key in Element.keys { key.reload(&list[index], same) }
+            }
+        }
+        return objects
+    }
+
     /// A list without duplicates.
     static func set<Element: Hashable>(of kind: Kind<Element>) -> Kind where Value == [Element] {
         var set = list(of: kind, isShownEmpty: true)

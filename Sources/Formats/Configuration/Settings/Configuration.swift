@@ -76,7 +76,15 @@ public struct Configuration: FileObject, Hashable, Sendable {
     public func reloaded(from new: Configuration) -> Configuration {
         var result = self
         for key in Self.keys { key.reload(&result, new) }
+        result.findMemberHosts()
         return result
+    }
+
+    /// Derives `nodeos.p2p.memberHosts` from `peers` and `regions`.
+    package mutating func findMemberHosts() {
+        let others = peers.filter { $0.id != selfID && !$0.isWitness }
+        let abroad = regions.filter { $0.name != regionName }.flatMap(\.peers)
+        nodeos.p2p?.memberHosts = others.map(\.address.host) + abroad.map(\.api.host)
     }
 
     static let keys: [FileKey<Configuration>] = [
@@ -188,7 +196,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
             "api", \.self, .object(apiKeys),
             "The HTTP API of this peer."),
         FileKey(
-            "peers", \.peers, .list(of: .object), is: .taurus,
+            "peers", \.peers, .objects(by: { (peer: Peer) in peer.id }), is: .taurus,
             required: "list 3 or more: \"peers\": [{\"id\": 1, \"address\": \"host:port\"}, ...]",
             """
             The members of the group, 3 to 128. After the first start, only `prodha member` adds and removes peers. \
@@ -196,7 +204,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
             than its data.
             """),
         FileKey(
-            "regions", \.regions, .list(of: .object),
+            "regions", \.regions, .objects(by: { (region: Region) in region.name }),
             """
             All regions, so that peers and commands can find the peers of other regions. This region should be among \
             them, with all its peers. Once a second, every peer asks the peers of the other regions for their state, \

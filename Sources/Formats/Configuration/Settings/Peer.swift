@@ -19,7 +19,7 @@ public struct Peer: FileObject, Hashable, Sendable {
             "id", \.id, .peerID, is: .taurus, required: "give it a whole number from 0 that no other peer has",
             "The peer's id, unique in its region."),
         FileKey(
-            "address", \.address, .address, is: .taurus, required: "write \"address\": \"host:port\"",
+            "address", \.address, .address, is: [.taurus, .reloaded], required: "write \"address\": \"host:port\"",
             """
             Where other peers connect to this one; no two are alike. The peer with the higher id connects to the one \
             with the lower.
@@ -32,7 +32,8 @@ public struct Peer: FileObject, Hashable, Sendable {
             `address` behind a port translation. 0 selects the default.
             """),
         FileKey(
-            "api", \.api, .peerAPI, defaultText: "the host of its address, and its listening port + 1000",
+            "api", \.api, .peerAPI, is: .reloaded,
+            defaultText: "the host of its address, and its listening port + 1000",
             """
             Where the peer's HTTP API is reached, without a path; no two are alike. Without a scheme it is http, or \
             https with `api.tls`. If the default port is over 65535 or taken, the key is required; in a Taurus file, \
@@ -62,7 +63,7 @@ public struct Region: FileObject, Hashable, Sendable {
                 "id", \.id, .peerID, required: "write {\"id\": 1, \"api\": \"https://host:port\"}",
                 "The id that the peer has in its own region."),
             FileKey(
-                "api", \.api, .url, required: "write {\"id\": 1, \"api\": \"https://host:port\"}",
+                "api", \.api, .url, is: .reloaded, required: "write {\"id\": 1, \"api\": \"https://host:port\"}",
                 "Where the peer's HTTP API is reached; no two are alike."),
         ]
     }
@@ -75,7 +76,7 @@ public struct Region: FileObject, Hashable, Sendable {
             "name", \.name, .place("region"), required: "write \"name\": \"west\"",
             "The `region` of that region's own files."),
         FileKey(
-            "peers", \.peers, .list(of: .object),
+            "peers", \.peers, .objects(by: { (peer: Member) in peer.id }),
             required: "write \"peers\": [{\"id\": 1, \"api\": \"https://host:port\"}, ...]", "The peers of that region."
         ),
     ]
