@@ -9,9 +9,15 @@ import POSIX
 struct FileProblem: Error, Hashable {
     var reason = errorText()
 
+    /// Nil unless the permission is missing. A peer gets this text, too.
+    static func remedy(forDenied file: String) -> String? {
+        DeniedRead(file).map { _ in "\(DeniedRead.remedy), or correct the file's permissions" }
+    }
+
     func diagnostic(for file: String) -> Diagnostic {
         Diagnostic(
-            file: file, error: "cannot read this file: \(reason)", suggestion: "check the path and its permissions")
+            file: file, error: "cannot read this file: \(reason)",
+            suggestion: Self.remedy(forDenied: file) ?? "check the path and its permissions")
     }
 }
 
@@ -52,6 +58,8 @@ enum FilePrivacy {
     case advised
     /// Mode 0600 or stricter.
     case required
+    /// The same, but root may lend it to a group, whose members then use it, too.
+    case ofGroup
 }
 
 extension Findings {
@@ -61,8 +69,9 @@ extension Findings {
         do {
             let status = try FileAccess.status(file)
             let mode = "0" + String(status.st_mode & 0o7777, radix: 8)
-            let isPrivate = PrivateFile.isPrivate(mode: status.st_mode, owner: status.st_uid, reader: geteuid())
-            if privacy == .required, !isPrivate {
+            let isPrivate = PrivateFile.isPrivate(
+                mode: status.st_mode, owner: status.st_uid, reader: geteuid(), isOfGroup: privacy == .ofGroup)
+            if [.required, .ofGroup].contains(privacy), !isPrivate {
                 error(
                     key, "\(file.quoted) has mode \(mode), wanted 0600 or stricter", file.adviceToMakePrivate)
             } else if status.st_size == 0 {
@@ -81,7 +90,8 @@ extension Findings {
             }
             self.error(
                 key, "cannot read \(file.quoted): \(error.reason)",
-                file.hasPrefix("/") ? "check the path" : "a relative path counts from the working directory")
+                FileProblem.remedy(forDenied: file)
+                    ?? (file.hasPrefix("/") ? "check the path" : "a relative path counts from the working directory"))
         }
     }
 }

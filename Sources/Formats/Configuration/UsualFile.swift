@@ -37,7 +37,12 @@ public enum UsualFile {
         public let description: String
     }
 
-    /// Nil: there is no file that this user may read.
+    /// Why `find` may have overlooked a file.
+    public static func denial(in folder: String = folder) -> DeniedRead? {
+        ([folder] + files(in: folder)).lazy.compactMap(DeniedRead.init).first
+    }
+
+    /// Nil: there is no file that this user may read. Ask `denial` before saying that there is none.
     public static func find(in folder: String = folder) throws(Ambiguous) -> String? {
         let files = files(in: folder).filter { access($0, F_OK) == 0 }
         guard files.count < 2 else {

@@ -37,13 +37,13 @@ public enum PrivateFile {
     /// Calls `body` with the content of the file, which is wiped afterwards.
     /// - Parameter longest: longest file in bytes.
     public static func withContents<Value>(
-        of path: String, longest: Int, _ body: (UnsafeRawBufferPointer) -> Value
+        of path: String, longest: Int, isOfGroup: Bool = false, _ body: (UnsafeRawBufferPointer) -> Value
     ) throws(Problem) -> Value {
         // Without O_NONBLOCK, opening a pipe would wait for a writer.
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { throw .fromErrno() }
         defer { _ = close(descriptor) }
-        try check(descriptor)
+        try check(descriptor, isOfGroup: isOfGroup)
         return try withWipedMemory(byteCount: longest + 1) { memory throws(Problem) in
             let count = try fill(memory, from: descriptor)
             guard count <= longest else { throw .tooLong(limit: longest) }
@@ -54,19 +54,20 @@ public enum PrivateFile {
     }
 
     /// Checks the opened file, because its name may refer to another one a moment later.
-    private static func check(_ descriptor: Int32) throws(Problem) {
+    private static func check(_ descriptor: Int32, isOfGroup: Bool) throws(Problem) {
         var status = stat()
         guard fstat(descriptor, &status) == 0 else { throw .fromErrno() }
         guard status.st_mode & S_IFMT == S_IFREG else { throw .notAFile }
-        guard isPrivate(mode: status.st_mode, owner: status.st_uid, reader: geteuid()) else {
+        guard isPrivate(mode: status.st_mode, owner: status.st_uid, reader: geteuid(), isOfGroup: isOfGroup) else {
             throw .tooOpen(mode: UInt32(status.st_mode & 0o7777))
         }
     }
 
     /// root may lend a file to another user: by its group, as Kubernetes does with secrets, or by an access control
     /// list, as systemd does with credentials. The mode shows both as rights of the group.
-    public static func isPrivate(mode: mode_t, owner: uid_t, reader: uid_t) -> Bool {
-        let isLent = owner == 0 && reader != 0
+    /// - Parameter isOfGroup: the secret is meant for that group, so it may be lent even if root reads it.
+    public static func isPrivate(mode: mode_t, owner: uid_t, reader: uid_t, isOfGroup: Bool = false) -> Bool {
+        let isLent = owner == 0 && (reader != 0 || isOfGroup)
         return mode & 0o7777 & ~(isLent ? allowedMode | 0o040 : allowedMode) == 0
     }
 

@@ -88,7 +88,9 @@ struct GroupSight {
             }
         }
         guard let own = members.first(where: { $0.peer.distance == 0 }) else {
-            if view.isDenied { throw .denied("the peers refuse the token; run this as root, or set PRODHA_TOKEN") }
+            if view.isDenied {
+                throw .denied("the peers refuse the token; run this as root (sudo), or set PRODHA_TOKEN")
+            }
             throw .unreachable("peer \(id) does not answer; start it, and see prodha status")
         }
         self.own = own

@@ -36,7 +36,7 @@ public struct KeptSnapshots {
     /// Those of all peers that answer.
     public static func list(_ inspector: Inspector) throws(CommandError) -> Self {
         let view = inspector.clusterView()
-        if view.isDenied { throw .denied("the peers refuse the token; run this as root, or set PRODHA_TOKEN") }
+        if view.isDenied { throw .denied("the peers refuse the token; run this as root (sudo), or set PRODHA_TOKEN") }
         guard view.verdict != .unreachable else { throw .unreachable("no peer answers; see prodha status") }
         var result = Self()
         let peers = view.regions.flatMap { region in region.peers.filter { $0.isWitness != true }.map { (region, $0) } }
@@ -65,7 +65,8 @@ public struct KeptSnapshots {
         let list = try inspector.snapshots(of: own.peer.target)
         let store = SnapshotStore(folder: list.folder)
         guard let account = list.user.map(Account.init(user:)) ?? Account(owning: list.folder.parentFolder) else {
-            throw .cannotWrite("cannot find \(list.folder.parentFolder); run this as root, on the peer's machine")
+            throw .cannotWrite(
+                "cannot find \(list.folder.parentFolder); run this as root (sudo), on the peer's machine")
         }
         let claim: Int32
         do {

@@ -46,7 +46,7 @@ struct SnapshotRun {
         do throws(CommandError) {
             guard let nodeos, let url = settings.http else {
                 throw .cannotWrite(
-                    "cannot find the folders of nodeos, and so cannot keep its disk from filling; run this as root on "
+                    "cannot find the folders of nodeos, and so cannot keep its disk from filling; run this as root (sudo) on "
                         + "nodeos's machine, or write its data directory into nodeos.data_dirs")
             }
             let state = RunningNodeos.usedState(settings) ?? nodeos.stateBytes
@@ -133,7 +133,7 @@ struct SnapshotRun {
                 defer { if discardFiles() { attempt.order = nil } }
                 let path = nodeos.path(try result.get())
                 guard let file = try? OpenFile(reading: path) else {
-                    throw .cannotWrite("cannot read \(path), which nodeos has written; run this as root")
+                    throw .cannotWrite("cannot read \(path), which nodeos has written; run this as root (sudo)")
                 }
                 if path.lastPathPart.hasPrefix("snapshot-") { unlink(path) }
                 return file

@@ -91,7 +91,9 @@ struct ActOptions: ParsableArguments {
                 return answer
             }
         }
-        let runner = ActRunner(try target.inspector(), progress: progress.show, ask: question, skipsChecks: skipsChecks)
+        let inspector = try target.inspector()
+        try inspector.requireOperator()
+        let runner = ActRunner(inspector, progress: progress.show, ask: question, skipsChecks: skipsChecks)
         let metadata = RequestMetadata(
             operation: "\(name)-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: Self.whoami(), reason: reason
         )

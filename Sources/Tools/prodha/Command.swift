@@ -2,22 +2,37 @@
 
 import ArgumentParser
 import CommandKit
+import Configuration
 
 /// A subcommand that may throw a `CommandError`, which is printed and sets the exit code.
 protocol Command: ParsableCommand {
     var printsErrorsAsJSON: Bool { get }
+    /// What this user could not read, and has therefore lacked in calling the peers.
+    var denial: DeniedRead? { get }
     func execute() throws
 }
 
 extension Command {
     var printsErrorsAsJSON: Bool { false }
+    var denial: DeniedRead? { nil }
 
     func run() throws {
         do {
             try execute()
         } catch let error as CommandError {
-            throw ExitCode(error.report(isJSON: printsErrorsAsJSON))
+            let code = ExitCode(error.report(isJSON: printsErrorsAsJSON))
+            throw error.namesDenial ? code : explained(code)
+        } catch let code as ExitCode {
+            throw explained(code)
         }
+    }
+
+    /// Without the file, a command knows neither the token nor that the API has TLS.
+    private func explained(_ code: ExitCode) -> ExitCode {
+        if [.unreachable, .denied].contains(code), let denial {
+            Invocation.current.note("\(printsErrorsAsJSON ? "" : "prodha: ")\(denial)", isJSON: printsErrorsAsJSON)
+        }
+        return code
     }
 }
 
@@ -28,4 +43,5 @@ protocol ClientCommand: Command {
 
 extension ClientCommand {
     var printsErrorsAsJSON: Bool { target.output == .json }
+    var denial: DeniedRead? { target.denial }
 }

@@ -51,17 +51,14 @@ struct KeyOptions: ParsableArguments {
         _ target: TargetOptions, restart: String? = nil, isForced: Bool = false,
         _ change: (MachineKeys) throws -> KeyReport
     ) throws {
-        let source = try target.source()
-        guard let file = source.file else {
-            throw ValidationError("this changes the files of this machine, so give --config")
-        }
+        let (file, inspector) = try target.ownMachine()
         var options = MachineKeys.Options()
         (options.selfID, options.nodeosConfig, options.wait) = (selfID, nodeosConfig, wait.duration)
         (options.restart, options.reload, options.isForced) = (restart, reload, isForced)
         let line = ProgressLine()
         defer { line.clear() }
         let keys = try MachineKeys(
-            file: file, options: options, inspector: target.inspector(for: source), who: ActOptions.whoami()
+            file: file, options: options, inspector: inspector, who: ActOptions.whoami()
         ) {
             if $0.isEmpty { line.clear() } else { line.show($0) }
         }

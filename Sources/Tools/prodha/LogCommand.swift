@@ -3,6 +3,7 @@
 import APITypes
 import ArgumentParser
 import CommandKit
+import Configuration
 import Console
 import Glibc
 import Operations
@@ -126,7 +127,9 @@ struct LogCommand: ClientCommand, SessionCommand {
             defer { progress.clear() }
             log = try OfflineLog(dataDirectory: directory)
         } catch {
-            throw CommandError(error.message, name: "cannot_read", exitCode: error.exitCode)
+            throw CommandError(
+                DeniedRead.text(for: directory, otherwise: error.message), name: "cannot_read", exitCode: error.exitCode
+            )
         }
         var last: UInt64?
         do {

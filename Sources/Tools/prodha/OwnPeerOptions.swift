@@ -24,12 +24,8 @@ struct OwnPeerOptions: ParsableArguments {
     }
 
     func resolved() throws -> (file: String, id: Int?, inspector: Inspector) {
-        let target = try targetOfGroup()
-        let source = try target.source()
-        guard let file = source.file else {
-            throw ValidationError("this changes the files of this machine, so run it as root there, or give --config")
-        }
-        return (file, instance.flatMap { Int($0) }, try target.inspector(for: source))
+        let (file, inspector) = try targetOfGroup().ownMachine()
+        return (file, instance.flatMap { Int($0) }, inspector)
     }
 }
 
@@ -58,6 +54,7 @@ extension TargetOptions {
 func groupFile(named name: String, unless config: String?) throws -> String {
     let folder = UsualFile.groupFolder(name)
     guard config == nil, UsualFile.isGroupName(name), let file = try? UsualFile.find(in: folder) else {
+        if config == nil, let denial = UsualFile.denial(in: folder) { throw ValidationError("\(denial)") }
         throw ValidationError("--self \(name) is neither a peer's id nor, without --config, a group in \(folder)")
     }
     return file

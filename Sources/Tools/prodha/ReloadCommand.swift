@@ -53,7 +53,7 @@ struct ReloadCommand: Command, SessionCommand {
         guard !peers.isEmpty else {
             throw Self.noPeer(
                 "no peer \(file.map { "with the file \($0) " } ?? "")runs on this machine, or this user cannot inspect it; "
-                    + "run this as root on the peer's own machine")
+                    + "run this as root (sudo) on the peer's own machine")
         }
         for process in peers {
             try reload(process)

@@ -39,15 +39,32 @@ struct TargetOptions: ParsableArguments {
         TargetChoice(config: config, peer: peers.isEmpty ? nil : PeerName(peers.joined(separator: ",")))
     }
 
+    /// All peers of the group, whichever `--peer` names.
+    private func group() throws(CommandError) -> PeerSource {
+        if config == nil, choice.peer?.isAddress != true, let known = Invocation.current.peers.defaultSource {
+            return known
+        }
+        return try choice.source(environment: Invocation.current.environment)
+    }
+
+    var denial: DeniedRead? {
+        try? credentials.choice.credentials(for: group(), environment: Invocation.current.environment).denial
+    }
+
+    /// For a command that changes the files of this machine.
+    func ownMachine() throws -> (file: String, inspector: Inspector) {
+        let source = try source()
+        let inspector = try inspector(for: source)
+        if let denial = source.deniedFile ?? denial { throw CommandError.cannotWrite("\(denial)") }
+        guard let file = source.file else {
+            throw ValidationError("this changes the files of this machine, so run it as root there, or give --config")
+        }
+        return (file, inspector)
+    }
+
     /// The peers to call.
     func source() throws(CommandError) -> PeerSource {
-        let (choice, invocation) = (choice, Invocation.current)
-        let source: PeerSource
-        if config == nil, choice.peer?.isAddress != true, let known = invocation.peers.defaultSource {
-            source = known
-        } else {
-            source = try choice.source(environment: invocation.environment)
-        }
+        let (source, invocation) = (try group(), Invocation.current)
         guard let name = choice.peerName else { return source }
         return try invocation.inspector(source, timeout: timeout.duration, credentials.choice).locate(name).source
     }
@@ -91,6 +108,7 @@ func usualFile() throws -> String {
     } catch {
         throw ValidationError("\(error)")
     }
+    if let denial = UsualFile.denial() { throw ValidationError("\(denial)") }
     throw ValidationError("no configuration file is named, and there is no \(UsualFile.places) that can be read")
 }
 

@@ -113,8 +113,21 @@ struct ValidateCommand: Command, SessionCommand {
     }
 
     private func allFindings(in file: String, _ result: LoadResult) throws -> [Diagnostic] {
+        if result.hasErrors, let denial = denial(ofServiceFilesIn: file) {
+            return [Diagnostic(file: file, error: "it cannot be checked, because \(denial)")]
+        }
         let own = findings(in: file, result) + findingsOfTheUnit(in: file, result)
         return own.contains { $0.severity == .error } ? own : own + (try findingsOfTheServiceUser(in: file))
+    }
+
+    /// The service's secrets are closed to other users, which is no mistake of the file.
+    private func denial(ofServiceFilesIn file: String) -> DeniedRead? {
+        guard UsualFile.isUsual(file), ServiceUser(named: user ?? ServiceUser.usualName)?.isThisProcess != true else {
+            return nil
+        }
+        let loaded = ConfigurationLoader.load(
+            file: file, overrides: .init(selfID: selfID), environment: Invocation.current.environment, purpose: .tool)
+        return loaded.configuration?.readPaths.lazy.compactMap { DeniedRead($0.path) }.first
     }
 
     private func load(_ file: String) -> LoadResult {
@@ -222,7 +235,7 @@ struct ValidateCommand: Command, SessionCommand {
         if !check.uncompared.isEmpty {
             try print(
                 "\(check.region): the settings of \(peerNames(check.uncompared)) were not compared; "
-                    + "run this as root, or give an operator's token")
+                    + "run this as root (sudo), or give an operator's token")
         } else if check.findings.isEmpty, check.outdated.isEmpty {
             try print("\(check.region): what runs is what the file says")
         }

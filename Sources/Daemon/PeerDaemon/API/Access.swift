@@ -63,8 +63,8 @@ struct Access {
     var isOpen: Bool { operators == nil && readers == nil && !hasOtherAuthentication }
 
     static func load(_ configuration: Configuration) throws -> Access {
-        let operators = try configuration.tokenFile.map(TokenList.init(file:))
-        let readers = try configuration.readTokenFile.map(TokenList.init(file:))
+        let operators = try configuration.tokenFile.map { try TokenList(file: $0) }
+        let readers = try configuration.readTokenFile.map { try TokenList(file: $0, isOfGroup: true) }
         if let operators, let readers, operators.sharesToken(readers) {
             throw PlainError(
                 "\(configuration.readTokenFile ?? ""): a token of it is also in \(configuration.tokenFile ?? ""): "

@@ -59,9 +59,9 @@ struct TokenList: Hashable, Sendable {
     }
 
     /// Reads a file that only its owner may access. An error never quotes its content.
-    init(file path: String) throws(PlainError) {
+    init(file path: String, isOfGroup: Bool = false) throws(PlainError) {
         do {
-            self = try PrivateFile.withContents(of: path, longest: Self.longestFile) { contents in
+            self = try PrivateFile.withContents(of: path, longest: Self.longestFile, isOfGroup: isOfGroup) { contents in
                 Result { try TokenList(parsing: contents) }
             }.get()
         } catch {

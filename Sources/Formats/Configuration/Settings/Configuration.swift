@@ -63,7 +63,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
     public var directory: PeerDirectory {
         PeerDirectory(
             file: file, regionName: regionName, quorumSize: quorumSize, peers: peers, regions: regions,
-            apiAuthorityFile: apiAuthorityFile, apiTokenFile: tokenFile)
+            apiAuthorityFile: apiAuthorityFile, apiTokenFile: tokenFile, apiReadTokenFile: readTokenFile)
     }
 
     /// The settings by key, with defaults filled in and secrets masked.
@@ -292,10 +292,10 @@ public struct Configuration: FileObject, Hashable, Sendable {
             is an operator, and `prodha run` warns of that.
             """),
         FileKey(
-            "read_token_file", \.readTokenFile, .file(.required), is: .reloaded,
+            "read_token_file", \.readTokenFile, .file(.ofGroup), is: .reloaded,
             """
             Bearer tokens that only allow reading. The file has the form of `api.token_file`, and must be another \
-            one.
+            one. If it belongs to root and a Unix group, with mode 0640, the commands of that group's members use it.
             """),
         FileKey(
             "chain_errors", \.chainErrors, .choice,

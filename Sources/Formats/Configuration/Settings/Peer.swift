@@ -92,6 +92,7 @@ public struct PeerDirectory: Hashable, Sendable {
     public var apiAuthorityFile: String?
     /// Operators on this machine may have permission to read this file.
     public var apiTokenFile: String?
+    public var apiReadTokenFile: String?
 }
 
 extension Kind<ServiceURL> {

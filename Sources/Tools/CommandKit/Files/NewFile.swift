@@ -1,4 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Configuration
 import Glibc
 import POSIX
 
@@ -54,7 +55,9 @@ public enum NewFile {
 
 extension CommandError {
     package static func cannotWrite(_ path: String, number: Int32) -> Self {
-        .cannotWrite("cannot write \(path): \(errorText(number))")
+        .cannotWrite(
+            "cannot write \(path): \(errorText(number))"
+                + (number == EACCES && getuid() != 0 ? "; \(DeniedRead.remedy)" : ""))
     }
 
     package static func outputFailed(_ error: SystemError) -> Self {

@@ -12,6 +12,9 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The warnings and errors of the configuration file. Only errors of peer discovery have this list.
     public var findings: [Diagnostic]?
 
+    /// The message tells of a `DeniedRead`.
+    public private(set) var namesDenial = false
+
     package init(_ message: String, name: String, exitCode: Int32, findings: [Diagnostic]? = nil) {
         description = message
         self.name = name
@@ -24,6 +27,12 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     package static func cannotWrite(_ message: String) -> Self { Self(message, name: "cannot_write", exitCode: 74) }
     package static func denied(_ message: String) -> Self { Self(message, name: "unauthorized", exitCode: 77) }
     package static func credentials(_ message: String) -> Self { Self(message, name: "credentials", exitCode: 78) }
+
+    package static func denied(_ consequence: String, _ denial: DeniedRead) -> Self {
+        var error = denied("\(consequence), and \(denial)")
+        error.namesDenial = true
+        return error
+    }
 
     package static func badConfiguration(_ message: String, findings: [Diagnostic]? = nil) -> Self {
         Self(message, name: "bad_configuration", exitCode: 78, findings: findings)

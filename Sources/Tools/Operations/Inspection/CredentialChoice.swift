@@ -2,6 +2,7 @@
 
 import APITypes
 import CommandKit
+import Configuration
 import FoundationEssentials
 import HTTP
 import NIOConcurrencyHelpers
@@ -14,6 +15,8 @@ public struct Credentials: Sendable {
     var token: String?
     /// Nil: https APIs cannot be called.
     var security: ClientSecurity?
+    /// The file that would have given an operator's credentials to another user.
+    public var denial: DeniedRead?
     /// The values that must not appear in any output.
     public var secrets: [String] { [token].compactMap { $0 } }
 
@@ -25,7 +28,7 @@ public struct CredentialChoice: Hashable, Sendable {
     /// A hint for an operator whose request was rejected.
     static let hint = "the credentials come from PRODHA_TOKEN, PRODHA_TOKEN_FILE or --cert"
     static let remedy =
-        "set PRODHA_TOKEN or PRODHA_TOKEN_FILE to a token from the peers' api.token_file, or give --cert"
+        "use sudo on a peer's machine, set PRODHA_TOKEN or PRODHA_TOKEN_FILE to a token from the peers' api.token_file, or give --cert"
 
     public var authorityFile: String?
     public var certificateFile: String?
@@ -44,8 +47,12 @@ public struct CredentialChoice: Hashable, Sendable {
         func variable(_ name: String) -> String? { environment[name].flatMap { $0.isEmpty ? nil : $0 } }
         var token = variable("PRODHA_TOKEN")
         if token == nil, let file = variable("PRODHA_TOKEN_FILE") { token = try Self.token(in: file) }
-        // Only root and the daemon's user can read this file. Other users make calls without a token.
-        if token == nil, let file = source.tokenFile { token = try? Self.token(in: file) }
+        let denial = token == nil ? source.deniedFile ?? source.tokenFile.flatMap(DeniedRead.init) : nil
+        // Only root and the daemon's user can read the first file, and the Unix group prodha the second. Other users make
+        // calls without a token.
+        for case let file? in [source.tokenFile, source.readTokenFile] where token == nil {
+            token = try? Self.token(in: file)
+        }
         let authority = authorityFile ?? variable("PRODHA_CACERT") ?? source.authorityFile
         let certificate = certificateFile ?? variable("PRODHA_CERT")
         let key = keyFile ?? variable("PRODHA_KEY")
@@ -57,7 +64,7 @@ public struct CredentialChoice: Hashable, Sendable {
             remedies: ("see --cacert", "see --cert"))
         // Check the operator's files before any request. The system's CA list is long, so it is loaded on demand.
         if authority != nil || certificate != nil { try tls.readFiles() }
-        return Credentials(token: token, security: tls.security)
+        return Credentials(token: token, security: tls.security, denial: certificate == nil ? denial : nil)
     }
 
     /// Reads the last word of the first line that is not blank or a comment, so a peer's own token file works too.
@@ -66,7 +73,9 @@ public struct CredentialChoice: Hashable, Sendable {
         do {
             text = try String(contentsOfFile: file, encoding: .utf8)
         } catch {
-            throw .credentials("\(Scrubber.quotable(pathOfSecret: file)), of PRODHA_TOKEN_FILE, cannot be read")
+            let remedy = DeniedRead(file) == nil ? "" : "; \(DeniedRead.remedy)"
+            throw .credentials(
+                "\(Scrubber.quotable(pathOfSecret: file)), of PRODHA_TOKEN_FILE, cannot be read\(remedy)")
         }
         let line = text.split(whereSeparator: \.isNewline).first {
             !$0.hasPrefix("#") && !$0.allSatisfy(\.isWhitespace)
@@ -75,6 +84,20 @@ public struct CredentialChoice: Hashable, Sendable {
             throw .credentials("\(file), of PRODHA_TOKEN_FILE, holds no token")
         }
         return String(token)
+    }
+}
+
+extension Inspector {
+    /// Call this before the first question of a change, which would otherwise be confirmed and then refused.
+    public func requireOperator() throws(CommandError) {
+        guard let denial = credentials.denial else { return }
+        // The unread file may set no token. Only such a peer shows its configuration to a caller without one.
+        if source.deniedFile != nil, let own = source.targets.first(where: \.isNamed),
+            (try? document(Endpoints.configuration, of: own)) != nil
+        {
+            return
+        }
+        throw .denied("nothing was done: a change needs the operator's token", denial)
     }
 }
 
@@ -134,6 +157,7 @@ private final class ClientTLS: Sendable {
         } catch let error as CommandError {
             throw error
         } catch {
+            if let denial = files.lazy.compactMap(DeniedRead.init).first { throw .credentials("\(denial)") }
             throw .credentials(
                 "\(files.map(Scrubber.quotable(_:)).joined(separator: " or ")) cannot be used for TLS: check that the files exist, are PEM, and match"
             )

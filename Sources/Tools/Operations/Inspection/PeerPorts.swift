@@ -132,7 +132,8 @@ struct PeerPorts: Hashable, Sendable {
                 local != nil && peer.id != local?.id && hasHiddenAPI(peer) ? Self.uncallable(report, why) : report
             }
             guard case .success(let identity) = identity else {
-                return eventLoop.makeSucceededFuture(unasked("this user cannot read the peers' certificate"))
+                return eventLoop.makeSucceededFuture(
+                    unasked("this user cannot read the peers' certificate without sudo"))
             }
             return status(of: peer, as: identity, timeoutMS: timeoutMS, on: eventLoop).map { answer in
                 answer.map { StatusReply(target: report.target, outcome: .success($0)) } ?? report

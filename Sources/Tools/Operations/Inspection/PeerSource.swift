@@ -49,15 +49,20 @@ public struct PeerSource: Hashable, Sendable {
     /// The CA of the APIs' certificates.
     var authorityFile: String?
     package var tokenFile: String?
+    /// For a user who may not read `tokenFile`.
+    var readTokenFile: String?
+    /// This machine's configuration, if the command does without it only because this user may not read it.
+    public var deniedFile: DeniedRead?
     var ports: PeerPorts?
 
     /// All peers of all regions in a configuration file.
     public static func directory(_ directory: PeerDirectory) -> PeerSource {
         // Whoever can read the tokens of this machine's peer may operate it. Other files describe other machines.
-        PeerSource(
+        let isOwn = UsualFile.isUsual(directory.file)
+        return PeerSource(
             targets: directory.targets, file: directory.file, quorum: [directory.regionName: directory.quorumSize],
-            authorityFile: directory.apiAuthorityFile,
-            tokenFile: UsualFile.isUsual(directory.file) ? directory.apiTokenFile : nil)
+            authorityFile: directory.apiAuthorityFile, tokenFile: isOwn ? directory.apiTokenFile : nil,
+            readTokenFile: isOwn ? directory.apiReadTokenFile : nil)
     }
 
     /// The same, with the peers' own ports as a second way to a status.
@@ -78,9 +83,9 @@ public struct PeerSource: Hashable, Sendable {
 
     /// The same settings for a fixed list of peers.
     public func with(_ targets: [PeerTarget]) -> PeerSource {
-        PeerSource(
-            targets: targets, file: file, quorum: quorum, authorityFile: authorityFile, tokenFile: tokenFile,
-            ports: ports)
+        var source = self
+        (source.targets, source.isSeed) = (targets, false)
+        return source
     }
 }
 

@@ -41,16 +41,20 @@ public struct TargetChoice: Hashable, Sendable {
                 throw Self.usage("\(error)")
             }
             if let file { return try Self.read(file, environment) }
+            let denial = UsualFile.denial(in: machine.folder)
             guard machine.hasAPI() else {
                 if let peerName, peerName.looksLikeHost {
                     return try Self.seeds(peerName.text, from: "--peer")
                 }
+                if let denial { throw .denied("no peer answers at \(machine.api.place)", denial) }
                 throw Self.usage(
                     "it is not known which peers to ask: there is no \(UsualFile.places), and no peer's API on this "
                         + "machine; give --config FILE (all peers) or --peer HOST:PORT (one peer's API), or set "
                         + "PRODHA_CONFIG or PRODHA_PEER")
             }
-            return .api(machine.api)
+            var source = PeerSource.api(machine.api)
+            source.deniedFile = denial
+            return source
         }
     }
 

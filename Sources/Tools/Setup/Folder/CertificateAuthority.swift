@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import CommandKit
+import Configuration
 import Crypto
 import FoundationEssentials
 import Glibc
@@ -24,7 +25,9 @@ public struct CertificateAuthority: Sendable {
     func file(_ name: String) -> String { "\(folder)/\(name)" }
 
     func read(_ name: String) throws(CommandError) -> [UInt8] {
-        guard let bytes = contents(ofFile: file(name)) else { throw .cannotWrite("cannot read \(file(name))") }
+        guard let bytes = contents(ofFile: file(name)) else {
+            throw .cannotWrite(DeniedRead.text(for: file(name), otherwise: "cannot read \(file(name))"))
+        }
         return bytes
     }
 
@@ -78,6 +81,7 @@ public struct CertificateAuthority: Sendable {
     }
 
     func enrolledPeers() throws(CommandError) -> [String] {
+        if let denial = DeniedRead(folder) { throw .cannotWrite("\(denial)") }
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         let peers = names.filter { $0.hasSuffix(".cnf") && $0 != "ca.cnf" }.map { String($0.dropLast(4)) }.sorted()
         guard !peers.isEmpty else {

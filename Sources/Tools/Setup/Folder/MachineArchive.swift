@@ -19,7 +19,9 @@ struct MachineArchive {
     var machine: GroupPlan.Machine
 
     init(reading path: String) throws(CommandError) {
-        guard let data = contents(ofFile: path) else { throw .cannotWrite("cannot read \(path)") }
+        guard let data = contents(ofFile: path) else {
+            throw .cannotWrite(DeniedRead.text(for: path, otherwise: "cannot read \(path)"))
+        }
         let foreign = CommandError.badConfiguration("\(path) is not a machine's archive as prodha setup wrote it")
         guard var entries = Tar.entries(of: data),
             let file = entries.first(where: { $0.name.hasSuffix(Self.groupFile) })

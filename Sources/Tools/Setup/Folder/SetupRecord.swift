@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import CommandKit
+import Configuration
 import FoundationEssentials
 import Glibc
 
@@ -20,7 +21,10 @@ struct SetupRecord: Codable {
         if access(path, F_OK) != 0, [ENOENT, ENOTDIR].contains(errno) { return nil }
         do { return try JSONDecoder().decode(Self.self, from: Data(contentsOf: URL(filePath: path))) } catch {
             throw .cannotWrite(
-                "cannot read \(path): check its permissions, or restore the setup folder from its backup")
+                DeniedRead.text(
+                    for: path,
+                    otherwise: "cannot read \(path): check its permissions, or restore the setup folder from its backup"
+                ))
         }
     }
 

@@ -62,6 +62,6 @@ public struct Account: Hashable, Sendable, Codable {
         } catch {
             throw error as? CommandError ?? .cannotWrite("\(error)")
         }
-        throw .cannotWrite("cannot act as user \(user); run this as root")
+        throw .cannotWrite("cannot act as user \(user); run this as root (sudo)")
     }
 }

@@ -16,7 +16,7 @@ public enum ArchiveInstallation {
         let archive = try MachineArchive(reading: path)
         let folder = root + (archive.groupName.map { "/\($0)" } ?? "")
         guard access(root, W_OK | X_OK) == 0 else {
-            throw .cannotWrite("cannot write \(root): \(errorText()); install the package, and run this as root")
+            throw .cannotWrite("cannot write \(root): \(errorText()); install the package, and run this as root (sudo)")
         }
         if let own = OwnMachine(archive.configuration, named: nil).peer(insteadOf: archive.machine.id) {
             throw .usage(
@@ -93,7 +93,13 @@ public enum ArchiveInstallation {
             name: "\(folder)/prodha-\(name).conf", bytes: Array(lines.joinedLines.utf8), access: .everybody)
     }
 
-    private static func mode(of entry: Tar.Entry) -> mode_t { (mode_t(entry.access.mode, radix: 8) ?? 0o600) & 0o755 }
+    /// root lends the readers' token to the daemon's group, whose members can then inspect all regions. The archive does not
+    /// say so, because tar would then leave the file too open on a machine without that group.
+    private static func rights(of entry: Tar.Entry) -> (user: uid_t, group: gid_t, mode: mode_t) {
+        let (user, group) = owner(of: entry.access)
+        if entry.name.lastPathPart == PrometheusFiles.peersToken, user != geteuid() { return (0, group, 0o640) }
+        return (user, group, (mode_t(entry.access.mode, radix: 8) ?? 0o600) & 0o755)
+    }
 
     /// As with tar, the files stay with the caller unless that is root and the user exists.
     static func owner(of access: Tar.Access) -> (user: uid_t, group: gid_t) {
@@ -103,8 +109,8 @@ public enum ArchiveInstallation {
 
     private static func isInPlace(_ entry: Tar.Entry) -> Bool {
         var status = stat()
-        return stat(entry.name, &status) == 0 && status.st_mode & 0o777 == mode(of: entry)
-            && status.st_uid == owner(of: entry.access).user
+        let (user, _, mode) = rights(of: entry)
+        return stat(entry.name, &status) == 0 && status.st_mode & 0o777 == mode && status.st_uid == user
     }
 
     /// Leaves the content of a file that exists.
@@ -116,8 +122,8 @@ public enum ArchiveInstallation {
         } else if access(entry.name, F_OK) != 0 {
             try NewFile.write(entry.name, entry.bytes)
         }
-        let (user, group) = owner(of: entry.access)
-        guard chown(entry.name, user, group) == 0, chmod(entry.name, mode(of: entry)) == 0 else {
+        let (user, group, mode) = rights(of: entry)
+        guard chown(entry.name, user, group) == 0, chmod(entry.name, mode) == 0 else {
             throw .cannotWrite(entry.name, number: errno)
         }
     }

@@ -108,7 +108,8 @@ public struct GroupFile {
         let archive = try MachineArchive(reading: path)
         let file = "\(root)/\(archive.groupName.map { "\($0)/" } ?? "")\(MachineArchive.groupFile)"
         guard let data = contents(ofFile: file) else {
-            throw .cannotWrite("cannot read \(file); on a new machine, give --install instead")
+            throw .cannotWrite(
+                DeniedRead.text(for: file, otherwise: "cannot read \(file); on a new machine, give --install instead"))
         }
         func load(_ bytes: [UInt8]) throws(CommandError) -> Configuration {
             let result = ConfigurationLoader.load(bytes: bytes, file: file, environment: [:], purpose: .tool)

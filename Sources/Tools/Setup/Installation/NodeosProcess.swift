@@ -30,7 +30,7 @@ public struct NodeosProcess {
     public func stop() throws(CommandError) {
         guard kill(id, SIGTERM) == 0 || errno == ESRCH else {
             throw CommandError(
-                "cannot stop process \(id): \(errorText()); run this as root", name: "not_stopped", exitCode: 1)
+                "cannot stop process \(id): \(errorText()); run this as root (sudo)", name: "not_stopped", exitCode: 1)
         }
         let waiting = Waiting()
         defer { waiting.end() }

@@ -25,6 +25,7 @@ extension PeerFiles {
         let file = nodeosPath ?? known.configFile ?? ""
         service = file == known.configFile ? known : nil
         let remedy = "give --nodeos-config the file that this peer's nodeos reads"
+        if let denial = DeniedRead(file) { throw .badConfiguration("\(denial)") }
         guard access(file, R_OK) == 0 else { throw .badConfiguration("cannot read \(file): \(errorText()); \(remedy)") }
         nodeos = try InputFile(reading: file)
         guard let signer = configuration.nodeos.signer else { return }
@@ -68,7 +69,9 @@ extension PeerFiles {
     /// Keeps two commands from restarting one nodeos. The caller closes the descriptor.
     package static func lock(_ folder: String) throws(CommandError) -> Int32 {
         let descriptor = access(folder, W_OK) == 0 ? open(folder, O_RDONLY | O_CLOEXEC) : -1
-        guard descriptor >= 0 else { throw .cannotWrite("cannot write \(folder): \(errorText()); run this as root") }
+        guard descriptor >= 0 else {
+            throw .cannotWrite("cannot write \(folder): \(errorText()); run this as root (sudo)")
+        }
         guard lockFile(descriptor) else {
             close(descriptor)
             throw .refused("another prodha key, reinit or restart runs on this machine; wait for its end")

@@ -76,7 +76,9 @@ struct RunningOwnPeer: OwnPeer {
         let view = inspector.clusterView()
         guard let region = view.region(named: nil), let status = region.peers.first(where: { $0.id == id })?.status
         else {
-            if view.isDenied { throw .denied("the peers refuse the token; run this as root, or set PRODHA_TOKEN") }
+            if view.isDenied {
+                throw .denied("the peers refuse the token; run this as root (sudo), or set PRODHA_TOKEN")
+            }
             throw .unreachable("peer \(id) does not answer; see prodha status")
         }
         var facts = OwnPeerFacts(keys: Self.keys(in: status), nodeID: status.evidence?.chain?.nodeID)

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Glibc
 import Testing
 import Vocabulary
 
@@ -33,6 +34,8 @@ import Vocabulary
         let scratch = try Scratch()
         let token = try scratch.write("token", mode: mode)
         for key in ["token_file", "read_token_file"] {
+            // root may lend the readers' token to a group, but not the operators'.
+            let isRight = isRight || key == "read_token_file" && mode == 0o640 && geteuid() == 0
             let result = load(Samples.extended(#""api": {"\#(key)": "\#(token)"}"#))
             if mode == 0o000, result.has(.error, "api.\(key)", "Permission denied") { continue }
             #expect((result.configuration != nil) == isRight, "\(result.diagnostics)")
