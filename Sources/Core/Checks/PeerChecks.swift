@@ -379,7 +379,10 @@ extension Check {
             alert: Alert("ProdhaAutomaticReboot", after: "10m")
         ) { facts in
             facts.withEvidence { evidence in
-                guard let file = evidence.automaticReboot else { return .passed }
+                guard let file = evidence.automaticReboot else {
+                    guard let path = evidence.unreadable?.apt else { return .passed }
+                    return .failed(.unreadable(path, hiding: "whether its machine reboots by itself"))
+                }
                 return .its(
                     "machine reboots by itself after updates, perhaps together with the others: \(file) says so")
             }

@@ -35,7 +35,14 @@ extension Check {
         }
         let isCovered = facts.all.contains { isRecent($0.evidence?.snapshots?.newest) }
         return Outcome(
-            facts.all.sorted { $0.peer.id < $1.peer.id }.compactMap { status in
+            facts.all.sorted { $0.peer.id < $1.peer.id }.compactMap { status -> Symptom? in
+                if let folder = status.evidence?.unreadable?.snapshots {
+                    return Symptom(
+                        "peer \(status.peer.id) may not read \(folder), so no restore finds the snapshots there",
+                        remedy: facts.whereabouts(of: status.peer.id).fill(
+                            "on {host}, let the user prodha read that folder; " + Symptom.sandboxRemedy),
+                        relation: .unrelated)
+                }
                 guard let failure = status.evidence?.snapshots?.failure, isRecent(failure.at) else { return nil }
                 let lasted = Double(failure.at.unixMilliseconds - failure.since.unixMilliseconds)
                 guard !failure.refused || !isCovered && lasted >= Margin.snapshotRuns.value else { return nil }

@@ -17,11 +17,17 @@ extension Check {
             let ofNodeos = evidence.nodeosDisks ?? []
             // Unless the file says otherwise, nodeos is taken to share prodha's disk.
             let isShared = ofNodeos.isEmpty || ofNodeos.contains(where: own.looksLike)
-            let others = ofNodeos.filter { !own.looksLike($0) }.map {
+            let others = ofNodeos.filter { $0.totalBytes > 0 && !own.looksLike($0) }.map {
                 facts.symptom(of: $0, holdsStore: false, holdsChain: true)
             }
-            return Outcome(
-                ([facts.symptom(of: own, holdsStore: true, holdsChain: isShared)] + others).compactMap(\.self))
+            let unmeasured = ofNodeos.filter { $0.totalBytes == 0 }.map(\.path) + [evidence.unreadable?.nodeosData]
+            let symptoms =
+                ([facts.symptom(of: own, holdsStore: true, holdsChain: isShared)] + others).compactMap(\.self)
+                + unmeasured.compactMap(\.self).uniqued().map(Symptom.unmeasuredDisk)
+            if symptoms.isEmpty, evidence.nodeosDisks == [], facts.status.nodeos != nil {
+                return .skipped("data_dir has room, but nodeos's disks are unknown: set nodeos.data_dirs")
+            }
+            return Outcome(symptoms)
         }
     }
 
@@ -54,6 +60,9 @@ extension Check {
         alert: Alert("ProdhaStopTimeoutShort", after: "10m")
     ) { facts in
         facts.withEvidence { evidence in
+            if let path = evidence.unreadable?.unit {
+                return .failed(.unreadable(path, hiding: "how long nodeos may take to stop"))
+            }
             guard let limit = evidence.stopLimit else { return .skipped("no unit with a limit is known") }
             let used = evidence.chain?.stateDatabase.map(\.usedBytes) ?? evidence.stateFile?.bytes ?? 0
             guard let shortage = limit.shortage(forWriting: evidence.stateFile?.inMemory == true ? 0 : used) else {
@@ -62,6 +71,26 @@ extension Check {
             return .failed(Symptom(shortage, remedy: "on {host}: \(limit.remedy)", relation: .harmless))
         }
     }
+}
+
+extension Symptom {
+    /// - Parameter subject: what the peer cannot tell without that file or folder.
+    static func unreadable(_ path: String, hiding subject: String) -> Symptom {
+        Symptom(
+            .it, "may not read \(shell("\(path)")), and so cannot tell \(subject)",
+            remedy: "on {host}: " + shell("chgrp -R prodha \(path) && chmod -R g=rX \(path)"), label: "cannot check",
+            severity: .note, relation: .unrelated)
+    }
+
+    fileprivate static func unmeasuredDisk(of path: String) -> Symptom {
+        Symptom(
+            .it, "cannot measure the disk of \(shell("\(path)"))",
+            remedy: "on {host}, check that path of nodeos.data_dirs; " + sandboxRemedy, label: "cannot check",
+            severity: .note)
+    }
+
+    static let sandboxRemedy =
+        "restart the peer, after adding the drop-in for its unit if this prints one: sudo prodha validate {file}"
 }
 
 private func size(_ bytes: UInt64) -> String { bytes < 10 << 30 ? "\(bytes >> 20) MiB" : "\(bytes >> 30) GiB" }
@@ -82,13 +111,6 @@ extension StatusDocument.Disk {
 extension Facts {
     fileprivate func symptom(of disk: StatusDocument.Disk, holdsStore: Bool, holdsChain: Bool) -> Symptom? {
         let path = disk.path.map { shell("\($0)") } ?? "data_dir"
-        guard disk.totalBytes > 0 else {
-            return Symptom(
-                .it, "cannot measure the disk of \(path)",
-                remedy:
-                    "on {host}, write a directory of that disk which the service can see into nodeos.data_dirs in {file}, then: systemctl reload {service}",
-                severity: .note)
-        }
         let stopsNodeos = holdsChain && status.nodeos != nil
         let limit = DiskLimit(
             percent: status.evidence?.diskThreshold,

@@ -48,8 +48,22 @@ extension StatusDocument {
         public var standbyReason: String?
         /// The file that lets unattended-upgrades reboot the machine. Absent if none does.
         public var automaticReboot: String?
+        /// Absent if the peer may read all that the checks need.
+        public var unreadable: Unreadable?
 
         public init(service: String) { self.service = service }
+    }
+
+    /// For each subject of a check, the first path that the peer may not read.
+    public struct Unreadable: Codable, Hashable, Sendable {
+        /// nodeos's data directory, in which a link or a mount point may lead to another disk.
+        public var nodeosData: String?
+        /// Of nodeos's unit, its drop-ins, or systemd's defaults.
+        public var unit: String?
+        public var apt: String?
+        public var snapshots: String?
+
+        public init() {}
     }
 
     /// Why a leader does not hand over.

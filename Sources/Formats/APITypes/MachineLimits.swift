@@ -73,7 +73,22 @@ public struct StopLimit: Codable, Hashable, Sendable {
     public var remedy: String {
         let folder = "/etc/systemd/system/\(unit).service.d"
         return shell(
-            #"mkdir -p \#(folder) && printf '[Service]\nTimeoutStopSec=infinity\n' > \#(folder + "/zz-stop.conf") && systemctl daemon-reload"#
+            #"(umask 022 && mkdir -p \#(folder) && printf '[Service]\nTimeoutStopSec=infinity\n' > \#(folder + "/zz-stop.conf")) && systemctl daemon-reload"#
         )
+    }
+}
+
+/// What setup's record and the machine's units tell a peer about its nodeos.
+public struct NodeosServiceFacts: Sendable {
+    public var stopLimit: StopLimit?
+    /// A file or folder of systemd that may set another limit.
+    public var unreadableFile: String?
+    public var dataFolder: String?
+
+    public init() {}
+
+    /// Up to version 0.5.0, setup left a data directory in a home folder out of `nodeos.data_dirs`.
+    public func dataDirectories(listed: [String]) -> [String] {
+        listed.isEmpty ? [dataFolder].compactMap(\.self) : listed
     }
 }

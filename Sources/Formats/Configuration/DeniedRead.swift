@@ -14,6 +14,11 @@ public struct DeniedRead: Error, Hashable, Sendable, CustomStringConvertible {
         self.path = path
     }
 
+    public init?(firstOf paths: [String]) {
+        guard let first = paths.lazy.compactMap({ Self($0) }).first else { return nil }
+        self = first
+    }
+
     public var description: String { "this user may not read \(path); \(Self.remedy)" }
 
     /// The message for a file that could not be read: the denial, or else `otherwise`.

@@ -39,7 +39,7 @@ public enum UsualFile {
 
     /// Why `find` may have overlooked a file.
     public static func denial(in folder: String = folder) -> DeniedRead? {
-        ([folder] + files(in: folder)).lazy.compactMap(DeniedRead.init).first
+        DeniedRead(firstOf: [folder] + files(in: folder))
     }
 
     /// Nil: there is no file that this user may read. Ask `denial` before saying that there is none.

@@ -76,7 +76,7 @@ struct RunCommand: ParsableCommand {
         guard let configuration = load(file) else { throw ExitCode.badConfiguration }
         let code = Daemon.run(
             configuration, environment: environment, versions: Build.versions, overrides: overrides,
-            stopLimit: { StopLimit(ofNodeosBeside: file) }, reload: { load(file) })
+            service: { NodeosServiceFacts(beside: file) }, reload: { load(file) })
         throw ExitCode(code)
     }
 

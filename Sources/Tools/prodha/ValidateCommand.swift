@@ -127,7 +127,7 @@ struct ValidateCommand: Command, SessionCommand {
         }
         let loaded = ConfigurationLoader.load(
             file: file, overrides: .init(selfID: selfID), environment: Invocation.current.environment, purpose: .tool)
-        return loaded.configuration?.readPaths.lazy.compactMap { DeniedRead($0.path) }.first
+        return DeniedRead(firstOf: loaded.configuration?.readPaths.map(\.path) ?? [])
     }
 
     private func load(_ file: String) -> LoadResult {

@@ -34,11 +34,12 @@ public struct Daemon {
     /// - Parameters:
     ///   - versions: those of this build. Others are only for tests.
     ///   - overrides: those with which `configuration` was loaded.
-    ///   - stopLimit: reads that of nodeos's unit. It may block.
+    ///   - service: reads nodeos's unit. It may block.
     ///   - reload: reads the configuration file again. Returns nil if it has errors, after reporting them.
     public static func run(
         _ configuration: Configuration, environment: [String: String], versions: Versions = .current,
-        overrides: ConfigurationLoader.Overrides = .init(), stopLimit: @escaping @Sendable () -> StopLimit? = { nil },
+        overrides: ConfigurationLoader.Overrides = .init(),
+        service: @escaping @Sendable () -> NodeosServiceFacts = { NodeosServiceFacts() },
         reload: () -> Configuration?
     ) -> Int32 {
         let logger = makeLogger(configuration)
@@ -95,7 +96,7 @@ public struct Daemon {
                     eventLoop: eventLoop, settings: settings, replica: recovery.replica,
                     store: thread, logger: logger)
                 receiver.value = node
-                let origin = FileProbe.Origin(overrides: overrides, environment: environment, stopLimit: stopLimit)
+                let origin = FileProbe.Origin(overrides: overrides, environment: environment, service: service)
                 let services = try Services(node, security: security, nodeos: attachment, origin: origin)
                 return NIOLoopBound(services, eventLoop: eventLoop)
             }.wait()

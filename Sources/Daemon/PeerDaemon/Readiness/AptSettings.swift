@@ -5,6 +5,7 @@ import Glibc
 
 /// The settings of apt, read as apt.conf(5) describes, but without `#include` and `#clear`.
 struct AptSettings {
+    static let folder = "/etc/apt/apt.conf.d"
     private static let (mostFiles, longestFile) = (200, 64 << 10)
 
     /// By the whole name, in lower case.
@@ -13,7 +14,6 @@ struct AptSettings {
     /// In the order in which apt reads them. None unless unattended-upgrades is installed, whose file outlasts its removal.
     static var filesOfUnattendedUpgrades: [String] {
         guard access("/usr/bin/unattended-upgrade", F_OK) == 0 else { return [] }
-        let folder = "/etc/apt/apt.conf.d"
         let names = fileNames(in: folder).filter(isRead).sorted().prefix(mostFiles)
         return names.map { "\(folder)/\($0)" } + ["/etc/apt/apt.conf"]
     }

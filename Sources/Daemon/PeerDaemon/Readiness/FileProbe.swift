@@ -17,7 +17,7 @@ struct FileProbe: Sendable {
     struct Origin: Sendable {
         var overrides = ConfigurationLoader.Overrides()
         var environment: [String: String] = [:]
-        var stopLimit: @Sendable () -> StopLimit? = { nil }
+        var service: @Sendable () -> NodeosServiceFacts = { NodeosServiceFacts() }
     }
 
     struct Input: Hashable, Sendable {
@@ -39,7 +39,9 @@ struct FileProbe: Sendable {
     private(set) var disk: StatusDocument.Disk?
     private(set) var nodeosDisks: [StatusDocument.Disk] = []
     private(set) var stateFile: StatusDocument.StateFile?
-    private(set) var stopLimit: StopLimit?
+    private var service = NodeosServiceFacts()
+    var stopLimit: StopLimit? { service.stopLimit }
+    private(set) var unreadable = StatusDocument.Unreadable()
     private var unitReadAt: ContinuousClock.Instant?
     private(set) var snapshots: StatusDocument.Snapshots?
     /// See `AptSettings.automaticReboot`.
@@ -54,24 +56,21 @@ struct FileProbe: Sendable {
     mutating func run(_ input: Input) {
         disk = Self.disk(of: input.running.dataDirectory) ?? disk
         let nodeos = input.running.nodeos
-        let layout = nodeos.dataDirectories.first.map { NodeosLayout(data: $0) }
-        let listed = nodeos.dataDirectories.map { Self.disk(of: $0) ?? .init(freeBytes: 0, totalBytes: 0, path: $0) }
-        // A usual folder may be a link or a mount point. It need not exist.
-        nodeosDisks = (layout?.watched ?? []).compactMap(Self.disk).reduce(into: listed) { disks, disk in
-            if !disks.contains(where: { Self.device(of: $0) == Self.device(of: disk) }) { disks.append(disk) }
+        let readsUnit = nodeos.http != nil && unitReadAt.map { .now - $0 > Self.unitInterval } ?? true
+        if readsUnit { (service, unitReadAt) = (origin.service(), .now) }
+        unreadable.unit = service.unreadableFile
+        let folders = service.dataDirectories(listed: nodeos.dataDirectories)
+        measureDisks(ofNodeos: folders)
+        if readsUnit {
+            let states = folders.prefix(1).map { NodeosLayout(data: $0).state } + folders.dropFirst()
+            stateFile = states.lazy.compactMap { NodeosLayout(state: FolderView.reachable($0)).measuredStateFile }.first
         }
         if nodeos.http != nil {
-            snapshots =
-                SnapshotStore(dataDirectory: input.running.dataDirectory, chosen: nodeos.keptSnapshotsDirectory)
-                .evidence
-            if unitReadAt.map({ .now - $0 > Self.unitInterval }) ?? true {
-                (stopLimit, unitReadAt) = (origin.stopLimit(), .now)
-                let states =
-                    [layout].compactMap(\.self) + nodeos.dataDirectories.dropFirst().map(NodeosLayout.init(state:))
-                stateFile = states.lazy.compactMap(\.measuredStateFile).first
-            }
+            let store = SnapshotStore(dataDirectory: input.running.dataDirectory, chosen: nodeos.keptSnapshotsDirectory)
+            (snapshots, unreadable.snapshots) = (store.evidence, DeniedRead(store.folder)?.path)
         }
         let ofApt = AptSettings.filesOfUnattendedUpgrades
+        unreadable.apt = ofApt.isEmpty ? nil : DeniedRead(firstOf: [AptSettings.folder] + ofApt)?.path
         if case let stamps = ofApt.map(Self.stamp), stamps != stampsOfApt {
             (automaticReboot, stampsOfApt) = (AptSettings(reading: ofApt).automaticReboot, stamps)
         }
@@ -95,12 +94,27 @@ struct FileProbe: Sendable {
         last = (input, stamps)
     }
 
+    /// - Parameter folders: the first is the data directory.
+    private mutating func measureDisks(ofNodeos folders: [String]) {
+        let listed = folders.map { Self.disk(of: $0) ?? .init(freeBytes: 0, totalBytes: 0, path: $0) }
+        // A usual folder may be a link or a mount point. It need not exist.
+        let usual = folders.prefix(1).flatMap { NodeosLayout(data: $0).watched }
+        nodeosDisks = usual.compactMap(Self.disk).reduce(into: listed) { disks, disk in
+            if !disks.contains(where: { Self.device(of: $0) == Self.device(of: disk) }) { disks.append(disk) }
+        }
+        // With a view of the data directory, each usual folder that exists has one, too.
+        unreadable.nodeosData = folders.first.flatMap {
+            FolderView.reachable($0) == $0 && FolderView.isClosed($0) ? $0 : nil
+        }
+    }
+
     /// As in nodeos's resource monitor, the blocks that are reserved for root do not count as free.
     private static func disk(of path: String) -> StatusDocument.Disk? {
         var space = statvfs()
         // What systemd puts in the place of a hidden directory has no permissions, and lies on another file system.
         var status = stat()
-        guard stat(path, &status) == 0, status.st_mode & 0o777 != 0, statvfs(path, &space) == 0, space.f_blocks > 0
+        let place = FolderView.reachable(path)
+        guard stat(place, &status) == 0, status.st_mode & 0o777 != 0, statvfs(place, &space) == 0, space.f_blocks > 0
         else { return nil }
         let unit = UInt64(space.f_frsize)
         return .init(freeBytes: UInt64(space.f_bavail) &* unit, totalBytes: UInt64(space.f_blocks) &* unit, path: path)
@@ -108,7 +122,7 @@ struct FileProbe: Sendable {
 
     private static func device(of disk: StatusDocument.Disk) -> dev_t? {
         var status = stat()
-        return stat(disk.path ?? "", &status) == 0 ? status.st_dev : nil
+        return stat(FolderView.reachable(disk.path ?? ""), &status) == 0 ? status.st_dev : nil
     }
 
     private func compare(_ input: Input, stamps: inout [String: [Int]]) -> StatusDocument.Files? {

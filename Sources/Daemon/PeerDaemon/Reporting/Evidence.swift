@@ -44,6 +44,7 @@ extension PeerSnapshot {
         evidence.files = probes.files.files
         evidence.snapshots = probes.files.snapshots
         evidence.automaticReboot = probes.files.automaticReboot
+        evidence.unreadable = probes.files.unreadable == .init() ? nil : probes.files.unreadable
         evidence.chain = nodeos?.evidence
         evidence.stay = nodeos?.stay
         evidence.standbyReason = replica.state.reasonOfAutomaticStandby

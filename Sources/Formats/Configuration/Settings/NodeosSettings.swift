@@ -121,8 +121,8 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
             "data_dirs", \.dataDirectories, .list(of: .text("path", like: "/var/lib/nodeos")), is: .reloaded,
             """
             nodeos's data directory, then those of its folders that options put elsewhere, so that prodha warns \
-            before nodeos stops for lack of room. The systemd unit hides /home and /root; for a folder there, name \
-            another one on the same file system.
+            before nodeos stops for lack of room. For a folder that the peer cannot enter, such as one in /home, \
+            `prodha setup --install` gives the systemd unit a drop-in, which `prodha validate` also prints.
             """),
         FileKey(
             "disk_threshold", \.diskThreshold, .integer(6...99, unit: "percent"), is: .reloaded, defaultText: "90",

@@ -157,7 +157,7 @@ private final class ClientTLS: Sendable {
         } catch let error as CommandError {
             throw error
         } catch {
-            if let denial = files.lazy.compactMap(DeniedRead.init).first { throw .credentials("\(denial)") }
+            if let denial = DeniedRead(firstOf: files) { throw .credentials("\(denial)") }
             throw .credentials(
                 "\(files.map(Scrubber.quotable(_:)).joined(separator: " or ")) cannot be used for TLS: check that the files exist, are PEM, and match"
             )

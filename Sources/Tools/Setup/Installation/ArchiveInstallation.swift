@@ -58,6 +58,7 @@ public enum ArchiveInstallation {
         if !isDryRun, let entry = exemption(of: service, in: "\(root.parentFolder)/needrestart/conf.d") {
             try put(entry)
         }
+        if !isDryRun, root == UsualFile.folder, geteuid() == 0 { try showDisks(of: archive, in: folder) }
         // Otherwise the operator would learn this at the first crash.
         let nodeos = InputFile(name: service.configFile ?? "", text: "")
         do {
@@ -68,6 +69,22 @@ public enum ArchiveInstallation {
             report.notes.append(SetupNote(.warning, at: SourcePlace(file: path), text))
         }
         return report
+    }
+
+    /// Gives the peer's unit a drop-in if it needs one to measure the disks of nodeos.
+    private static func showDisks(of archive: MachineArchive, in folder: String) throws(CommandError) {
+        let unit = UsualFile.service(of: "\(folder)/\(MachineArchive.groupFile)", peer: archive.machine.id)
+        guard let sandbox = ServiceSandbox.installed(as: unit),
+            let hidden = sandbox.hiddenDisks(of: archive.configuration.nodeos.dataDirectories)
+        else { return }
+        let lines =
+            ["# Written by prodha setup: the peer measures the disks of these folders.", "[Service]"] + hidden.lines
+        try put(Tar.Entry(name: "\(sandbox.dropIns)/", bytes: [], access: .folder))
+        try put(
+            Tar.Entry(
+                name: "\(sandbox.dropIns)/nodeos-disks.conf", bytes: Array(lines.joinedLines.utf8), access: .everybody))
+        // While an image is built, no systemd runs.
+        _ = MachineShell.output(of: "systemctl daemon-reload 2> /dev/null")
     }
 
     /// The `config.ini` of nodeos, if it has the secret of this archive's gate, but is no longer the archive's `nodeos.ini`.

@@ -3,6 +3,7 @@
 import APITypes
 import ChainFiles
 import CommandKit
+import Configuration
 import Glibc
 import Operations
 import Vocabulary
@@ -15,26 +16,29 @@ extension SystemdUnit {
 
     /// With its drop-ins. Nil if this machine has no such system unit.
     /// - Parameter name: without `.service`.
-    static func installed(_ name: String) -> Self? {
+    static func installed(_ name: String) throws(DeniedRead) -> Self? {
         let template = name.firstIndex(of: "@").map { "\(name[...$0]).service" }
         let names = ["\(name).service"] + [template].compactMap(\.self)
-        let text = text(ofFirst: names.map { "system/\($0)" }, dropIns: (names + ["service"]).map { "system/\($0).d" })
+        let text = try text(
+            ofFirst: names.map { "system/\($0)" }, dropIns: (names + ["service"]).map { "system/\($0).d" })
         return text.flatMap { SystemdUnit(InputFile(name: names[0], text: $0)) }
     }
 
     /// Those of `system.conf`.
-    static var managerSettings: [Setting] {
-        settings(in: text(ofFirst: ["system.conf"], dropIns: ["system.conf.d"]) ?? "")
+    static func managerSettings() throws(DeniedRead) -> [Setting] {
+        settings(in: try text(ofFirst: ["system.conf"], dropIns: ["system.conf.d"]) ?? "")
     }
 
-    private static func text(ofFirst names: [String], dropIns dropInFolders: [String]) -> String? {
+    private static func text(ofFirst names: [String], dropIns dropInFolders: [String]) throws(DeniedRead) -> String? {
         let files = names.flatMap { name in folders.map { "\($0)/\(name)" } }
-        guard let fragment = files.first(where: { access($0, F_OK) == 0 }) else { return nil }
+        guard let fragment = files.first(where: { access($0, F_OK) == 0 || errno == EACCES }) else { return nil }
         var dropIns: [String: String] = [:]
         for folder in folders.flatMap({ folder in dropInFolders.map { "\(folder)/\($0)" } }).reversed() {
+            if let denial = DeniedRead(folder) { throw denial }
             for file in fileNames(in: folder) where file.hasSuffix(".conf") { dropIns[file] = "\(folder)/\(file)" }
         }
         let paths = [fragment] + dropIns.sorted { $0.key < $1.key }.map(\.value)
+        if let denial = DeniedRead(firstOf: paths) { throw denial }
         return paths.compactMap { try? InputFile(reading: $0).text }.joined(separator: "\n")
     }
 
@@ -53,24 +57,31 @@ extension SystemdUnit {
 
 extension StopLimit {
     /// Nil unless a system unit with a limit runs nodeos.
-    init?(of service: NodeosService) {
+    init?(of service: NodeosService) throws(DeniedRead) {
         guard case .unit(let name?, nil) = service.manager,
-            let seconds = SystemdUnit.installed(name)?.stopSeconds(defaults: SystemdUnit.managerSettings)
+            let seconds = try SystemdUnit.installed(name)?.stopSeconds(defaults: SystemdUnit.managerSettings())
         else { return nil }
         self.init(unit: name, timeoutMS: Milliseconds(Double(seconds) * 1000))
     }
+}
 
+extension NodeosServiceFacts {
     /// - Parameter file: the peer's, beside which setup has recorded the unit.
-    public init?(ofNodeosBeside file: String) {
-        guard let folder = InputFile(name: file, text: "").path?.parentFolder else { return nil }
-        self.init(of: (try? ServiceRecord.read(in: folder))?.nodeos ?? NodeosService())
+    public init(beside file: String) {
+        self.init()
+        guard let folder = InputFile(name: file, text: "").path?.parentFolder else { return }
+        let service = (try? ServiceRecord.read(in: folder))?.nodeos ?? NodeosService()
+        dataFolder = service.dataFolder
+        do { stopLimit = try StopLimit(of: service) } catch { unreadableFile = error.path }
     }
 }
 
 extension NodeosService {
     /// Refuses if systemd may kill the running nodeos while it writes its state, which would leave its database dirty.
     func requireTimeToStop() throws(CommandError) {
-        guard let limit = StopLimit(of: self), let file = configFile,
+        let limit: StopLimit?
+        do { limit = try StopLimit(of: self) } catch { throw .refused("\(error)") }
+        guard let limit, let file = configFile,
             let nodeos = (try? NodeosProcess.all(reading: file))?.lazy.compactMap(MachineNodeos.init).first,
             let shortage = limit.shortage(
                 forWriting: nodeos.layout.measuredStateFile?.inMemory == true ? 0 : nodeos.stateBytes)

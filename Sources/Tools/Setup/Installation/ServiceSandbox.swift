@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import ChainFiles
 import Checks
 import Configuration
 import FoundationEssentials
@@ -26,6 +27,8 @@ public struct ServiceSandbox {
     let name: String
     let unit: SystemdUnit
 
+    var dropIns: String { "/etc/systemd/system/\(name).service.d" }
+
     /// The unit that this process runs in, if that is a peer's.
     public static var ofThisProcess: Self? {
         let parts = ((try? InputFile(reading: "/proc/self/cgroup"))?.text ?? "").split { $0 == "/" || $0.isNewline }
@@ -33,9 +36,9 @@ public struct ServiceSandbox {
         return unit.flatMap { installed(as: String($0.dropLast(".service".count))) }
     }
 
-    /// Nil if this machine has no such unit.
+    /// Nil if this machine has no such unit, or if this user may not read all of it.
     public static func installed(as name: String) -> Self? {
-        SystemdUnit.installed(name).map { Self(name: name, unit: $0) }
+        (try? SystemdUnit.installed(name)).map { Self(name: name, unit: $0) }
     }
 
     /// A warning, because the peer may be started in another way. Nil if the unit allows all, or if the file has errors.
@@ -47,13 +50,16 @@ public struct ServiceSandbox {
         let environment = ["STATE_DIRECTORY": stateFolders.joined(separator: ":")]
         let result = ConfigurationLoader.load(
             file: file, overrides: overrides, environment: environment, purpose: .tool)
-        let found = result.configuration.map { obstacles(to: $0, from: FileManager.default.currentDirectoryPath) } ?? []
+        guard let configuration = result.configuration else { return nil }
+        let ofNodeos = NodeosServiceFacts(beside: file).dataDirectories(listed: configuration.nodeos.dataDirectories)
+        let found =
+            obstacles(to: configuration, from: FileManager.default.currentDirectoryPath)
+            + [hiddenDisks(of: ofNodeos)].compactMap(\.self)
         guard !found.isEmpty else { return nil }
         let folders = found.compactMap(\.folder).uniqued()
         let mounts = folders.isEmpty ? [] : ["[Unit]"] + folders.map { "RequiresMountsFor=\(Self.written($0))" }
         let lines = mounts + ["[Service]"] + found.flatMap(\.lines).uniqued()
         let print = lines.reduce(#"printf '%s\n'"# as ShellCommand) { "\($0) \($1)" }
-        let dropIns = "/etc/systemd/system/\(name).service.d"
         let first = folders.isEmpty ? "" : "make \(enumeration(folders)) writable for the service's user, and "
         var finding = Diagnostic(
             file: file, error: "the unit \(name) \(enumeration(found.map(\.text).uniqued()))",
@@ -104,6 +110,29 @@ public struct ServiceSandbox {
             found.append(Obstacle(text: "may not listen on port \(port)", lines: lacking.map { "\($0)=\(capability)" }))
         }
         return found.uniqued()
+    }
+
+    /// The folders of nodeos whose disks the peer cannot measure, because the unit or their permissions hide them.
+    /// - Parameter folders: as in `nodeos.data_dirs`.
+    func hiddenDisks(of folders: [String]) -> Obstacle? {
+        let service = unit.user.flatMap(Account.init(named:))
+        func isHidden(_ folder: String) -> Bool {
+            guard folder.hasPrefix("/"), !paths("BindReadOnlyPaths").contains(FolderView.path(of: folder)) else {
+                return false
+            }
+            return [folder, Self.target(of: folder, from: "/")].contains { hiding($0, of: "") != nil }
+                || (try? service?.perform { FolderView.isClosed(folder) }) == true
+        }
+        let ofData = folders.prefix(1).filter(isHidden).flatMap { NodeosLayout(data: $0).watched }
+        let hidden = (ofData + folders.dropFirst().filter(isHidden)).uniqued()
+        guard !hidden.isEmpty else { return nil }
+        // With the hyphen, the peer also starts without that folder.
+        let mounts = hidden.map {
+            "BindReadOnlyPaths=\(Self.written("-\($0)")):\(Self.written(FolderView.path(of: $0)))"
+        }
+        return Obstacle(
+            text: "cannot see the disks of nodeos (nodeos.data_dirs)",
+            lines: ["TemporaryFileSystem=\(FolderView.root):ro"] + mounts)
     }
 
     /// The text leaves out the path, which may be a misplaced secret.

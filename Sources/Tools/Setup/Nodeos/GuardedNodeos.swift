@@ -260,16 +260,12 @@ struct GuardedNodeos: Sendable {
     private static let linkKeyFile = "p2p.key"
     private static func keyFile(_ index: Int) -> String { index == 0 ? "bp.key" : "bp-\(index + 1).key" }
 
-    /// The lines about the disks that prodha watches for nodeos. The peer finds the usual folders by itself, and its unit
-    /// hides some places from it.
+    /// The lines about the disks that prodha watches for nodeos. The peer finds the usual folders by itself.
     private var diskLines: [String] {
         let named = (service?.folderOptions ?? [:]).map { NodeosOption(name: $0.key, value: $0.value) }
         let (options, data) = (EffectiveOptions(file: ini.text, commandLine: named), service?.dataFolder ?? "")
         let usual = NodeosLayout(data: data).watched.dropFirst()
-        let folders = options.layout(data: data).watched.filter {
-            $0.hasPrefix("/") && !usual.contains($0)
-                && !["/home", "/root", "/tmp", "/var/tmp"].contains(where: $0.isWithin)
-        }
+        let folders = options.layout(data: data).watched.filter { $0.hasPrefix("/") && !usual.contains($0) }
         let lines = folders.isEmpty ? [] : ["  data_dirs: [\(folders.map { quoted($0) }.joined(separator: ", "))]"]
         return switch NodeosLayout.writtenLimit(options.value) {
         case .percent(let share)

@@ -41,6 +41,20 @@ import Testing
         #expect(try lacking(keys, dropIn: lines).isEmpty)
     }
 
+    @Test func eachHiddenFolderOfNodeosGetsAViewOfItsOwn() throws {
+        func lines(_ dropIn: [String]) throws -> [String] {
+            let text = (["ExecStart=prodha run", "ProtectHome=yes"] + dropIn).joined(separator: "\n")
+            let unit = try #require(SystemdUnit(InputFile(name: "prodha@1.service", text: text)))
+            return ServiceSandbox(name: "prodha@1", unit: unit).hiddenDisks(of: ["/home/e/data", "/usr", "/home/e/a b"]
+            )?.lines ?? []
+        }
+        let dropIn = try lines([])
+        #expect(dropIn.contains("BindReadOnlyPaths=-/home/e/data/state:/run/prodha-disks/home_e_data_state"))
+        #expect(dropIn.last == #"BindReadOnlyPaths="-/home/e/a b":"/run/prodha-disks/home_e_a b""#)
+        #expect(!dropIn.contains { $0.contains("/usr") || $0.hasPrefix("ProtectHome") })
+        #expect(try lines(dropIn).isEmpty)
+    }
+
     @Test func anOperatorsOwnDropInCounts() throws {
         #expect(try lacking("data_dir: /srv/1/a", dropIn: ["ReadWritePaths=/mnt -/srv/%i"]).isEmpty)
         #expect(try lacking("data_dir: /home/a", dropIn: ["ProtectHome=tmpfs", "BindPaths=/mnt:/home/a"]).isEmpty)

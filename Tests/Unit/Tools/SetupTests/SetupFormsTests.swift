@@ -92,7 +92,7 @@ private struct SeededNumbers: RandomNumberGenerator {
     @Test func theCheckOfDisksLearnsWhereNodeosWrites() throws {
         let lines = "blocks-dir = /blocks\nstate-dir = /home/eos/state\nresource-monitor-space-threshold = 96"
         let settings = try Outcome(lines) { $0.arguments = ["-d /data"] }.machines[0].prodha.nodeos
-        #expect(settings.dataDirectories == ["/data", "/blocks"] && settings.diskThreshold == 96)
+        #expect(settings.dataDirectories == ["/data", "/blocks", "/home/eos/state"] && settings.diskThreshold == 96)
         let other = "snapshots-dir = kept\nresource-monitor-space-absolute-gb = 20"
         let named = try Outcome(other) { $0.arguments = ["-d /data --state-dir /ram"] }.machines[0].prodha.nodeos
         #expect(named.dataDirectories == ["/data", "/ram", "/data/kept"] && named.diskLimit == .reserve(20 << 30))
