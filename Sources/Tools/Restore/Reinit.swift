@@ -185,6 +185,7 @@ public struct Reinit {
 
     /// Proves what can be proved without a snapshot.
     private func requireLoadable(_ site: Site) throws(CommandError) {
+        if options.restart == nil { try files.service?.requireProgram() }
         let user = site.launch.account.name
         if let obstacle = try site.launch.account.perform({ site.data.obstacle(for: user) }) {
             throw .refused(obstacle)

@@ -59,7 +59,9 @@ struct SnapshotLoader {
 
     /// Also proves that the program can be run.
     func version() throws(CommandError) -> NodeosVersion? {
-        let text = try launch.account.perform { MachineShell.output(of: "\(launch.program) --version 2> /dev/null") }
+        let text = try launch.account.perform {
+            MachineShell.output(of: "\(launch.program) --version 2> /dev/null", environment: launch.environment)
+        }
         guard let text else {
             throw .usage("cannot run \(launch.program); give --nodeos-command the program and its arguments")
         }
@@ -74,18 +76,32 @@ struct SnapshotLoader {
 
     func remove(place: String) { try? launch.account.perform { try FileManager.default.removeItem(atPath: place) } }
 
+    /// A folder on the file system of nodeos's state. EOS VM OC maps a file there as executable, which /tmp often forbids.
+    /// Nil if nodeos has no folder yet that its user may write.
+    private func makeTrialFolder() -> String? {
+        let parents = [
+            options.layout(data: launch.dataFolder).state, launch.dataFolder, launch.dataFolder.parentFolder,
+        ]
+        return parents.map { "\($0)/prodha-trial" }.first { folder in
+            // A killed command may have left it.
+            remove(place: folder)
+            return (try? launch.account.perform { mkdir(folder, 0o700) }) == 0
+        }
+    }
+
     /// Proves that nodeos starts with these options, on an empty chain in a temporary folder.
     func requireAcceptedOptions() throws(CommandError) {
         let place = Self.newPlace()
+        let data = makeTrialFolder() ?? place
         // ^C must not leave that nodeos behind.
         Invocation.current.stopsOnInterrupt()
         defer {
-            remove(place: place)
+            for folder in [place, data] { remove(place: folder) }
             Invocation.current.endsOnInterruptAgain()
         }
         let log = "\(place)/nodeos.log"
         let process = try start(
-            config: "\(place)/config.ini", data: place, log: log, place: place, arguments: Self.trialArguments(options))
+            config: "\(place)/config.ini", data: data, log: log, place: place, arguments: Self.trialArguments(options))
         let info = awaitAnswer(of: process, place: place, log: log, as: "trying the options")
         // Its data are of no use, and so neither is the wait for its orderly end.
         kill(-process.id, SIGKILL)
@@ -136,8 +152,6 @@ struct SnapshotLoader {
     {
         let replay = options.value(NodeosLaunch.replayOption) == nil ? [] : ["--\(NodeosLaunch.replayOption)"]
         let command = [launch.program, "--config-dir", launch.configFolder, "--config", config, "--data-dir", data]
-        var environment = Invocation.current.environment.filter { ["PATH", "LD_LIBRARY_PATH"].contains($0.key) }
-        environment["HOME"] = launch.account.home
         return try launch.account.perform {
             guard mkdir(place, 0o700) == 0 else { throw CommandError.cannotWrite(place, number: errno) }
             for file in [config, log] { unlink(file) }
@@ -146,7 +160,7 @@ struct SnapshotLoader {
             // The caller's working directory may be closed to nodeos's user.
             return NodeosProcess(
                 id: try spawn(
-                    ["env", "--chdir=\(data)"] + command + arguments + replay, environment: environment,
+                    ["env", "--chdir=\(data)"] + command + arguments + replay, environment: launch.environment,
                     isolation: .session,
                     output: .file(log, flags: O_WRONLY | O_CREAT | O_EXCL, mode: 0o640)
                 ).id)

@@ -30,20 +30,26 @@ package enum MachineShell {
     }
 
     /// Nil if the command fails.
-    package static func output(of command: ShellCommand) -> String? {
+    package static func output(of command: ShellCommand, environment: [String: String] = Invocation.current.environment)
+        -> String?
+    {
         guard let output = try? CapturedOutput(maxBytes: longestOutput),
-            (try? wait(for: start(command, output: output.stream), command, reading: output)) == true
+            (try? wait(for: start(command, environment: environment, output: output.stream), command, reading: output))
+                == true
         else { return nil }
         return output.text
     }
 
     /// The command gets a session of its own, so that neither ^C nor a logout reaches a nodeos that it starts.
-    private static func start(_ command: ShellCommand, output: ChildStream = .descriptor(STDERR_FILENO))
+    private static func start(
+        _ command: ShellCommand, environment: [String: String] = Invocation.current.environment,
+        output: ChildStream = .descriptor(STDERR_FILENO)
+    )
         throws(CommandError) -> Child
     {
         do {
             return try spawn(
-                ["bash", "-c", command.description], environment: Invocation.current.environment, isolation: .session,
+                ["bash", "-c", command.description], environment: environment, isolation: .session,
                 output: output, errors: .descriptor(STDERR_FILENO))
         } catch {
             throw failure("cannot run bash: \(error)")

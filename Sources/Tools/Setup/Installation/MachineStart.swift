@@ -38,7 +38,10 @@ public struct MachineStart {
         try MachineShell.run(service?.nodeos.precondition ?? [])
         // An earlier run has restarted it, and it may have spent an hour on reading its state since.
         let isRestarted = service != nil && hasInstalledFile
-        if !isRestarted, restartCommand == nil { try service?.nodeos.requireTimeToStop() }
+        if !isRestarted, restartCommand == nil {
+            try service?.nodeos.requireTimeToStop()
+            try service?.nodeos.requireProgram()
+        }
         var report = try ArchiveInstallation.run(path, in: root, isDryRun: isDryRun, precedesCopy: !isFinished)
         if isFinished, try MachineShell.succeeds("systemctl is-active --quiet \(unit)") {
             report.summary.append("\(unit) runs already")

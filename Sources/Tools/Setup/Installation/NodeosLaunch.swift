@@ -14,6 +14,16 @@ package struct NodeosLaunch: Hashable, Codable {
     package var account: Account
     /// Those of the command line that the run with a snapshot gets. None of them has a key.
     package var options: [NodeosOption]
+    /// The values of `NodeosProgram.variables`. A restore that version 0.5.0 has begun has none.
+    private var variables: [String: String]?
+
+    /// For the run with a snapshot. The caller's own variables serve where nodeos's start shows none.
+    package var environment: [String: String] {
+        var environment = Invocation.current.environment.filter { NodeosProgram.variables.contains($0.key) }
+        environment.merge(variables ?? [:]) { own, ofNodeos in "\(ofNodeos):\(own)" }
+        environment["HOME"] = account.home
+        return environment
+    }
 
     /// The beginnings of the options that the run with a snapshot does not get.
     private static let withheld = [
@@ -46,7 +56,9 @@ package struct NodeosLaunch: Hashable, Codable {
             return try Self(script, files, account: user ?? earlier?.account)
         }
         if let process, let program = process.program, let line = process.commandLine {
-            return try Self(program: program, line, from: process.workingFolder, files, account: user)
+            var launch = try Self(program: program, line, from: process.workingFolder, files, account: user)
+            launch.variables = process.environment
+            return launch
         }
         if let earlier { return earlier }
         return try ofStoppedNodeos(files)
@@ -64,8 +76,7 @@ package struct NodeosLaunch: Hashable, Codable {
 
     init(_ script: StartScript, _ files: PeerFiles, account: Account?) throws(CommandError) {
         let calls = script.commands.filter { $0.nodeos != nil }
-        guard let call = calls.first, let (launcher, arguments) = call.nodeos, !launcher.isInContainer,
-            let program = call.words.dropLast(arguments.count).compactMap(\.known).last(where: ScriptCommand.isNodeos)
+        guard let call = calls.first, let (launcher, _) = call.nodeos, let called = NodeosProgram(script)
         else { throw .usage("the program of nodeos is not known, or is in a container; \(Self.remedy)") }
         let forms = calls.compactMap { $0.nodeos?.arguments }
         // A variable such as $ARGS has options for one start. It cannot repeat the data directory, if that is written out.
@@ -80,7 +91,13 @@ package struct NodeosLaunch: Hashable, Codable {
         let user =
             launcher.user?.known ?? script.unit?.user ?? (files.service?.isAssumed == false ? files.service?.user : nil)
         try self.init(
-            program: program, line, from: call.folder, files, account: account ?? user.flatMap(Account.init(named:)))
+            program: called.name, line, from: call.folder, files, account: account ?? user.flatMap(Account.init(named:))
+        )
+        variables = called.environment(as: self.account)
+        guard let path = called.path(in: environment) else {
+            throw .usage("cannot run \(called.name), which is not in the PATH of \(self.account.name); \(Self.remedy)")
+        }
+        program = path
     }
 
     private init(

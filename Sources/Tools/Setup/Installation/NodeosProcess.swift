@@ -113,6 +113,9 @@ public struct NodeosProcess {
         read("environ").split(separator: "\0").first { $0.hasPrefix("HOME=") }.map { String($0.dropFirst(5)) }
     }
 
+    /// The values of `NodeosProgram.variables`.
+    var environment: [String: String] { NodeosProgram.values(in: read("environ").split(separator: "\0")) }
+
     /// Its paths are those of a container.
     var hasOwnRoot: Bool { Self.identity(of: "/proc/\(id)/root") != Self.identity(of: "/") }
     var workingFolder: String? { target(of: "cwd") }

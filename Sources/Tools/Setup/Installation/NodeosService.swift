@@ -50,6 +50,9 @@ package struct NodeosService: Hashable, Sendable, Codable {
     private var ownFolder: String? { dataFolder ?? configFile?.parentFolder }
     private var target: ShellCommand { configFile.map { "\($0)" } ?? #""${NODEOS_CONFIG:?}""# }
 
+    /// The user of nodeos on this machine.
+    var account: Account? { if let user { Account(named: user) } else { ownFolder.flatMap(Account.init(owning:)) } }
+
     private var owner: ShellCommand {
         if let user { return "\(user)" }
         guard let ownFolder else { return #""${NODEOS_USER:?}""# }
@@ -164,6 +167,10 @@ package struct NodeosService: Hashable, Sendable, Codable {
         if let argument = script.argument { run = "\(run) \(argument)" }
         if !script.detaches { run = "setsid -f \(run) < /dev/null 2>&1 | setsid -f logger -t nodeos > /dev/null 2>&1" }
         let user: ShellCommand = script.isForRoot ? "root" : owner
-        return "su - \(user) -s /bin/bash -c \(shell("cd \(script.path.parentFolder) && \(run)"))"
+        return Self.login(as: user, running: shell("cd \(script.path.parentFolder) && \(run)"))
+    }
+
+    static func login(as user: ShellCommand, running command: String) -> ShellCommand {
+        "su - \(user) -s /bin/bash -c \(command)"
     }
 }

@@ -196,6 +196,10 @@ extension MachineRestart {
         let peer = RunningOwnPeer(
             id: id, settings: configuration.nodeos, nodeosFile: files?.nodeos.name,
             inspector: inspector, who: who, purpose: .restart, progress: progress)
+        // The command of --run may install the program.
+        if restartsNodeos, options.restart == nil, options.whileStopped == nil || peer.nodeosRuns {
+            try files?.service?.requireProgram()
+        }
         if restartsNodeos, options.stop == nil, options.restart == nil, !options.isForced {
             try files?.service?.requireTimeToStop()
         }

@@ -67,6 +67,7 @@ public struct MachineKeys {
             else {
                 throw .usage("give --restart the command that restarts the nodeos of \(files.nodeos.name)")
             }
+            if options.restart == nil { try files.service?.requireProgram() }
             guard hasP2PGate || before.nodeID != nil || before.fault != nil || options.isForced else {
                 throw .refused(
                     "a restart could not be verified, because there is no p2p gate, and not exactly one nodeos here reads \(files.nodeos.name). "

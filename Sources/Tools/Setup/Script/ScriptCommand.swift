@@ -38,6 +38,8 @@ struct ScriptCommand: Sendable {
     /// The script runs it only with one of these as its first argument. Empty if there is no such condition.
     var scriptArguments: [String] = []
     var isInLoop = false
+    /// See `ScriptVariables.searchPaths`.
+    var searchPaths: [String] = []
 
     /// The script does not return from it while nodeos runs.
     var waits: Bool {

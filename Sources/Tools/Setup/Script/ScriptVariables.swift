@@ -35,6 +35,14 @@ struct ScriptVariables {
         return text
     }
 
+    /// Each value that PATH may have. `$PATH` stands for the one with which the script was started.
+    var searchPaths: [String] {
+        let texts = (values["PATH"] ?? [[]]).map {
+            ScriptWord.words(of: $0, at: SourcePlace(file: "")).first?.text ?? "$PATH"
+        }
+        return texts + (hasUnseenSource ? ["$(source)"] : [])
+    }
+
     mutating func noteUnseenSource() {
         values = values.filter { ["PWD", "HOME"].contains($0.key) || !$0.key.allSatisfy(ShellSyntax.isOfAName) }
         hasUnseenSource = true

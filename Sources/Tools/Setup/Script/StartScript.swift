@@ -152,7 +152,7 @@ struct StartScript {
                     outer: outer.outer + outer.words, words: own, folder: variables.text(of: "PWD"),
                     isInBackground: command.isInBackground || outer.isInBackground,
                     scriptArguments: blocks.first { !$0.arguments.isEmpty }?.arguments ?? [],
-                    isInLoop: blocks.contains { $0.kind == .loop }))
+                    isInLoop: blocks.contains { $0.kind == .loop }, searchPaths: variables.searchPaths))
             if let after { variables.merge(after) }
             after = variables
         }
