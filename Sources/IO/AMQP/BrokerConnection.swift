@@ -278,8 +278,9 @@ final class BrokerConnection {
     /// until the next call.
     func nextFrame() throws(AMQPCloseReason) -> amqp_frame_t? {
         var frame = amqp_frame_t()
-        var zero = timeval()
-        let status = amqp_simple_wait_frame_noblock(state, &frame, &zero)
+        // With a timeout of zero, librabbitmq 0.10 never reports missing heartbeats (its issue 557).
+        var shortest = Self.interval(.microseconds(1))
+        let status = amqp_simple_wait_frame_noblock(state, &frame, &shortest)
         if status == AMQP_STATUS_TIMEOUT.rawValue { return nil }
         try check(status)
         return frame
