@@ -6,12 +6,15 @@ import POSIX
 
 /// The program that shows a result which is longer than the screen.
 struct Pager {
+    /// The first that is installed. `more` is part of every system.
+    private static let usual = #""$(command -v less || command -v pager || echo more)""#
+
     private let command: String
     private let environment: [String: String]
 
     /// Nil if the operator has switched it off with an empty variable.
     init?(environment: [String: String]) {
-        command = environment["PRODHA_PAGER"] ?? environment["PAGER"] ?? "less"
+        command = environment["PRODHA_PAGER"] ?? environment["PAGER"] ?? Self.usual
         guard !command.trimmed.isEmpty else { return nil }
         // R passes colours on, and X leaves the text on the screen, where its commands can be copied.
         self.environment = environment.merging(["LESS": "FRX"]) { own, _ in own }

@@ -208,7 +208,8 @@ public struct GroupSetup: Sendable {
 
     func steps(in folder: String) -> [SetupStep] {
         let start = InstallationSteps(plan: plan, services: services).start(
-            after: oldProducer, preparation: finalizers.registration)
+            after: oldProducer, preparation: finalizers.registration + [plan.firewallStep { nodeos[$0]?.links.address }]
+        )
         let last = [
             PrometheusFiles(plan: plan).hint(in: folder),
             "Keep \(folder) where nobody else can read it: it has the group's keys.",

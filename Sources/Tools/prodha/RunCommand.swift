@@ -72,7 +72,11 @@ struct RunCommand: ParsableCommand {
     }
 
     func run() throws {
-        let file = try file()
+        let file: String
+        // An error about a group's name repeats that argument, so `Prodha.report` must scrub it.
+        do { file = try self.file() } catch let error as ValidationError where instance == nil || selfID != nil {
+            throw ExitCode(CommandError.usage("\(error). See prodha run --help").report(isJSON: false))
+        }
         guard let configuration = load(file) else { throw ExitCode.badConfiguration }
         let code = Daemon.run(
             configuration, environment: environment, versions: Build.versions, overrides: overrides,

@@ -101,7 +101,8 @@ extension Invocation {
 }
 
 /// The default configuration file: that of the console's session, or else this machine's.
-func usualFile() throws -> String {
+/// - Parameter remedy: how the command takes another file.
+func usualFile(remedy: String = "give --config FILE") throws -> String {
     if let file = Invocation.current.peers.defaultSource?.file { return file }
     do throws(UsualFile.Ambiguous) {
         if let file = try UsualFile.find() { return file }
@@ -109,7 +110,7 @@ func usualFile() throws -> String {
         throw ValidationError("\(error)")
     }
     if let denial = UsualFile.denial() { throw ValidationError("\(denial)") }
-    throw ValidationError("no configuration file is named, and there is no \(UsualFile.places) that can be read")
+    throw ValidationError("no configuration file is named, and there is no \(UsualFile.places); \(remedy)")
 }
 
 /// A time on the command line: seconds, or with `s` or `ms`.

@@ -6,6 +6,7 @@ import CommandKit
 import Configuration
 import Console
 import FoundationEssentials
+import Glibc
 import Operations
 import PeerDaemon
 import Setup
@@ -74,7 +75,12 @@ struct ValidateCommand: Command, SessionCommand {
     enum ListFormat: String, ExpressibleByArgument, CaseIterable { case table, json }
 
     mutating func validate() throws {
-        if files.isEmpty, nodeosFiles.isEmpty || live { files = [try usualFile()] }
+        // Other tools have a command `validate config FILE`.
+        var status = stat()
+        if files.first == "config", stat("config", &status) != 0 || status.st_mode & S_IFMT == S_IFDIR {
+            files.removeFirst()
+        }
+        if files.isEmpty, nodeosFiles.isEmpty || live { files = [try usualFile(remedy: "name the file to check")] }
         if files.count > 1, !nodeosFiles.isEmpty, nodeosFiles.count != files.count {
             throw ValidationError(
                 "\(counted(files.count, "file")) and \(nodeosFiles.count) --nodeos-config: give one for each file, in the "

@@ -71,9 +71,10 @@ extension LogEntryDocument {
             return entry.what + outcome + act
         }
         if let settings {
+            let noun = settings.producers == "several" ? "producers" : "producer"
             return
-                "settings: group \(printable(settings.group, limit: 32)), \(printable(settings.producers, limit: 10))"
-                + (settings.chain.map { " producer, chain \(printable($0, limit: 64))" } ?? " producer")
+                "settings: group \(printable(settings.group, limit: 32)), \(printable(settings.producers, limit: 10)) \(noun)"
+                + (settings.chain.map { ", chain \(printable($0, limit: 64))" } ?? "")
         }
         return "\(printable(kind.rawValue, limit: 20)), \(size) B"
     }

@@ -109,7 +109,7 @@ public struct FolderChange {
         let joining = SetupStep(
             ["On \(member.address.host):"], on: member, ["\(command) --wait 1s\(plan.configOption)"])
         named = [machine]
-        steps = withFinalizerSteps(around: [joining] + updates(of: others) + installation(on: named))
+        steps = withFinalizerSteps(around: [firewallStep, joining] + updates(of: others) + installation(on: named))
     }
 
     /// For a machine that has lost nodeos's record of votes. With its former key it could vote for two branches.
@@ -144,7 +144,7 @@ public struct FolderChange {
         for machine in wanted { named.append(try add(machine)) }
         admitsRemoteClients = true
         summary = named.map { "made \(folder.path)/\($0.name).tar" }
-        let start = installation(on: named) + updates(of: plan.machines.filter { !named.contains($0) })
+        let start = [firewallStep] + installation(on: named) + updates(of: plan.machines.filter { !named.contains($0) })
         proposePolicy()
         steps =
             (policy.map { start + $0.steps(in: folder.path) } ?? withFinalizerSteps(around: start)) + [hintForClients]
@@ -189,7 +189,11 @@ public struct FolderChange {
     /// Brings `queue` and `admitsRemoteClients` to all machines.
     public mutating func changeServices() {
         summary = ["changed the archives in \(folder.path)"]
-        steps = updates(of: plan.machines) + (admitsRemoteClients ? [hintForClients] : [])
+        steps = updates(of: plan.machines) + (admitsRemoteClients ? [firewallStep, hintForClients] : [])
+    }
+
+    private var firewallStep: SetupStep {
+        plan.firewallStep { machine in archives.first { $0.machine == machine && !machine.isWitness }?.gate }
     }
 
     private var hintForClients: SetupStep { SetupStep([PrometheusFiles(plan: plan).hint(in: folder.path)]) }

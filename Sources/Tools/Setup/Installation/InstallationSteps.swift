@@ -38,7 +38,9 @@ struct InstallationSteps {
     let services: [String: NodeosService]
 
     var preface: SetupStep {
-        var lines = ["Install the package on each machine, copy its archive there, and run these commands as root."]
+        var lines = [
+            "Install the package on each machine, copy its archive there, and run these commands as root (sudo -s)."
+        ]
         if services.values.contains(where: \.isAssumed) {
             lines.append(
                 "Without --nodeos-script, they assume the unit, the user and the folder of nodeos: check those.")
