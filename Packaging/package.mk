@@ -5,7 +5,7 @@
 # program's. LINKS=URL/ is put before its links to files.
 
 PACKAGE_PACKAGES := debhelper dpkg-dev fakeroot
-PACKAGE_TEST_PACKAGES := debootstrap iproute2 lintian procps systemd-container
+PACKAGE_TEST_PACKAGES := debootstrap iproute2 lintian nftables procps systemd-container
 VERSION = $(shell sed -n 's/.*static let current = "\(.*\)"/\1/p' Sources/Daemon/PeerDaemon/Process/Settings.swift)
 # Behind the program's version, for another package of the same program.
 DEB_SUFFIX ?=
