@@ -17,8 +17,6 @@ CHAIN_SEEDS ?= 200
 MUTATION_SEEDS ?= $(or $(BUG_SEEDS),2000)
 ROUNDS ?= 2
 SECONDS ?= 60
-# For how long in all `make ci` goes on with further parts.
-CI_SECONDS ?= 0
 DEMO ?= --duration 60
 RELEASE := --scratch-path .build-release -c release
 # Nothing looks up the program's symbols, and their table would take 3 MB of each peer's memory. Equal functions share their code.
@@ -35,20 +33,22 @@ export PRODHA_ROUNDS = $(ROUNDS)
 export PRODHA_SYSTEM_TESTS = 1
 export PRODHA_LONG_PROOFS = 1
 
-.PHONY: demo demo-sites demo-nodeos test ci check test-all test-released test-runbooks test-rehearsal sanitize-thread sanitize-address simulate soak replay mutations mutations-units mutations-real bugs bugs-units bugs-real fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
+.PHONY: program test-suite demo demo-sites demo-nodeos test ci check test-all test-released test-runbooks test-rehearsal sanitize-thread sanitize-address simulate soak replay mutations mutations-units mutations-real bugs bugs-units bugs-real fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
 
-demo: packages
-	$(SWIFT) build --product prodha
+# The debug program, as `swift build --product prodha` makes it. With Python, the first build is faster.
+program: packages
+	@if command -v python3 > /dev/null; then SWIFT="$(SWIFT)" Tests/run program; else $(SWIFT) build --product prodha; fi
+
+demo: program
 	.build/debug/prodha demo $(DEMO)
 
-demo-sites: packages
-	$(SWIFT) build --product prodha
+demo-sites: program
 	.build/debug/prodha demo --sites $(DEMO)
 
 # With your own nodeos: make demo-nodeos NODEOS=/usr/bin/nodeos. Otherwise it fetches one, once.
 demo-nodeos: packages
 	@$(if $(NODEOS),,$(call install,python3-pip))
-	$(SWIFT) build --product prodha
+	@$(MAKE) --no-print-directory program
 	nodeos=$(if $(NODEOS),"$(NODEOS)",$$(Tests/System/Nodeos/get-nodeos)) && .build/debug/prodha demo --nodeos "$$nodeos" $(DEMO)
 
 # Lint, build, and the tests that Tests/parts.txt calls quick.
@@ -58,7 +58,11 @@ test: packages
 
 # The section [ci] there: the optimized simulator, and the tests that need a broker, Prometheus, systemd or root.
 ci: test-packages
-	@SWIFT="$(SWIFT)" Tests/run rest $(CI_SECONDS)
+	@SWIFT="$(SWIFT)" Tests/run suite ci
+
+# One of the further sections: make test-suite SUITE=acceptance
+test-suite: test-packages
+	@SWIFT="$(SWIFT)" Tests/run suite $(SUITE)
 
 # Those of one module: make check AREA=Raft
 check:
@@ -76,8 +80,7 @@ test-released: test-packages
 	    Tests/System/Hosts/queue refusals --release "$$released/3bec6e6/prodha"
 
 # The pages that an operator follows, on machines with systemd. They need root, and take too long for Tests/parts.txt.
-test-runbooks: test-packages
-	$(SWIFT) build --product prodha
+test-runbooks: test-packages program
 	Tests/System/Runbooks/first-day
 	Tests/System/Runbooks/run sole
 	Tests/System/Runbooks/run several
@@ -162,8 +165,7 @@ format:
 	$(SWIFT) format --in-place --recursive $(CODE)
 
 # The pages of Man, from the help texts and Man/Templates, and the completions.
-man: packages
-	$(SWIFT) build --product prodha
+man: program
 	Man/generate .build/debug/prodha
 	.build/debug/prodha --generate-completion-script bash > Completions/prodha.bash
 	.build/debug/prodha --generate-completion-script zsh > Completions/_prodha

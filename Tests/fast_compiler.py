@@ -10,9 +10,8 @@ import subprocess
 from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-IS_CHOSEN = os.environ.get("PRODHA_FAST_BUILDS") == "1"
 # A glibc before 2.35 ignores this.
-HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"} if IS_CHOSEN else {}
+HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
 STANDARD = "-std=c++17"
 # With more cores, it is faster to spread the files of a module over them.
 FEW_CORES = 4
@@ -31,8 +30,7 @@ def tool(swift: str, name: str) -> pathlib.Path:
 def whole_modules(swift: str) -> dict[str, str]:
     """For the first debug build. One process compiles a whole module, so that its imports and declarations are read only once.
     Later builds go file by file, and so compile a module once more at its first change."""
-    is_first = not (ROOT / ".build/debug/Modules").exists()
-    if not IS_CHOSEN or not is_first or (os.cpu_count() or 1) > FEW_CORES:
+    if (os.cpu_count() or 1) > FEW_CORES:
         return {}
     # With -num-threads each file still gets its own object, as SwiftPM expects.
     flags = "-whole-module-optimization -disable-batch-mode -num-threads 1 -no-emit-module-separately-wmo"
@@ -44,9 +42,9 @@ def precompiled_headers(swift: str) -> dict[str, str]:
     """For a debug build. Two packages contain BoringSSL, and each of their 500 C++ files would parse the standard library again.
     C and C++ also get neither an index nor debug information, which take another seventh of their time.
 
-    Empty without PRODHA_FAST_BUILDS=1, with another C compiler than Swift's, and in a folder whose name would need quotes."""
+    Empty with another C compiler than Swift's, and in a folder whose name would need quotes."""
     has_other_compiler = "CC" in os.environ or "CXX" in os.environ
-    if not IS_CHOSEN or has_other_compiler or not re.fullmatch(r"[\w./-]+", str(ROOT)):
+    if has_other_compiler or not re.fullmatch(r"[\w./-]+", str(ROOT)):
         return {}
     target, clang = target_info(swift), tool(swift, "clang")
     compiled, options = ROOT / ".build/standard_library.pch", ROOT / ".build/standard_library.cfg"
@@ -59,3 +57,11 @@ def precompiled_headers(swift: str) -> dict[str, str]:
     options.write_text(f"{STANDARD} -include-pch {compiled}\n")
     # clang edits its own arguments by these rules, of which the first leaves C and assembler files alone. The # keeps it quiet.
     return {"CCC_OVERRIDE_OPTIONS": f"#s/^{re.escape(STANDARD)}$/--config={options}/ x-g X-index-store-path"}
+
+
+def first_build_settings(swift: str) -> dict[str, str]:
+    """Empty for a toolchain that does not tell where its compilers are."""
+    try:
+        return precompiled_headers(swift) | whole_modules(swift)
+    except (OSError, KeyError, ValueError, subprocess.CalledProcessError):
+        return {}

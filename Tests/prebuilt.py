@@ -15,7 +15,7 @@ import subprocess
 import sys
 import tempfile
 
-from fast_compiler import HUGE_PAGES, IS_CHOSEN
+from fast_compiler import HUGE_PAGES
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / ".build"
@@ -23,7 +23,7 @@ BUILD = ROOT / ".build"
 
 def environment(swift):
     """The environment of such a build. Where the tests have never been built, that is done first."""
-    if not IS_CHOSEN:
+    if os.environ.get("PRODHA_FAST_BUILDS") != "1":
         return os.environ
     debug = BUILD / "debug"
     if not (debug / "soak").exists():

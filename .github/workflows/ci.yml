@@ -21,16 +21,14 @@ jobs:
     runs-on: ${{ matrix.system }}
     timeout-minutes: 120
     steps:
-      # The whole history: the choice of tests follows from the merge base, and the releases are built from theirs.
+      # The whole history: the releases are built from their commits.
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
       - uses: ./.github/actions/swift
       # As root, because some tests make network namespaces and mounts.
       - run: sudo git config --system --add safe.directory "$PWD"
-      - run: sudo env "PATH=$PATH" CI=true "PRODHA_BASE=$BASE" .ci/run
-        env:
-          BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+      - run: sudo env "PATH=$PATH" CI=true .ci/run
       - run: sudo env "PATH=$PATH" CI=true make test-released
 
   package:

@@ -25,6 +25,10 @@ jobs:
           if-no-files-found: error
           path: .build-package/release-notes.md
 
+  suites:
+    needs: notes
+    uses: ./.github/workflows/suites.yml
+
   package:
     needs: notes
     uses: ./.github/workflows/package.yml
@@ -46,7 +50,7 @@ jobs:
 
   # Only this job may write, and it runs none of the project's code.
   publish:
-    needs: install
+    needs: [install, suites]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

@@ -10,11 +10,14 @@ permissions:
   contents: read
 
 jobs:
+  suites:
+    uses: ./.github/workflows/suites.yml
+
   test:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-all, test-released, test-runbooks, sanitize-thread, sanitize-address]
+        target: [test-released, test-runbooks, sanitize-thread, sanitize-address]
         spring: [false]
         # The tests fetch a Leap themselves, and skip what needs Savanna.
         include:

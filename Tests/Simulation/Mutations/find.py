@@ -381,11 +381,8 @@ def main():
     else:
         mutations = [mutation for mutation in read_mutations(CORE, GUARANTEES) if mutation.kind or not mutation.is_for_outside]
         folder, find = "core", simulate
-    # Of the latest change: only what stands in its files, if it has any of them.
-    changed = os.environ.get("PRODHA_CHANGED", "").split("\n")
     wanted = [mutation for mutation in mutations if (not options.names or mutation.name in options.names)
               and (not options.paths or any(f"{mutation.file}/".startswith(f"{path}/") for path in options.paths))]
-    wanted = [mutation for mutation in wanted if mutation.file in changed] or wanted
     if not wanted:
         sys.exit("there are no such mutations")
     tree = os.path.join(PLACE, folder)
