@@ -124,11 +124,13 @@ extension Acceptance {
                 _ = try await cluster.leader()
                 // Without a nodeos there is no chain, and no block.
                 for peer in cluster.peers { try await peer.says("calls https://pager") }
-                let transfer = try await Program.run(
-                    ["transfer", "--reason", "with \(Self.operating) at http://bp:\(Self.password)@h", "--config"]
-                        + [cluster.peers[0].configurationFile.path], in: cluster.directory,
-                    environment: ["PRODHA_TOKEN": Self.operating])
-                try #require(transfer.ending == .exit(0), "\(transfer)")
+                // The commands refuse a reason with a password, but another client can record one.
+                let body: JSON = ["reason": .string("with \(Self.operating) at http://bp:\(Self.password)@h")]
+                _ = try await cluster.leader().call(
+                    "POST", "/v1/prodha/transfer",
+                    headers: [("Content-Type", "application/json"), ("Authorization", "Bearer \(Self.operating)")],
+                    body: Array(body.text.utf8)
+                ).document()
                 let cwd = try cwd(cluster)
                 let done = try await bundle(
                     cluster, in: cwd, ["-o", "json"], environment: ["PRODHA_TOKEN": Self.operating])

@@ -194,7 +194,10 @@ extension Acceptance {
                 }
                 let noisy = try await run(cluster, ["--keep-going", "-o", "json"], bytes: noise)
                 #expect(noisy.ending == .exit(64), "\(noisy.ending)")
-                let errors = try documents(noisy.errors)
+                // A line with a backtick gets a hint after its error.
+                let errors = try documents(noisy.errors).filter {
+                    $0["note"]?.string?.hasPrefix("if this was pasted") != true
+                }
                 #expect(errors.count > 300 && errors.allSatisfy { $0["error.exit_code"]?.int == 64 })
             }
         }

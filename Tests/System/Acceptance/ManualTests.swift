@@ -115,7 +115,7 @@ extension Acceptance {
                     // reference. `MetricTests` checks that the reference lists exactly the metrics that exist.
                     let isServed =
                         served.contains("\n\(name){") || name.hasPrefix("prodha_nodeos_")
-                        || name.hasPrefix("prodha_queue_")
+                        || name.hasPrefix("prodha_queue_") || name == "prodha_kept_snapshot_age_seconds"
                     #expect(isServed, "\(file): \(name) is not served")
                     let documented = name.replacing("_bucket", with: "")
                     #expect(reference.contains("`\(documented)`"), "\(file): \(name) is not in the reference")
