@@ -68,7 +68,8 @@ extension Check {
             guard let shortage = limit.shortage(forWriting: evidence.stateFile?.inMemory == true ? 0 : used) else {
                 return .passed
             }
-            return .failed(Symptom(shortage, remedy: "on {host}: \(limit.remedy)", relation: .harmless))
+            return .failed(
+                Symptom(shortage, remedy: "as root (sudo -s) on {host}: \(limit.remedy)", relation: .harmless))
         }
     }
 }
@@ -78,7 +79,8 @@ extension Symptom {
     static func unreadable(_ path: String, hiding subject: String) -> Symptom {
         Symptom(
             .it, "may not read \(shell("\(path)")), and so cannot tell \(subject)",
-            remedy: "on {host}: " + shell("chgrp -R prodha \(path) && chmod -R g=rX \(path)"), label: "cannot check",
+            remedy: "on {host}: " + shell("sudo chgrp -R prodha \(path) && sudo chmod -R g=rX \(path)"),
+            label: "cannot check",
             severity: .note, relation: .unrelated)
     }
 

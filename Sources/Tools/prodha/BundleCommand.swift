@@ -38,6 +38,9 @@ struct BundleCommand: ClientCommand, SessionCommand {
 
     var canBeWatched: Bool { false }
 
+    /// Without a token, the bundle lacks the peers' logs and configurations.
+    var codesOfDenial: [ExitCode] { [.degraded, .unreachable, .denied] }
+
     func validate() throws {
         guard BundleCollector.logEntries.contains(logEntries) else {
             throw ValidationError(

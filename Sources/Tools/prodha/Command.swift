@@ -9,12 +9,15 @@ protocol Command: ParsableCommand {
     var printsErrorsAsJSON: Bool { get }
     /// What this user could not read, and has therefore lacked in calling the peers.
     var denial: DeniedRead? { get }
+    /// The exit codes that can follow from that.
+    var codesOfDenial: [ExitCode] { get }
     func execute() throws
 }
 
 extension Command {
     var printsErrorsAsJSON: Bool { false }
     var denial: DeniedRead? { nil }
+    var codesOfDenial: [ExitCode] { [.unreachable, .denied] }
 
     func run() throws {
         do {
@@ -27,9 +30,8 @@ extension Command {
         }
     }
 
-    /// Without the file, a command knows neither the token nor that the API has TLS.
     private func explained(_ code: ExitCode) -> ExitCode {
-        if [.unreachable, .denied].contains(code), let denial {
+        if codesOfDenial.contains(code), let denial {
             Invocation.current.note("\(printsErrorsAsJSON ? "" : "prodha: ")\(denial)", isJSON: printsErrorsAsJSON)
         }
         return code

@@ -48,6 +48,8 @@ struct ConsoleCommand: ClientCommand {
 
     @OptionGroup var target: TargetOptions
 
+    /// The commands of the session explain a refused token themselves.
+    var codesOfDenial: [ExitCode] { [.unreachable] }
     private var choice: TargetChoice { target.choice }
     private var firstPeer: PeerName? { to ?? choice.peerName }
 

@@ -157,9 +157,10 @@ private final class ClientTLS: Sendable {
         } catch let error as CommandError {
             throw error
         } catch {
-            if let denial = DeniedRead(firstOf: files) { throw .credentials("\(denial)") }
+            let remedy =
+                DeniedRead(firstOf: files) == nil ? "check that the files exist, are PEM, and match" : DeniedRead.remedy
             throw .credentials(
-                "\(files.map(Scrubber.quotable(_:)).joined(separator: " or ")) cannot be used for TLS: check that the files exist, are PEM, and match"
+                "\(files.map(Scrubber.quotable(_:)).joined(separator: " or ")) cannot be used for TLS: \(remedy)"
             )
         }
     }

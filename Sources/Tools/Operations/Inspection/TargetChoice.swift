@@ -3,7 +3,10 @@ import APITypes
 import CommandKit
 import Configuration
 import Glibc
+import HTTP
 import NIOCore
+import NIOHTTP1
+import NIOPosix
 import Vocabulary
 
 /// The options `--config` and `--peer`, which select the peers that a command calls.
@@ -52,6 +55,9 @@ public struct TargetChoice: Hashable, Sendable {
                         + "machine; give --config FILE (all peers) or --peer HOST:PORT (one peer's API), or set "
                         + "PRODHA_CONFIG or PRODHA_PEER")
             }
+            if let denial, machine.rejectsPlainHTTP() {
+                throw .denied("the API of this machine's peer needs TLS", denial)
+            }
             var source = PeerSource.api(machine.api)
             source.deniedFile = denial
             return source
@@ -67,6 +73,17 @@ public struct TargetChoice: Hashable, Sendable {
         public init(folder: String = UsualFile.folder, port: Int = 9988) { (self.folder, self.port) = (folder, port) }
 
         var api: ServiceURL { ServiceURL(scheme: .http, endpoint: HostPort(host: "127.0.0.1", port: port)) }
+
+        /// An API with TLS closes the connection at once. Blocks.
+        func rejectsPlainHTTP() -> Bool {
+            let call = HTTPCall(.GET, api.appending(Endpoints.live.path), timeout: .seconds(2), repetition: .harmful)
+            do {
+                _ = try HTTPClient(eventLoop: MultiThreadedEventLoopGroup.singleton.next()).send(call).wait()
+                return false
+            } catch {
+                return error as? HTTPClientError == .closedEarly
+            }
+        }
 
         /// Whether anything listens on the port. On loopback, `connect` returns at once.
         func hasAPI() -> Bool {

@@ -15,9 +15,7 @@ public enum ArchiveInstallation {
     ) throws(CommandError) -> SetupReport {
         let archive = try MachineArchive(reading: path)
         let folder = root + (archive.groupName.map { "/\($0)" } ?? "")
-        guard access(root, W_OK | X_OK) == 0 else {
-            throw .cannotWrite("cannot write \(root): \(errorText()); install the package, and run this as root (sudo)")
-        }
+        try requireWritable(root)
         if let own = OwnMachine(archive.configuration, named: nil).peer(insteadOf: archive.machine.id) {
             throw .usage(
                 "\(path) is for \(archive.machine.name), and this machine, \(Invocation.hostName), has the address of "
@@ -69,6 +67,12 @@ public enum ArchiveInstallation {
             report.notes.append(SetupNote(.warning, at: SourcePlace(file: path), text))
         }
         return report
+    }
+
+    static func requireWritable(_ root: String) throws(CommandError) {
+        guard access(root, W_OK | X_OK) == 0 else {
+            throw .cannotWrite("cannot write \(root): \(errorText()); install the package, and run this as root (sudo)")
+        }
     }
 
     /// Gives the peer's unit a drop-in if it needs one to measure the disks of nodeos.

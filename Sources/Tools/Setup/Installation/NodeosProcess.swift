@@ -2,6 +2,7 @@
 
 import ChainFiles
 import CommandKit
+import Configuration
 import FoundationEssentials
 import Glibc
 import POSIX
@@ -22,7 +23,9 @@ public struct NodeosProcess {
     }
 
     public static func all(reading file: String) throws(CommandError) -> [Self] {
-        guard let wanted = identity(of: file) else { throw .usage("cannot find \(file): \(errorText())") }
+        guard let wanted = identity(of: file) else {
+            throw .usage(DeniedRead.text(for: file, otherwise: "cannot find \(file): \(errorText())"))
+        }
         return all.filter { $0.configFile.flatMap(identity) == wanted }
     }
 

@@ -63,7 +63,7 @@ public struct ServiceSandbox {
         let first = folders.isEmpty ? "" : "make \(enumeration(folders)) writable for the service's user, and "
         var finding = Diagnostic(
             file: file, error: "the unit \(name) \(enumeration(found.map(\.text).uniqued()))",
-            suggestion: "before the peer's next start, \(first)add this drop-in: "
+            suggestion: "before the peer's next start, as root (sudo -s), \(first)add this drop-in: "
                 + shell(
                     "(umask 022 && mkdir -p \(dropIns) && \(print) >> \(dropIns)/sandbox.conf) && systemctl daemon-reload"
                 ))
