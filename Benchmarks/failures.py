@@ -4,7 +4,7 @@
 a real nodeos each, in network namespaces. For the worst round of each kind it prints what all peers logged until the next block.
 Beside Spring, the chain runs Savanna.
 
-Needs root, iproute2 and /dev/net/tun; PRODHA and PRODHA_NODEOS name the programs.
+Needs root, nftables, iproute2 and /dev/net/tun; PRODHA and PRODHA_NODEOS name the programs.
 """
 import argparse
 import json

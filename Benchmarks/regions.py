@@ -7,7 +7,7 @@ sole     A sole producer's planned switch: the time slots without a block.
 several  The same as one of four producers. The commands are spread evenly over the round, and all producers' slots count.
 forced   A sole producer's active region is cut off and killed: the time from the forced command to the first block.
 
-Needs root and iproute2, and /dev/net/tun for --distance; PRODHA and PRODHA_NODEOS name the programs.
+Needs root, nftables and iproute2, and /dev/net/tun for --distance; PRODHA and PRODHA_NODEOS name the programs.
 """
 import argparse
 import itertools

@@ -27,6 +27,7 @@ from harness.group import Group
 from harness.machine import Machine
 from harness.networks import Sites, Switch
 from harness.nodeos import Nodeos
+from harness.ordinary import has_ipv6
 from harness.peer import Peer
 from harness.results import require
 from harness.usage import megabytes
@@ -115,6 +116,7 @@ def plain_copy(file: Path, source: Peer, target: Peer) -> float:
     server, client = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     server.load_cert_chain(source.machine.etc / 'tls/peer.pem', source.machine.etc / 'tls/peer.key')
     client.load_verify_locations(source.machine.etc / 'tls/ca.pem')
+    source.machine.open_ports(PLAIN_PORT)
     with source.machine.entered():
         listener = socket.create_server((source.machine.address, PLAIN_PORT))
     if not (sender := os.fork()):
@@ -126,7 +128,7 @@ def plain_copy(file: Path, source: Peer, target: Peer) -> float:
     with target.machine.entered():
         connection = socket.create_connection((source.machine.address, PLAIN_PORT))
     start, left, copy = time.monotonic(), file.stat().st_size, target.machine.folder / 'plain.bin'
-    with client.wrap_socket(connection, server_hostname=source.machine.address) as link, copy.open('wb', buffering=PART) as output:
+    with client.wrap_socket(connection, server_hostname=source.machine.host) as link, copy.open('wb', buffering=PART) as output:
         while left:
             part = link.recv(PART)
             require('the plain copy is whole', part)
@@ -176,6 +178,8 @@ def measure(prodha: Path) -> None:
         for peer in group.peers + far:
             # The default of Linux, whatever this computer has. The rate on a lossy link depends on it.
             peer.machine.run('ip route change 10.0.0.0/24 dev eth0 congctl cubic')
+            if has_ipv6():
+                peer.machine.run('ip route change 2001:db8::/64 dev eth0 metric 256 congctl cubic')
         if isinstance(network, Sites):
             network.start()
         plain = Nodeos(group[1].machine)

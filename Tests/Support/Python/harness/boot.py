@@ -24,7 +24,8 @@ def mount_overlays(root: Path) -> None:
 
 
 def prepare_first_boot(root: Path) -> None:
-    (root / 'root').mkdir()
+    for part in ('root', 'home', 'opt', 'srv'):
+        (root / part).mkdir()
     for part in ('bin', 'sbin', 'lib', 'lib64'):
         (root / part).symlink_to(f'usr/{part}')
     # Nothing of this computer's services and prodha.
@@ -41,7 +42,9 @@ def prepare_first_boot(root: Path) -> None:
         unit.symlink_to('/dev/null')
 
 
-def main(nspawn: str, space: str, folder: str, *shared: str) -> None:
+def main(nspawn: str, space: str, folder: str, name: str, hosts: str, tmp_options: str, home: str, *shared: str) -> None:
+    # The system's own folders and files are for all users.
+    os.umask(0o022)
     root = Path(folder)
     is_new, has_own_system = not root.exists(), (root / 'usr/bin').exists()
     for group in control_groups(space):
@@ -53,9 +56,14 @@ def main(nspawn: str, space: str, folder: str, *shared: str) -> None:
         shared = tuple(path for path in shared if not Path(path).is_relative_to('/usr'))
     if is_new:
         prepare_first_boot(root)
+    (root / home.lstrip('/')).mkdir(exist_ok=True)
+    for file, text in ((root / 'etc/hostname', name + '\n'), (root / 'etc/hosts', Path(hosts).read_text())):
+        # A link could lead to a file of this computer.
+        file.unlink(missing_ok=True)
+        file.write_text(text)
     os.execve(nspawn, [
         nspawn, '--quiet', '--boot', f'--directory={root}', f'--machine={space}', '--register=no', '--keep-unit',
-        '--link-journal=no', '--resolv-conf=off', '--timezone=off', '--console=passive',
+        '--link-journal=no', '--resolv-conf=off', '--timezone=off', '--console=passive', f'--hostname={name}', f'--tmpfs=/tmp:{tmp_options}',
         f'--network-namespace-path=/run/netns/{space}', *(f'--bind={path}' if ':' in path else f'--bind-ro={path}' for path in shared),
         'systemd.unit=multi-user.target'], {'PATH': '/usr/sbin:/usr/bin'})
 

@@ -20,6 +20,8 @@ SERVER = Path(os.environ.get('PRODHA_RABBITMQ', '/usr/lib/rabbitmq/bin')) / 'rab
 USER, PASSWORD = 'bp', 'for tests only'
 QUEUE, REPLIES = 'trx', 'replies'
 AMQP_PORT, MANAGEMENT_PORT = 5672, 15672
+# Those of epmd and of Erlang's links between the nodes.
+CLUSTER_PORTS = (4369, 25672)
 START_SECONDS = 240
 
 
@@ -40,7 +42,7 @@ class Broker(Daemon):
 
     @property
     def address(self) -> str:
-        return f'amqp://{USER}@{self.machine.address}:{self.port}'
+        return f'amqp://{USER}@{self.machine.host}:{self.port}'
 
     def setup_options(self) -> list[str]:
         return ['--queue', self.address, '--queue-password', str(self.password_file)]
@@ -50,7 +52,9 @@ class Broker(Daemon):
         if not SERVER.exists() or not shutil.which('epmd'):
             raise Unavailable('needs rabbitmq-server')
         settings = f'default_user = {USER}\ndefault_pass = {PASSWORD}\n'
+        self.machine.open_ports(self.port)
         if cluster:
+            self.machine.open_ports(*CLUSTER_PORTS)
             settings += 'cluster_formation.peer_discovery_backend = classic_config\n' + ''.join(
                 f'cluster_formation.classic_config.nodes.{number} = broker@{node.machine.address}\n'
                 for number, node in enumerate(cluster[:cluster.index(self) + 1], 1))

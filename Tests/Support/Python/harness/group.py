@@ -59,11 +59,12 @@ class Group:
                 gates = [other.gate for other in self.peers if other is not peer and not other.is_witness]
                 file['nodeos'] = peer.guard_nodeos(gates) | section
             peer.file.write_text(json.dumps(file))
+            peer.open_ports()
 
     # Files of `prodha setup`
 
     def setup_argument(self) -> str:
-        hosts = (peer.machine.address if peer.machine.space else written(peer.raft) for peer in self.peers)
+        hosts = (peer.machine.host if peer.machine.space else written(peer.raft) for peer in self.peers)
         return f'{self.region}={",".join(hosts)}'
 
     def unpack(self, folder: Path) -> None:

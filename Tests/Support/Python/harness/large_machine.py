@@ -77,6 +77,5 @@ class LargeMachine(Container):
             systemctl daemon-reload; mount {self.data}/state''')
         state.copy('state', self.path(f'{self.data}/state'))
         state.copy('blocks', self.path(f'{VOLUME}/blocks'))
-        library = '/usr/local/lib/slow_disk.so'
-        subprocess.run(['cc', '-shared', '-fPIC', '-o', self.path(library), Path(__file__).with_name('slow_disk.c')], check=True)
-        self.run(f'chown -R {user} {self.data} {VOLUME}; echo {library} > /etc/ld.so.preload')
+        self.run(f'chown -R {user} {self.data} {VOLUME}')
+        self.slow_down_nodeos(slows_writes=True)

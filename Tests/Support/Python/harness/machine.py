@@ -13,6 +13,7 @@ import termios
 from pathlib import Path
 from typing import Any
 
+from . import ordinary
 from .networks import Sites, Switch, add_namespace, entered, ip
 from .results import Failure, require
 from .workspace import LOOPBACK, Workspace
@@ -21,6 +22,13 @@ ETC = Path('/etc/prodha')
 # `ip netns exec NAME` shows each entry of the folder NAME in here in place of that of /etc.
 NAMESPACES_ETC = Path('/etc/netns')
 COMMAND_SECONDS = 240
+# Keeps a machine's mounts and host name until its input ends. The arguments are entries of this computer's /tmp that stay visible.
+HOLDER = f'''hostname "$0"; cd /tmp; mount -t tmpfs -o {ordinary.TMP_OPTIONS} tmp /tmp
+for entry; do
+    if [ -d "$entry" ]; then mkdir "/tmp/$entry"; else touch "/tmp/$entry"; fi
+    mount --no-canonicalize --rbind "./$entry" "/tmp/$entry"
+done
+echo ready; exec cat'''
 
 
 def remove_mount_point() -> None:
@@ -31,7 +39,7 @@ def remove_mount_point() -> None:
 
 
 class Machine:
-    """In a network, machine N is a namespace with the address 10.0.0.N, the usual ports and an /etc/prodha of its own.
+    """In a network, machine N is a namespace as `ordinary` describes it, with the usual ports and an /etc/prodha of its own.
 
     Without a network it needs no root: it has the address 127.0.0.(10 + N), and its programs take free ports.
     """
@@ -40,7 +48,9 @@ class Machine:
                  name: str = '') -> None:
         self.workspace, self.number, self.site = workspace, number, site
         self.name = name or f'bp{number}'
-        self.address = f'10.0.0.{number}' if network else f'127.0.0.{10 + number}'
+        self.addresses = ordinary.addresses(number) if network else [f'127.0.0.{10 + number}']
+        # What an operator calls it, as in the arguments of `prodha setup`.
+        self.host = ordinary.host_name(number) if network else self.address
         self.folder = workspace.folder / self.name
         self.folder.mkdir()
         # More variables for its commands.
@@ -48,9 +58,11 @@ class Machine:
         self.space = add_namespace(workspace, self.name) if network else ''
         if network:
             network.connect(self.space, site)
-            self.add_address(self.address)
+            for address in self.addresses:
+                self.add_address(address)
             for device in ('lo', 'eth0'):
                 ip('-n', self.space, 'link', 'set', device, 'up')
+            self.change_firewall(ordinary.FIREWALL)
         self.make_disk()
 
     def make_disk(self) -> None:
@@ -64,6 +76,18 @@ class Machine:
                 ETC.mkdir()
                 self.workspace.callback(remove_mount_point)
             self.workspace.callback(shutil.rmtree, self.etc.parent)
+            self.etc.with_name('hosts').write_text(ordinary.hosts_file(self.number))
+            self.holder = self.start_holder()
+
+    def start_holder(self) -> subprocess.Popen[str]:
+        paths = [form for path in self.workspace.needed_paths if path.exists() for form in (path.absolute(), path.resolve())]
+        entries = {path.parts[2] for path in paths if path.parent.is_relative_to('/tmp')}
+        holder = self.workspace.enter_context(subprocess.Popen(
+            ['ip', 'netns', 'exec', self.space, 'unshare', '--uts', 'sh', '-ec', HOLDER, f'bp{self.number}', *entries],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, start_new_session=True))
+        self.workspace.callback(holder.kill)
+        require(f'{self.name} gets its /tmp', holder.stdout and holder.stdout.readline() == 'ready\n')
+        return holder
 
     @property
     def etc(self) -> Path:
@@ -72,8 +96,21 @@ class Machine:
 
     # The network
 
+    @property
+    def address(self) -> str:
+        """The one of IPv4."""
+        return self.addresses[0]
+
     def add_address(self, address: str) -> None:
-        ip('-n', self.space, 'address', 'add', f'{address}/24', 'dev', 'eth0')
+        ip('-n', self.space, 'address', 'add', 'dev', 'eth0', *([f'{address}/64', 'nodad'] if ':' in address else [f'{address}/24']))
+
+    def change_firewall(self, commands: str) -> None:
+        ip('netns', 'exec', self.space, 'nft', commands)
+
+    def open_ports(self, *ports: int | str) -> None:
+        """Each is a port of TCP, or a range such as '1-1023'. A machine without a network has no firewall."""
+        if self.space:
+            self.change_firewall(f'add rule inet firewall opened tcp dport {{ {", ".join(map(str, ports))} }} accept')
 
     def limit_unsent_data(self) -> None:
         """Unlike a loss of power, SIGKILL leaves the kernel to deliver what a program has written, for minutes. This allows one retry."""
@@ -114,11 +151,15 @@ class Machine:
     # Commands
 
     def command_prefix(self) -> list[str]:
-        return ['ip', 'netns', 'exec', self.space] if self.space else []
+        if not self.space:
+            return []
+        return ['nsenter', '--target', str(self.holder.pid), '--net', '--mount', '--uts', 'env', f'--chdir={self.folder}']
 
     def environment(self) -> dict[str, str]:
         """The caller's settings for prodha must not direct a command to another group."""
         inherited = {name: value for name, value in os.environ.items() if not name.startswith(('PRODHA_', 'SUDO_'))}
+        if self.space:
+            inherited.pop('TMPDIR', None)
         return inherited | {'PATH': f'{self.folder}/bin:{os.environ["PATH"]}'}
 
     def spawn(self, *words: str | Path, variables: dict[str, str] | None = None, **streams: Any) -> subprocess.Popen[str]:
@@ -126,7 +167,7 @@ class Machine:
         streams = {'stdin': subprocess.DEVNULL, 'stdout': subprocess.PIPE, 'stderr': subprocess.STDOUT} | streams
         return subprocess.Popen(
             [*self.command_prefix(), *words], cwd=self.folder, env=self.environment() | self.variables | (variables or {}),
-            text=True, start_new_session=bool(self.space), **streams)
+            text=True, start_new_session=bool(self.space), umask=ordinary.UMASK if self.space else -1, **streams)
 
     def finish(self, process: subprocess.Popen[str], must: bool = True, given: str | None = None) -> str:
         """Returns the output. With `must`, an exit code other than 0 is a failure."""

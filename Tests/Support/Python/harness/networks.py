@@ -49,8 +49,8 @@ def entered(space: str) -> Iterator[None]:
 
 
 def require_root() -> None:
-    if os.geteuid() != 0 or not shutil.which('ip'):
-        raise Unavailable('needs root and iproute2')
+    if os.geteuid() != 0 or not shutil.which('ip') or not shutil.which('nft'):
+        raise Unavailable('needs root, iproute2 and nftables')
 
 
 class Switch:

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from . import antelope
+from . import antelope, slow_disk
 from .daemon import Daemon
 from .keys import FinalizerKey, SigningKey
 from .machine import Machine
@@ -96,13 +96,19 @@ class Nodeos(Daemon):
 
     # The process
 
-    def start(self, *options: str | Path, wait: bool = True) -> None:
-        """Without data or a snapshot, it begins at the genesis block. With `wait`, returns when its API answers."""
+    def start(self, *options: str | Path, wait: bool = True, is_slow: bool = False) -> None:
+        """Without data or a snapshot, it begins at the genesis block. With `wait`, returns when its API answers.
+
+        `is_slow` applies `slow_disk`, for a start that is a step of a guide.
+        """
+        if self.p2p[0] != LOOPBACK:
+            self.machine.open_ports(self.p2p[1])
         self.write_configuration()
         data = self.folder / 'data'
         if not data.exists() and '--snapshot' not in options:
             options = ('--genesis-json', GENESIS, *options)
-        self.launch(self.machine.workspace.nodeos, '--config-dir', self.folder, '--data-dir', data, *options)
+        variables = {'LD_PRELOAD': str(slow_disk.library(self.machine.workspace))} if is_slow else {}
+        self.launch(self.machine.workspace.nodeos, '--config-dir', self.folder, '--data-dir', data, *options, **variables)
 
         def answers() -> Any:
             self.require_running()
@@ -110,15 +116,15 @@ class Nodeos(Daemon):
         if wait:
             until(f'{self.title} answers', answers, every=0.1)
 
-    def restart(self) -> None:
+    def restart(self, is_slow: bool = False) -> None:
         self.stop()
-        self.start()
+        self.start(is_slow=is_slow)
 
-    def restart_from(self, snapshot: Path) -> None:
+    def restart_from(self, snapshot: Path, is_slow: bool = False) -> None:
         """Only the finalizer's record of votes is kept."""
         self.stop()
         shutil.rmtree(self.folder / 'data')
-        self.start('--snapshot', snapshot)
+        self.start('--snapshot', snapshot, is_slow=is_slow)
 
     # The API
 

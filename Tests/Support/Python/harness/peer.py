@@ -1,5 +1,6 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """One `prodha run`: its files, its process, its API, and the nodeos beside it."""
+import re
 import ssl
 import subprocess
 from pathlib import Path
@@ -56,6 +57,15 @@ class Peer(Daemon):
         if (ini := self.file.with_name('nodeos.ini')).exists():
             # As bytes, so that nodeos gets the line ends that setup wrote.
             self.nodeos.config = ini.read_bytes().decode()
+        if self.instance:
+            # The ports follow from the group's name.
+            port = int(re.findall(r'address: "[^"]+:(\d+)', text)[0])
+            self.raft, self.api, self.signer = (self.machine.address, port), port + API_OFFSET, port + SIGNER_OFFSET
+        self.open_ports()
+
+    def open_ports(self) -> None:
+        """Those that the manual lists. Setup gives the API TLS exactly if other regions or remote clients are to reach it."""
+        self.machine.open_ports(self.raft[1], *([] if self.is_witness else [self.gate[1]]), *([self.api] if self.tls else []))
 
     def guard_nodeos(self, other_gates: list[Address]) -> dict[str, Any]:
         """Lets its nodeos produce as eosio behind the gates, and returns the section `nodeos` for the peer's file."""

@@ -22,6 +22,7 @@ from .machine import Machine
 from .networks import Sites, Switch
 from .nodeos import Nodeos
 from .observer import Arrival, Observer, height_of
+from .ordinary import API_PORT
 from .peer import Peer
 from .results import Failure, require
 from .slots import SLOT_SECONDS, TURN_SLOTS, time_of
@@ -40,8 +41,6 @@ SMALL_TRANSACTION_BYTES, SMALL_TRANSACTION_SECONDS = 8, 2
 OTHER_CLIENTS_SECONDS = 0.7
 # The exit code of a command that has changed nothing.
 REFUSED = 3
-# In the files of `prodha setup`.
-API_PORT = 9988
 # That of `prodha run`. On a shared computer, six busy peers would otherwise keep nodeos from making its blocks.
 NICENESS = -10
 
@@ -94,6 +93,11 @@ class Regions:
 
     # The start
 
+    def use_addresses(self) -> None:
+        """Setup gets the machines' IPv4 addresses in place of their names."""
+        for machine in (self.outside.machine, *(peer.machine for group in self.groups for peer in group.peers)):
+            machine.host = machine.address
+
     def start(self) -> None:
         """Returns when the east produces, and the clients send."""
         if self.broker:
@@ -133,15 +137,15 @@ class Regions:
         else:
             plain.produce_as(self.producer)
         plain.vote_as(peer.machine.name)
-        plain.add(f'p2p-server-address = {peer.machine.address}:{plain.p2p[1]}')
-        plain.dial((self.outside.machine.address, self.outside.p2p[1]))
+        plain.add(f'p2p-server-address = {peer.machine.host}:{plain.p2p[1]}')
+        plain.dial((self.outside.machine.host, self.outside.p2p[1]))
         return plain.write_configuration()
 
     def install(self) -> None:
         east, west = self.groups
         options = ['--sole-producer'] if self.deployment.is_sole_producer else []
         for peer in east.peers + west.peers:
-            options += ['--witness', peer.machine.address] if peer.is_witness else ['--nodeos-config', str(self.old_configuration(peer))]
+            options += ['--witness', peer.machine.host] if peer.is_witness else ['--nodeos-config', str(self.old_configuration(peer))]
         (east[1].machine.folder / 'bin/spring-util').symlink_to(PROJECT / 'Tests/Support/Python/spring-util')
         self.folder = east.setup(west.setup_argument(), *options, *(self.broker.setup_options() if self.broker else []))
         west.unpack(self.folder)
@@ -268,7 +272,8 @@ class Regions:
         def change(verb: str) -> None:
             for here, there in itertools.permutations(self.groups):
                 for peer, other in itertools.product(here.peers, there.peers):
-                    peer.machine.run(f'ip rule {verb} to {other.machine.address} ipproto tcp sport {API_PORT} blackhole')
+                    for address in other.machine.addresses:
+                        peer.machine.run(f'ip -{6 if ":" in address else 4} rule {verb} to {address} ipproto tcp sport {API_PORT} blackhole')
         change('add')
         try:
             yield
@@ -309,5 +314,5 @@ class Regions:
 
     def restore(self, peer: Peer, snapshot: Path) -> None:
         """As "Restore by hand" in Documentation/guides/restore.md says."""
-        peer.nodeos.restart_from(snapshot)
+        peer.nodeos.restart_from(snapshot, is_slow=True)
         self.wait_for_nodeos()

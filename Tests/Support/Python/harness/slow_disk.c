@@ -1,5 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-// Preloaded into every program of a machine, it makes nodeos slow to start, to write a snapshot and to stop.
+// Preloaded into every program of a machine, it makes nodeos slow to start, and with SLOWS_WRITES to write a snapshot and to stop.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -17,11 +17,12 @@ static void hold_nodeos(time_t seconds) {
 
 // nodeos flushes its state once when it has taken the lock, and twice before it releases that.
 int msync(void *address, size_t size, int flags) {
-    hold_nodeos(2);
+    static int calls;
+    hold_nodeos(calls++ == 0 ? START_SECONDS : SLOWS_WRITES ? 2 : 0);
     return syscall(SYS_msync, address, size, flags);
 }
 
 int rename(const char *from, const char *to) {
-    if (strstr(from, ".incomplete-snapshot-")) hold_nodeos(8);
+    if (SLOWS_WRITES && strstr(from, ".incomplete-snapshot-")) hold_nodeos(8);
     return renameat(AT_FDCWD, from, AT_FDCWD, to);
 }

@@ -7,10 +7,10 @@ import shutil
 import signal
 import subprocess
 import sys
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from . import boot
+from . import boot, ordinary, slow_disk
 from .machine import COMMAND_SECONDS, Machine
 from .networks import Switch
 from .nodeos import Nodeos
@@ -18,6 +18,7 @@ from .results import Unavailable, require
 from .waiting import eventually
 from .workspace import PROJECT, Workspace
 
+PRELOADED = '/etc/ld.so.preload'
 NODEOS_UNIT = '''[Service]
 User=nodeos
 StateDirectory=nodeos
@@ -66,6 +67,9 @@ class Container(Machine):
     that it can read at the same paths.
     """
 
+    # Where its commands and relative paths begin.
+    home = Path('/root')
+
     def __init__(self, workspace: Workspace, number: int, network: Switch, shared: Iterable[Path] = (), root: Path | None = None) -> None:
         self.nspawn = find_nspawn()
         super().__init__(workspace, number, network)
@@ -81,19 +85,19 @@ class Container(Machine):
         """The first boot makes it."""
 
     def path(self, path: str) -> Path:
-        """Where this process finds a file of the running machine. A relative path begins at root's home."""
-        return Path(f'/proc/{self.init()}/root{Path("/root", path)}')
+        """Where this process finds a file of the running machine. A relative path begins at `home`."""
+        return Path(f'/proc/{self.init()}/root{self.home / path}')
 
     @property
     def etc(self) -> Path:
         return self.path('/etc/prodha')
 
     def write(self, path: str, text: str) -> None:
-        self.path(path).parent.mkdir(parents=True, exist_ok=True)
-        self.path(path).write_text(text)
+        """As root, under the machine's umask."""
+        self.finish(self.spawn('sh', '-c', 'mkdir -p "$(dirname "$0")" && cat > "$0"', path, stdin=subprocess.PIPE), given=text)
 
     def command_prefix(self) -> list[str]:
-        return ['nsenter', '--target', str(self.init()), '--all', '--root', '--wd', 'env', '--chdir=/root']
+        return ['nsenter', '--target', str(self.init()), '--all', '--root', '--wd', 'env', f'--chdir={self.home}']
 
     def environment(self) -> dict[str, str]:
         return {'HOME': '/root', 'LANG': 'C.UTF-8', 'PATH': '/usr/sbin:/usr/bin:/usr/local/bin'}
@@ -110,11 +114,13 @@ class Container(Machine):
 
     def power_on(self) -> None:
         self.switch.set_link(self.space, is_up=True)
-        console = self.folder / 'console.log'
+        console, hosts = self.folder / 'console.log', self.folder / 'hosts'
+        hosts.write_text(ordinary.hosts_file(self.number))
         with console.open('a') as log:
             process = self.process = subprocess.Popen(
                 ['unshare', '--mount', '--propagation', 'slave', sys.executable, '-I', boot.__file__, self.nspawn, self.space,
-                 self.root, *self.shared, *(f'{folder}:{place}' for place, folder in self.disks.items())],
+                 self.root, f'bp{self.number}', hosts, ordinary.TMP_OPTIONS, self.home,
+                 *self.shared, *(f'{folder}:{place}' for place, folder in self.disks.items())],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
 
         def has_booted() -> tuple[bool, str]:
@@ -144,6 +150,7 @@ class Container(Machine):
         self.power_off()
         shutil.rmtree(self.folder)
         self.folder.mkdir()
+        self.change_firewall('flush chain inet firewall opened')
 
     # Units
 
@@ -160,7 +167,7 @@ class Container(Machine):
         self.write('/etc/nodeos/genesis.json', genesis)
         self.write('/etc/nodeos/config.ini', self.nodeos.text)
         self.write('/etc/systemd/system/nodeos.service', NODEOS_UNIT.format(nodeos=self.workspace.nodeos.resolve()))
-        self.run('systemctl daemon-reload; systemctl enable --now nodeos')
+        self.run('chown -R nodeos /etc/nodeos; systemctl daemon-reload; systemctl enable --now nodeos')
 
     def install_nodeos_script(self, genesis: str) -> None:
         """The same without a unit: the user `eos` runs /opt/mainnet/start.sh."""
@@ -168,3 +175,16 @@ class Container(Machine):
         self.write('/opt/mainnet/config.ini', self.nodeos.text)
         self.write('/opt/mainnet/start.sh', NODEOS_SCRIPT.format(nodeos=self.workspace.nodeos.resolve()))
         self.run('useradd -m eos; chown -R eos /opt/mainnet; chmod +x /opt/mainnet/start.sh; su - eos -c /opt/mainnet/start.sh')
+
+    def slow_down_nodeos(self, slows_writes: bool = False) -> None:
+        """Applies `slow_disk` to each nodeos that starts from now on, whoever starts it."""
+        library = '/usr/local/lib/slow_disk.so'
+        shutil.copy(slow_disk.library(self.workspace, slows_writes), self.path(library))
+        self.run(f'echo {library} > {PRELOADED}; chmod 644 {PRELOADED}')
+
+    @contextlib.contextmanager
+    def quick_nodeos(self) -> Iterator[None]:
+        """Suspends `slow_down_nodeos`."""
+        self.run(f'mv {PRELOADED} {PRELOADED}.off')
+        yield
+        self.run(f'mv {PRELOADED}.off {PRELOADED}')

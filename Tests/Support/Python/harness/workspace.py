@@ -68,6 +68,8 @@ class Workspace(contextlib.ExitStack):
         super().__init__()
         self.prodha, self.given_nodeos = prodha, nodeos
         self.folder = Path(tempfile.mkdtemp(prefix='prodha-', dir=parent))
+        # What a machine with a /tmp of its own must still find. A test adds its further programs before it makes machines.
+        self.needed_paths = [self.folder, PROJECT, PRODHA, prodha, nodeos or Path(os.environ.get('PRODHA_NODEOS', PROJECT))]
         # Runs side by side should not try the same ports.
         self.ports = iter(PORTS[random.randrange(len(PORTS) * 9 // 10):])
         if keep or os.environ.get('PRODHA_KEEP') == '1':
