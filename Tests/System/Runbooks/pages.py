@@ -13,11 +13,14 @@ from pathlib import Path
 
 DOCUMENTATION = Path(__file__).resolve().parents[3] / 'Documentation/guides'
 MARK = '<!-- runbook output -->\n'
+# What the other sections refer to.
+OPEN_PORTS, COPY = 'Open the ports', 'Copy a file to a machine'
 # The sections that are executed, by page. None stands for all of them.
 SECTIONS = {
     'take-over.md': None, 'members.md': None, 'survivor.md': None,
     'disaster-recovery.md': ('Add a region', 'Drill'),
-    'operations.md': ('Change config.ini', 'Change group.yaml', 'Upgrade nodeos', 'A test network was reset'),
+    'getting-started.md': (OPEN_PORTS,),
+    'operations.md': (COPY, 'Change config.ini', 'Change group.yaml', 'Upgrade nodeos', 'A test network was reset'),
     'security.md': ('Rotate the signing key', 'Rotate the finalizer keys', 'Renew the certificates'),
     'upgrading.md': ('Leave prodha', 'Go back', 'Leave prodha without a quorum')}
 # `first-day` executes both of these, and `run` all sections but the second.

@@ -4,25 +4,26 @@ import collections
 import contextlib
 import functools
 import re
-import shutil
 import subprocess
 import time
 
 import pages
 from harness import chain
+from harness.login import LoginMachine
 from harness.machine import COMMAND_SECONDS
 from harness.networks import Switch
 from harness.nodeos import DEVELOPMENT_KEY, EOSIO, GENESIS
+from harness.ordinary import P2P_PORT, host_name
 from harness.results import Failure
 from harness.slots import slot_in
-from harness.systemd import Container, find_nspawn, library_folders, make_package
+from harness.systemd import find_nspawn, library_folders, make_package
 from harness.waiting import eventually
 
 # Seconds until a page's output must have appeared.
 OUTPUT_PATIENCE = 60
 until = functools.partial(eventually, within=COMMAND_SECONDS, every=0.5)
 # What is added to the config.ini of each kind of machine.
-FOLLOWER = 'p2p-peer-address = 10.0.0.9:9876\n'
+FOLLOWER = f'p2p-peer-address = {host_name(9)}:{P2P_PORT}\n'
 PRODUCER = FOLLOWER + EOSIO + DEVELOPMENT_KEY
 OUTSIDE = f'producer-name = {chain.RIVAL}\nenable-stale-production = true\nhttp-validate-host = false\n' + DEVELOPMENT_KEY
 
@@ -34,6 +35,22 @@ def make_nodeos_package(folder):
         'Package: nodeos-next\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: empty\n')
     subprocess.run(['dpkg-deb', '--build', folder / 'next', folder / 'next.deb'], check=True, capture_output=True)
     return folder / 'next.deb'
+
+
+def prepare(machine, heading, index=0, **variables):
+    """Types a block that the procedures only refer to, and that does not count among their commands."""
+    for _, commands in pages.read()[0][heading][index].parts:
+        for command in commands:
+            machine.finish(machine.type(command, **variables))
+
+
+def copy(source, file, target):
+    prepare(source, pages.COPY, FILE=file, HOST=target.host)
+
+
+def taken_over(producer):
+    """Surrounds the one restart of a guide that is not slow: `activate --take-over` gives up if the old nodeos needs more than 8 s to return."""
+    return producer.quick_nodeos()
 
 
 class PageReader:
@@ -52,7 +69,7 @@ class PageReader:
         raise NotImplementedError
 
     def enter(self, host, command, variables):
-        return host.shell(command, N=str(host.identity), **variables)
+        return host.type(command, N=str(host.identity), **variables)
 
     def has_finished(self, place, commands, machine):
         """Called before the commands continue to the next machine."""
@@ -87,7 +104,7 @@ class PageReader:
     def wait_for(self, look, heading, machine):
         end = time.monotonic() + OUTPUT_PATIENCE
         while True:
-            real = machine.screen('bash', '-euc', look.command, TERM='dumb')
+            real = machine.screen(*machine.as_login(look.command), TERM='dumb')
             if (is_shown := pages.shows(look.output, real)) or time.monotonic() > end:
                 break
             time.sleep(0.5)
@@ -110,7 +127,7 @@ class Reader(PageReader):
 
     def __init__(self, workspace, is_sole, is_strict=False):
         find_nspawn()
-        super().__init__(workspace, lambda heading: heading not in pages.ONLY_FIRST_DAY)
+        super().__init__(workspace, lambda heading: heading not in (*pages.ONLY_FIRST_DAY, pages.OPEN_PORTS, pages.COPY))
         self.workspace, self.network, self.is_sole = workspace, Switch(workspace), is_sole
         nodeos = workspace.nodeos.resolve()
         self.package, self.shared = make_package(workspace)
@@ -126,7 +143,7 @@ class Reader(PageReader):
     # MARK: Machines
 
     def machine(self, number, lines=FOLLOWER):
-        machine = Container(self.workspace, number, self.network, self.shared)
+        machine = LoginMachine(self.workspace, number, self.network, self.shared)
         machine.identity = number
         machine.nodeos.add(lines)
         if lines == OUTSIDE:
@@ -136,14 +153,18 @@ class Reader(PageReader):
 
     def install(self, machine):
         """The package, and a plain nodeos."""
-        machine.power_on()
-        machine.run(f'dpkg -i {self.package}')
+        machine.install(self.package)
         machine.install_nodeos(self.genesis)
+        if OUTSIDE in machine.nodeos.config:
+            machine.open_ports(P2P_PORT)
+        else:
+            prepare(machine, pages.OPEN_PORTS)
+            machine.slow_down_nodeos()
 
     def copy_archives(self, machines, region='east', ending='.tar'):
         for machine in machines:
             for archive in self.outside.path('prodha-setup').glob(f'{region}-{machine.identity}{ending}'):
-                shutil.copy(archive, machine.path('/root'))
+                copy(self.outside, f'prodha-setup/{archive.name}', machine)
 
     @staticmethod
     def lose(machines):
@@ -242,7 +263,7 @@ class Reader(PageReader):
 
     def has_finished(self, place, commands, machine):
         is_rolling = place in ('On each machine', 'On each machine of the old region')
-        if any(line.startswith('prodha restart') for line in commands):
+        if any(line.startswith('sudo prodha restart') for line in commands):
             # The reader waits for nothing else.
             self.require_ready(machine)
         elif is_rolling and any('systemctl restart' in line for line in commands):
