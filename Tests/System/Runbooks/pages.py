@@ -21,7 +21,7 @@ SECTIONS = {
     'disaster-recovery.md': ('Add a region', 'Drill'),
     'getting-started.md': (OPEN_PORTS,),
     'operations.md': (COPY, 'Change config.ini', 'Change group.yaml', 'Upgrade nodeos', 'A test network was reset'),
-    'security.md': ('Rotate the signing key', 'Rotate the finalizer keys', 'Renew the certificates'),
+    'security.md': ('Let a login inspect the group', 'Rotate the signing key', 'Rotate the finalizer keys', 'Renew the certificates'),
     'upgrading.md': ('Leave prodha', 'Go back', 'Leave prodha without a quorum')}
 # `first-day` executes both of these, and `run` all sections but the second.
 TAKE_OVER = ('4. Start the witness and the backup', '5. Let the group wait for the producer', '6. Restart the producer')

@@ -249,6 +249,7 @@ class Reader(PageReader):
         first, others = self.machines[:1], self.machines[1:]
         return {
             'In the folder above prodha-setup': [self.outside], 'On one of them': self.west[:1],
+            'On the machines of all regions': self.machines + self.west,
             **dict.fromkeys(['On all machines of the new region', 'On each machine of the new region that has a nodeos'], self.west),
             **dict.fromkeys(['On each machine', 'On each machine of the old region', 'On all machines'], self.machines),
             **dict.fromkeys(['On the new machine', 'On the old machine', 'On that machine'], (machine,)),

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from . import boot, ordinary, slow_disk
 from .machine import COMMAND_SECONDS, Machine
-from .networks import Switch
+from .networks import Switch, ip
 from .nodeos import Nodeos
 from .results import Unavailable, require
 from .waiting import eventually
@@ -29,8 +29,8 @@ WantedBy=multi-user.target
 '''
 NODEOS_SCRIPT = '''#!/bin/bash
 DIR=/opt/mainnet
-[ -d $DIR/data/blocks ] || FIRST="--genesis-json $DIR/genesis.json"
-{nodeos} --data-dir $DIR/data --config-dir $DIR $FIRST "$@" >> $DIR/log 2>&1 &
+[ -d {data}/blocks ] || FIRST="--genesis-json $DIR/genesis.json"
+{nodeos} --data-dir {data} --config-dir $DIR $FIRST "$@" >> $DIR/log 2>&1 &
 '''
 
 
@@ -102,6 +102,15 @@ class Container(Machine):
     def environment(self) -> dict[str, str]:
         return {'HOME': '/root', 'LANG': 'C.UTF-8', 'PATH': '/usr/sbin:/usr/bin:/usr/local/bin'}
 
+    def move_to(self, number: int) -> None:
+        """Its addresses vanish, and it gets the name and the addresses of machine `number`."""
+        ip('-n', self.space, 'address', 'flush', 'dev', 'eth0', 'scope', 'global')
+        self.number, self.host, self.addresses = number, ordinary.host_name(number), ordinary.addresses(number)
+        for address in self.addresses:
+            self.add_address(address)
+        self.write('/etc/hosts', ordinary.hosts_file(number))
+        self.run(f'hostname bp{number}')
+
     # Power
 
     def init(self) -> int:
@@ -170,11 +179,11 @@ class Container(Machine):
         self.run('chown -R nodeos /etc/nodeos; systemctl daemon-reload; systemctl enable --now nodeos')
 
     def install_nodeos_script(self, genesis: str) -> None:
-        """The same without a unit: the user `eos` runs /opt/mainnet/start.sh."""
+        """The same without a unit: the user `eos` runs /opt/mainnet/start.sh, and has the data in a private home folder."""
         self.write('/opt/mainnet/genesis.json', genesis)
         self.write('/opt/mainnet/config.ini', self.nodeos.text)
-        self.write('/opt/mainnet/start.sh', NODEOS_SCRIPT.format(nodeos=self.workspace.nodeos.resolve()))
-        self.run('useradd -m eos; chown -R eos /opt/mainnet; chmod +x /opt/mainnet/start.sh; su - eos -c /opt/mainnet/start.sh')
+        self.write('/opt/mainnet/start.sh', NODEOS_SCRIPT.format(nodeos=self.workspace.nodeos.resolve(), data='/home/eos/data'))
+        self.run('useradd -m eos; chmod 700 ~eos; chown -R eos /opt/mainnet; chmod +x /opt/mainnet/start.sh; su - eos -c /opt/mainnet/start.sh')
 
     def slow_down_nodeos(self, slows_writes: bool = False) -> None:
         """Applies `slow_disk` to each nodeos that starts from now on, whoever starts it."""
