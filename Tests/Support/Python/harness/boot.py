@@ -2,6 +2,7 @@
 """The program with which a `Container` powers on. It runs in a mount namespace of its own, and becomes systemd-nspawn."""
 import os
 import shutil
+import stat
 import subprocess
 import sys
 import uuid
@@ -19,6 +20,9 @@ def mount_overlays(root: Path) -> None:
         upper, work = root.with_name('upper') / part, root.with_name('work') / part
         for path in (root / part, upper, work):
             path.mkdir(parents=True, exist_ok=True)
+        if part == 'etc' and not (upper / 'prodha').exists():
+            # A whiteout. Another run may make and remove this computer's /etc/prodha, and a folder merged with it would then seem empty.
+            os.mknod(upper / 'prodha', stat.S_IFCHR)
         options = f'lowerdir=/{part},upperdir={upper},workdir={work}'
         subprocess.run(['mount', '-t', 'overlay', 'overlay', '-o', options, root / part], check=True)
 
