@@ -35,14 +35,14 @@ class Broker(Daemon):
         self.password_file = self.folder / 'password'
         self.password_file.touch(0o600)
         self.password_file.write_text(PASSWORD + '\n')
-        # The one that peers are given.
-        self.port = AMQP_PORT
+        # What the peers are given.
+        self.host, self.port = machine.host, AMQP_PORT
         # One that the broker starts would never end.
         self.epmd = Daemon(machine, 'epmd')
 
     @property
     def address(self) -> str:
-        return f'amqp://{USER}@{self.machine.host}:{self.port}'
+        return f'amqp://{USER}@{self.host}:{self.port}'
 
     def setup_options(self) -> list[str]:
         return ['--queue', self.address, '--queue-password', str(self.password_file)]
