@@ -91,19 +91,18 @@ struct ActOptions: ParsableArguments {
                 return answer
             }
         }
-        let inspector = try target.inspector()
-        try inspector.requireOperator()
-        let runner = ActRunner(inspector, progress: progress.show, ask: question, skipsChecks: skipsChecks)
+        let runner = ActRunner(try target.inspector(), progress: progress.show, ask: question, skipsChecks: skipsChecks)
         let metadata = RequestMetadata(
             operation: "\(name)-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: Self.whoami(), reason: reason
         )
         if question == nil { invocation.stopsOnInterrupt() }
         let isPlain = target.output == .table || target.output == .tsv
-        let outcome = try body(runner, metadata) { text in
+        func show(_ text: String) {
             progress.clear()
             // A result in JSON or YAML is one document.
             if isPlain { try? invocation.sink.write(text) } else { target.note(text) }
         }
+        let outcome = try runner.denial(of: metadata) ?? body(runner, metadata, show)
         progress.clear()
         let isError = invocation.isStopped || isPlain && outcome.kind.exitCode != 0
         let line = (isError ? "prodha: " : "") + outcome.message

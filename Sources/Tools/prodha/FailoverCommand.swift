@@ -120,10 +120,8 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         let showsProgress = target.output == .table || Invocation.current.errorTerminal.kind != .none
         let (sink, terminal) = (Invocation.current.sink, Invocation.current.errorTerminal)
         var countsSignals = false
-        let inspector = try target.inspector()
-        if !dryRun { try inspector.requireOperator() }
         let runner = FailoverRunner(
-            inspector, who: ActOptions.whoami(), reason: reason, isVerbose: verbose,
+            try target.inspector(), who: ActOptions.whoami(), reason: reason, isVerbose: verbose,
             interruptions: { Interruptions.count },
             progress: { text in
                 if showsProgress { sink.writeError(folded(text, width: terminal.width)) }

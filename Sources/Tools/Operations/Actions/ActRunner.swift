@@ -40,6 +40,14 @@ public final class ActRunner: Sendable {
         self.progress = progress
     }
 
+    /// The outcome of every act, if this user cannot read the operator's token.
+    public func denial(of metadata: RequestMetadata) -> ActOutcome? {
+        inspector.refusalOfChanges().map {
+            ActOutcome(
+                kind: .denied, reason: "unauthorized", message: $0, operation: metadata.operation ?? "", facts: [:])
+        }
+    }
+
     /// - Parameter regionName: nil for the region of the configuration file, or of the given peer.
     /// - Parameter isNow: does not wait for the end of the producer's turn.
     /// - Parameter isConfirmed: skips the confirmation question.

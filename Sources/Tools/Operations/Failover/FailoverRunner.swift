@@ -50,6 +50,9 @@ public final class FailoverRunner {
 
     public func run(_ request: FailoverRequest) -> FailoverOutcome {
         if let mistake = request.mistake { return FailoverOutcome(.usage, reason: "usage", mistake) }
+        if !request.isDryRun, let refusal = inspector.refusalOfChanges() {
+            return FailoverOutcome(.denied, reason: "unauthorized", refusal)
+        }
         let view = viewOfDisaster(for: request) ?? inspector.clusterView()
         if view.isDenied {
             return FailoverOutcome(

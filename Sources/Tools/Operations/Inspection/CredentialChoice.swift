@@ -88,16 +88,22 @@ public struct CredentialChoice: Hashable, Sendable {
 }
 
 extension Inspector {
-    /// Call this before the first question of a change, which would otherwise be confirmed and then refused.
-    public func requireOperator() throws(CommandError) {
-        guard let denial = credentials.denial else { return }
+    /// Why no change can succeed; `credentials.denial` has the cause and the remedy. Ask this before the first question of
+    /// a change, which would otherwise be confirmed and then refused. Blocks.
+    public func refusalOfChanges() -> String? {
+        guard credentials.denial != nil else { return nil }
         // The unread file may set no token. Only such a peer shows its configuration to a caller without one.
         if source.deniedFile != nil, let own = source.targets.first(where: \.isNamed),
             (try? document(Endpoints.configuration, of: own)) != nil
         {
-            return
+            return nil
         }
-        throw .denied("nothing was done: a change needs the operator's token", denial)
+        return "nothing was done: a change needs the operator's token"
+    }
+
+    /// For a command that has no outcome to print.
+    public func requireOperator() throws(CommandError) {
+        if let denial = credentials.denial, let refusal = refusalOfChanges() { throw .denied(refusal, denial) }
     }
 }
 
