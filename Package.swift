@@ -279,7 +279,7 @@ let daemonTests = folder(
                 "APITypes", "Antelope", "Checks", "Configuration", "Gate", "Guard", "HTTP", "Keys", "Leadership",
                 "Networking", "NodeosAPI", "PeerDaemon", "Raft", "RegionRules", "ReplicaFixtures", "ReplicatedState",
                 "Repository", "Slots", "StatusFixtures", "Storage", "Transactions", "Transport", "Vocabulary",
-                "DequeModule", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1",
+                "DequeModule", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix",
             ])
     ])
 

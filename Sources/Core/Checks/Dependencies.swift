@@ -39,8 +39,8 @@ extension Facts {
         if let doubt = doubtAboutFinality(in: outage) { return doubt }
         guard !outage.machines.isEmpty || outage.region != nil else { return nil }
         func isPlaceUnknown(_ address: String) -> Bool {
-            peers(at: address).isEmpty && outage.region?.peers(at: address).isEmpty != false
-                && !isNumeric(host: host(of: address))
+            peers(at: address).isEmpty && outage.region?.peers(at: address, calledBy: self).isEmpty != false
+                && !hosts(of: address).contains(where: isNumeric)
         }
         for brokers in candidates.map(\.brokers)
         where brokers.allSatisfy({ isPlaceUnknown($0) || dies($0, in: outage) }) {
@@ -67,7 +67,8 @@ extension Facts {
         guard !isLoopback(host: host(of: address)) else { return false }
         let owners = peers(at: address)
         return owners.isEmpty
-            ? outage.region?.peers(at: address).isEmpty == false : outage.machines.isSuperset(of: owners)
+            ? outage.region?.peers(at: address, calledBy: self).isEmpty == false
+            : outage.machines.isSuperset(of: owners)
     }
 
     /// Leadership does not move for the queue's sake, so one peer without a broker is enough.

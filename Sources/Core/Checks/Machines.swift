@@ -31,12 +31,20 @@ extension Facts {
         all.flatMap { $0.evidence?.links ?? [] }.filter { $0.peer == peer }
     }
 
+    /// The host of this address, and the IP addresses that this region's peers have found for it.
+    func hosts(of address: String) -> Set<String> {
+        let name = host(of: address)
+        guard name != "localhost" else { return ["127.0.0.1"] }
+        return Set([name] + all.flatMap { $0.evidence?.hosts ?? [] }.filter { $0.name == name }.flatMap(\.addresses))
+    }
+
     /// The peers on the machine that has this address.
-    func peers(at address: String) -> [Int] {
-        let machine = { (address: String) in host(of: address) == "localhost" ? "127.0.0.1" : host(of: address) }
-        let wanted = machine(address)
+    /// - Parameter caller: the region that uses the address, if it is another one.
+    func peers(at address: String, calledBy caller: Facts? = nil) -> [Int] {
+        let wanted = (caller ?? self).hosts(of: address)
         return members.filter { peer in
-            ([self.address(of: peer)] + links(to: peer).map(\.address)).contains { $0.map(machine) == wanted }
+            let addresses = [self.address(of: peer)] + links(to: peer).map(\.address)
+            return addresses.compactMap(\.self).contains { !hosts(of: $0).isDisjoint(with: wanted) }
         }
     }
 

@@ -33,6 +33,8 @@ extension StatusDocument {
         @Nullable public var links: [PeerLink]?
         /// The programs that this peer calls at another address than loopback.
         @Nullable public var services: [Service]?
+        /// Where the names of the members and of `services` lead. Absent if there are none.
+        public var hosts: [Host]?
         /// By how much this machine's clock is ahead of most peers' clocks, at least.
         @Nullable public var clockOffsetMS: Milliseconds?
         /// The authorities that have issued this peer's certificates.
@@ -116,6 +118,18 @@ extension StatusDocument {
         public init(_ kind: Kind, at address: String) {
             self.kind = kind
             self.address = address
+        }
+    }
+
+    public struct Host: Codable, Hashable, Sendable {
+        /// In lower case.
+        public var name: String
+        /// Without loopback, which every machine has.
+        public var addresses: [String]
+
+        public init(_ name: String, addresses: [String]) {
+            self.name = name
+            self.addresses = addresses
         }
     }
 

@@ -36,6 +36,7 @@ final class Readiness {
     private let head: CommittedHead
     private let thread = NIOThreadPool(numberOfThreads: 1)
     private(set) var probes: Probes
+    let hosts: HostProbe
     private(set) var progress = ChainProgress()
     private var isProbing = false
     private var probedAt: Instant?
@@ -53,6 +54,7 @@ final class Readiness {
         self.attachment = attachment
         self.reports = reports
         self.head = head
+        hosts = HostProbe(on: group.eventLoop)
         keys = attachment?.settings.signer?.keys ?? []
         probes = Probes(
             files: FileProbe(origin),
@@ -68,6 +70,8 @@ final class Readiness {
     /// Call this once a second.
     func runPeriodicTasks(_ now: Instant) {
         inquiries = 0
+        let members = live.configuration.peers(among: group.replica.state.members)
+        hosts.lookUp(members.map(\.address) + live.configuration.remoteServices.map(\.address), at: now)
         if let attachment {
             let status = attachment.status
             progress.saw(

@@ -39,7 +39,8 @@ extension PeerSnapshot {
             let problem = link.address == nil ? link.lastFailure.map { printable($0, limit: 300) } : nil
             return .init(peer: peer.value, address: link.address, problem: problem, copies: link.copies)
         }
-        evidence.services = configuration.remoteServices
+        evidence.services = configuration.remoteServices.map { .init($0.kind, at: "\($0.address)") }
+        evidence.hosts = hosts.isEmpty ? nil : hosts
         evidence.authorities = probes.files.authorities
         evidence.files = probes.files.files
         evidence.snapshots = probes.files.snapshots
@@ -53,7 +54,7 @@ extension PeerSnapshot {
 }
 
 extension Configuration {
-    fileprivate var remoteServices: [StatusDocument.Service] {
+    var remoteServices: [(kind: StatusDocument.Service.Kind, address: HostPort)] {
         var all: [(StatusDocument.Service.Kind, HostPort?)] = [(.nodeos, nodeos.http?.endpoint)]
         // One node of the broker is enough, and one on this machine lives as long as the peer.
         if let brokers = amqp?.addresses.map(\.endpoint), !brokers.contains(where: \.isLoopback) {
@@ -62,7 +63,7 @@ extension Configuration {
         for case .keosd(let url) in nodeos.signer?.keys.map(\.source) ?? [] where url.unixSocket == nil {
             all.append((.keosd, url.endpoint))
         }
-        return all.compactMap { kind, address in address.flatMap { $0.isLoopback ? nil : .init(kind, at: "\($0)") } }
+        return all.compactMap { kind, address in address.flatMap { $0.isLoopback ? nil : (kind, $0) } }
     }
 }
 

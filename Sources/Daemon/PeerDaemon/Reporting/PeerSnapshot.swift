@@ -65,6 +65,7 @@ struct PeerSnapshot {
     let nodeos: Nodeos?
     let transactions: Transactions
     let probes: Readiness.Probes
+    let hosts: [StatusDocument.Host]
     let counters: Counters
     let store: StoreThread.Timings
     let requests: UInt64
@@ -93,7 +94,8 @@ extension RunningPeer {
                 document: transactions.document, known: transactions.tracker.index.count,
                 commitTime: transactions.commitTime, queueCommitTime: queue?.commitTime, lostReplies: queue?.lostReplies
             ),
-            probes: readiness.probes, counters: node.counters, store: node.storeTimings, requests: apiTraffic.requests,
+            probes: readiness.probes, hosts: readiness.hosts.found,
+            counters: node.counters, store: node.storeTimings, requests: apiTraffic.requests,
             wrongTokens: apiTraffic.wrongTokens.count)
     }
 

@@ -81,9 +81,6 @@ class Regions:
         steady = HTTPClients('the clients with one address in each region', self.outside, SMALL_TRANSACTION_BYTES, lambda: [
             group[3] for group in self.groups if group[3].is_running][:1])
         self.broker = Broker(self.outside.machine) if has_queue else None
-        if self.broker:
-            # As the guide says: doctor cannot tell where a broker with a name runs, and then promises no survival.
-            self.broker.host = self.broker.machine.address
         self.other_clients: list[Clients] = [steady, QueueClients(self.outside, SMALL_TRANSACTION_BYTES, self.broker)] if self.broker else []
         # The folder of `prodha setup`.
         self.folder = Path()

@@ -88,6 +88,15 @@ private struct TwoRegions {
             TwoRegions { $0.west.everywhere { $0.evidence?.services = [.init(.broker, at: "10.0.0.1:5672")] } }
         ),
         (
+            "the broker, queue.example:5672, runs there",
+            TwoRegions {
+                $0.west.everywhere {
+                    $0.evidence?.services = [.init(.broker, at: "queue.example:5672")]
+                    $0.evidence?.hosts = [.init("queue.example", addresses: ["10.0.0.1"])]
+                }
+            }
+        ),
+        (
             "cannot use the broker: login refused",
             TwoRegions { $0.west.peers[0].transactions?.queue?.brokerProblem = "login refused" }
         ),

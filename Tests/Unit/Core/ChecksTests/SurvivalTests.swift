@@ -50,6 +50,38 @@ import Vocabulary
         #expect(losses(named) == ["unknown", "unknown", "survives"])
     }
 
+    @Test func aNamedServiceRunsWhereItsNameLeads() {
+        func outcomes(walletAt addresses: String...) -> [String] {
+            var group = Group()
+            group.everywhere {
+                $0.evidence?.services = [.init(.keosd, at: "Wallet.example:8900")]
+                $0.evidence?.hosts = [.init("wallet.example", addresses: addresses)]
+            }
+            return losses(group)
+        }
+        #expect(outcomes(walletAt: "fd00::3", "10.0.0.3") == ["survives", "survives", "stops"])
+        #expect(outcomes(walletAt: "fd00::9", "10.0.0.9") == ["survives", "survives", "survives"])
+    }
+
+    @Test func aMemberHasEveryAddressOfItsName() {
+        var group = Group()
+        group.everywhere { status in
+            status.peer.address = "bp\(status.peer.id).example:8988"
+            for index in status.peers.indices {
+                status.peers[index].address = "bp\(status.peers[index].id).example:8988"
+            }
+            let others = status.peers
+            status.evidence?.links = others.map {
+                .init(peer: $0.id, address: "[fd00::\($0.id)]:8988", problem: nil, copies: [])
+            }
+            status.evidence?.hosts = others.map {
+                .init("bp\($0.id).example", addresses: ["10.0.0.\($0.id)", "fd00::\($0.id)"])
+            }
+            status.evidence?.services = [.init(.keosd, at: "10.0.0.3:8900")]
+        }
+        #expect(losses(group) == ["survives", "survives", "stops"])
+    }
+
     @Test func theQueueStopsIfASuccessorCannotUseTheBroker() {
         var group = Group()
         group.everywhere { status in
