@@ -214,7 +214,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
                 }
             }
             var outcome = try await Operator(fakes)(planned)
-            fakes.change { $0.fault = { _, _ in .none } }
+            fakes.change { $0.fault = nil }
             if outcome.kind == .halfway || outcome.kind == .unknown {
                 outcome = try await Operator(fakes)(resume)
             }
@@ -382,7 +382,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
             #expect(silent != nil || region.isEmpty, comment)
             #expect(fakes.world.violations.isEmpty, comment)
             fakes.change { world in
-                world.fault = { _, _ in .none }
+                world.fault = nil
                 for name in world.regions.keys { world.regions[name]?.isSilent = false }
             }
             expectSettled(fakes, try await Operator(fakes)(rollBack), "\(comment)")

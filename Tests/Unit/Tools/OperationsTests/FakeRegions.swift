@@ -94,7 +94,7 @@ final class FakeRegions: Sendable {
         var slot: UInt32 = 1_000_000
         var requests = 0
         /// The fault of each request that changes something, by its number from 0.
-        var fault: @Sendable (_ number: Int, _ path: String) -> Fault = { _, _ in .none }
+        var fault: (@Sendable (_ number: Int, _ path: String) -> Fault)?
         var late: [(due: Int, region: String, path: String, body: [UInt8])] = []
         /// Each change: "west activate 5".
         var changes: [String] = []
@@ -175,7 +175,7 @@ final class FakeRegions: Sendable {
             let late = world.late.remove(at: due)
             _ = carryOut(late.path, late.body, late.region, &world)
         }
-        switch world.fault(number, path) {
+        switch world.fault?(number, path) ?? Fault.none {
         case .none: return carryOut(path, body, region, &world)
         case .answerLost:
             _ = carryOut(path, body, region, &world)
