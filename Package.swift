@@ -361,6 +361,7 @@ let simulation = [
 ]
 
 let systemTests = [
+    tests("SmokeTests", uses: ["Antelope", "DemoAndBench", "Harness"], in: "Tests/System/SmokeTests"),
     tests(
         "AcceptanceTests",
         uses: ["APITypes", "Antelope", "CHeldThread", "DemoAndBench", "Harness", "Raft", "Repository"],
@@ -394,7 +395,7 @@ let support = folder(
         module("NodeosFaults", uses: ["Antelope"]),
         module("ReplicaFixtures", uses: ["Antelope", "Raft", "ReplicatedState", "Vocabulary"]),
         module("StatusFixtures", uses: ["APITypes", "Configuration", "Operations", "Vocabulary"]),
-        module("Harness", uses: ["Antelope", "DemoAndBench", "Repository", "Vocabulary"]),
+        module("Harness", uses: ["Antelope", "DemoAndBench", "Keys", "Repository", "Vocabulary", "Crypto"]),
         module("BrokerHarness", uses: ["CRabbitMQ", "DemoAndBench", "Harness", "NIOConcurrencyHelpers"]),
         tests("HarnessTests", uses: ["DemoAndBench", "Harness"]),
         // The daemon of a later version, for tests of how versions follow each other.

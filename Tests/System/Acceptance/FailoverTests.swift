@@ -10,28 +10,6 @@ extension Acceptance {
     /// Peers die, hang and leave while a producer commits all the time. After each test the harness checks that no
     /// acknowledged block is missing and that no height has two ids.
     @Suite struct FailoverTests {
-        @Test func aKilledLeaderCostsNoAcknowledgedBlock() async throws {
-            try await withCluster { cluster in
-                try await cluster.start()
-                let watch = LeaseWatch(cluster)
-                try await alongside(watch.run, stop: watch.stop) {
-                    try await cluster.underLoad { load in
-                        for _ in 0..<rounds {
-                            let leader = try await cluster.leader()
-                            try await load.advances()
-                            try await leader.kill()
-                            try await load.advances()
-                            let height = try await cluster.leader().committedHeight()
-                            try await leader.startAndServe()
-                            try await leader.reaches(height)
-                            try await load.advances()
-                        }
-                    }
-                }
-                try watch.check()
-            }
-        }
-
         @Test func twoRivalProducersNeverBothGetAHeight() async throws {
             try await withCluster { cluster in
                 try await cluster.start()

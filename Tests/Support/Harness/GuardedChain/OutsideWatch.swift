@@ -4,8 +4,6 @@ import Foundation
 import Synchronization
 import Testing
 
-@testable import Harness
-
 /// Continuously watches an outside nodeos: its head, and the forks that its log reports.
 final class OutsideWatch: Sendable {
     /// The first time that a head was seen.

@@ -4,8 +4,6 @@ import Antelope
 import Foundation
 import Testing
 
-@testable import Harness
-
 /// Compares the blocks that several nodeos have at each height.
 enum Heights {
     /// The one id that all of `nodes` have at each of `heights`. Two ids at one height are a violation.

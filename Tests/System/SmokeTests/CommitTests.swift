@@ -7,7 +7,7 @@ import Testing
 
 @testable import Harness
 
-extension Acceptance {
+extension Smoke {
     /// Every peer gives the same answers about blocks, also when asked again.
     @Suite struct CommitTests {
         @Test func recordedBlocksAreCommittedAndServedByEveryPeer() async throws {

@@ -3,8 +3,6 @@
 import Foundation
 import Testing
 
-@testable import Harness
-
 /// The gaps and missed slots that an outside node saw in each round.
 struct Outages {
     private let name: String

@@ -5,8 +5,6 @@ import Foundation
 import Synchronization
 import Testing
 
-@testable import Harness
-
 /// A nodeos and its prodha.
 final class Machine: Sendable {
     /// The processes to kill, stop or restart.

@@ -5,9 +5,10 @@ import Testing
 
 @testable import Harness
 
-extension Guarded {
+extension Smoke {
     /// kill -9 on the machine of the leader.
-    @Suite struct KillTests {
+    @Suite(.enabled("needs a nodeos: see Tests/README.md") { await Nodeos.isWanted() })
+    struct KillTests {
         @Test func theLossOfBothProgramsIsSurvived() async throws { try await theChainGoesOn(without: .both) }
 
         @Test(arguments: [Machine.Part.nodeos, .prodha])

@@ -6,8 +6,6 @@ import Testing
 
 import struct DemoAndBench.HostCallContract
 
-@testable import Harness
-
 // Savanna is Spring's consensus, in which finalizers vote for blocks. A chain has it from the first policy of finalizers on.
 struct Savanna {
     let machines: [Machine]

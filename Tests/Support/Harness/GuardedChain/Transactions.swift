@@ -7,8 +7,6 @@ import Keys
 import Synchronization
 import Testing
 
-@testable import Harness
-
 /// An action of `eosio` on its own account, signed with EOSIO's well-known development key.
 struct EosioAction {
     let name: String
