@@ -3,9 +3,14 @@
 import Antelope
 import Leadership
 import Raft
+import ReplicatedState
 
 /// Notices a paused nodeos that has stopped catching up. Leap drops the blocks that arrive while it produces, as it may have
-/// done just before its pause, and then waits for them until its link ends.
+/// done just before its pause, and then waits for them until its link ends. It also waits for those that the gate has dropped.
+///
+/// That can happen to all nodeos of a region at once, so they are compared with the other regions, too. Say east returns at block
+/// 20 after a forced switch, and its nodeos ask for blocks 21 to 27. Its gates drop those, because they hear of the switch only a
+/// moment later.
 struct StalledSync {
     /// Twice the time after which nodeos itself gives up a source that sends nothing. It grows, because new links may
     /// not help, and they disturb the other nodes.
@@ -29,7 +34,8 @@ struct StalledSync {
 extension NodeosGuard {
     /// Call this once a second.
     mutating func watchSync(_ facts: Facts) {
-        let furthest = headsOfPeers(facts).map(\.number).max() ?? 0
+        let ofOtherRegion = facts.isActive ? nil : facts.replica.regions.head(above: 0, facts.state)
+        let furthest = headsOfPeers(facts).map(\.number).reduce(ofOtherRegion?.blockNumber ?? 0, max)
         let distance = Int64(furthest) - Int64(status.head?.blockNumber ?? furthest)
         let isBehind = isKnownPaused && !status.isDiverged && distance > HeadLag.toleratedBlocks
         guard stalledSync.shouldRelink(behindAt: isBehind ? status.head : nil, at: facts.now) else { return }

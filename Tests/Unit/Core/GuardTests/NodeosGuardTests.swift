@@ -187,6 +187,27 @@ import Vocabulary
         #expect(found == seconds)
     }
 
+    @Test(
+        arguments: [(.standby, 113, true), (.standby, 112, false), (.active, 113, false)]
+            as [(RegionActivity, UInt32, Bool)])
+    func aStandbyWhoseNodeosAllStopCatchingUpGetsNewLinks(activity: RegionActivity, westHead: UInt32, relinks: Bool)
+        throws
+    {
+        let peer = try GuardRig()
+        let west = RegionReport(
+            name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true,
+            head: BlockID(number: westHead, digest: .zero))
+        peer.facts.replica.regions = RegionWatch(others: ["west"])
+        peer.facts.replica.regions.hear(west, from: PeerID(1), at: peer.facts.now)
+        peer.groupState.region.activity = activity
+        peer.nodeosStatus.head = BlockID(number: 100, digest: .zero)
+        for _ in 0...10 {
+            peer.facts.now = peer.facts.now + .seconds(1)
+            peer.value.watchSync(peer.facts)
+        }
+        #expect(peer.value.actions.contains { if case .relink = $0 { true } else { false } } == relinks)
+    }
+
     /// The west has continued from block 13. The local nodeos is restored, and the other one is at a block 100.
     @Test(arguments: [false, true]) func aNodeosDoesNotLagBehindAnOrphanedBranch(isOrphaned: Bool) throws {
         let peer = try GuardRig()
