@@ -25,7 +25,10 @@ struct StopNodeosCommand: Command {
 
     func execute() throws {
         let processes = try NodeosProcess.all(reading: file)
-        for process in processes { try process.stop() }
+        for process in processes {
+            try process.waitUntilStoppable()
+            try process.stop()
+        }
         let lines =
             processes.isEmpty
             ? ["found no nodeos that runs with \(file)"] : processes.map { "stopped nodeos, process \($0.id)" }

@@ -35,15 +35,35 @@ public struct NodeosProcess {
             throw CommandError(
                 "cannot stop process \(id): \(errorText()); run this as root (sudo)", name: "not_stopped", exitCode: 1)
         }
+        try wait(while: \.isRunning, "ends and writes its state")
+    }
+
+    /// Call this before anything stops a nodeos whose state is to be kept.
+    ///
+    /// Leap marks its state as dirty when it opens it, and handles SIGTERM only after it has read it. Say an operator interrupts
+    /// `prodha restart` while the new nodeos reads 60 GB, and repeats the command. A stop would then cost a replay.
+    public func waitUntilStoppable() throws(CommandError) {
+        try wait(while: \.isOpeningState, "reads its state, and cannot be stopped yet")
+    }
+
+    private var isOpeningState: Bool {
+        let caught = read("status").firstMatch(of: /SigCgt:\s*(\w+)/).flatMap { UInt64($0.1, radix: 16) }
+        guard let caught, caught & (1 << UInt64(SIGTERM - 1)) == 0 else { return false }
+        return openFiles.contains { $0.lastPathPart == "shared_memory.bin" }
+    }
+
+    private var openFiles: [String] { fileNames(in: "/proc/\(id)/fd").compactMap { target(of: "fd/\($0)") } }
+
+    private func wait(while lasts: (Self) -> Bool, _ activity: String) throws(CommandError) {
         let waiting = Waiting()
         defer { waiting.end() }
-        while isRunning {
+        while lasts(self) {
             guard !Invocation.current.isStopped else {
                 throw CommandError(
                     "process \(id) has not ended yet; see nodeos's log, and repeat this", name: "not_stopped",
                     exitCode: 1)
             }
-            waiting.show("nodeos, process \(id), ends and writes its state")
+            waiting.show("nodeos, process \(id), \(activity)")
             Pause.until(.now + Self.interval)
         }
     }
@@ -91,12 +111,7 @@ public struct NodeosProcess {
                     && (bytes.count != 4 || $0[1].hasSuffix(host + port) || $0[1].hasSuffix("00000000" + port))
             }.map { $0[9] }
         let sockets = Set(inodes.map { "socket:[\($0)]" })
-        return all.first { process in
-            process.commandLine != nil
-                && fileNames(in: "/proc/\(process.id)/fd").contains {
-                    sockets.contains(process.target(of: "fd/\($0)") ?? "")
-                }
-        }
+        return all.first { $0.commandLine != nil && !sockets.isDisjoint(with: $0.openFiles) }
     }
 
     /// Nil if it is no nodeos.

@@ -71,6 +71,7 @@ package struct NodeosRestart {
     package func run(_ commands: [ShellCommand]) throws(CommandError) {
         guard let last = commands.last else { return }
         let before = look()
+        for id in before.processes { try NodeosProcess(id: id).waitUntilStoppable() }
         try MachineShell.run(Array(commands.dropLast()))
         try watch(try MachineShell.begin(last), of: "`\(last)`", before: before)
     }

@@ -146,6 +146,8 @@ struct RunningOwnPeer: OwnPeer {
     var nodeosRuns: Bool { !processes.isEmpty || settings.http.flatMap { try? RunningNodeos.info(at: $0) } != nil }
 
     func stopNodeos(with commands: [ShellCommand]) throws(CommandError) {
+        progress("")
+        for process in processes { try process.waitUntilStoppable() }
         try run(commands)
         for process in processes { try process.stop() }
         if nodeosRuns { throw .halfway("nodeos still runs; give --stop the command that stops it") }
