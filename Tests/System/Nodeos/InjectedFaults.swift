@@ -50,7 +50,7 @@ struct InjectedFault: Sendable {
         },
         InjectedFault(
             "nodeos is frozen", ["nodeos_answers", "nodeos_obeys"], needsFollower: true,
-            remedy: [.restartNodeos("if it hangs, restart nodeos")]
+            remedy: [.restartNodeos("If it hangs, restart nodeos")]
         ) { scene, machine in
             machine.send(SIGSTOP, to: .nodeos)
             scene.later { machine.send(SIGCONT, to: .nodeos) }
