@@ -76,11 +76,11 @@ test-all: test-packages
 test-released: test-packages
 	released=$$(SWIFT="$(SWIFT)" Tests/System/Released/prepare) && \
 	    PRODHA_RELEASED=$$released SWIFT="$(SWIFT)" Tests/run all ReleasedVersionTests && \
-	    for commit in 3bec6e6 81efd15 a1cdbd3; do Tests/System/Released/way-back "$$released/$$commit/prodha" || exit; done && \
+	    for commit in c4981da4 3bec6e6 81efd15 a1cdbd3; do Tests/System/Released/way-back "$$released/$$commit/prodha" || exit; done && \
 	    Tests/System/Hosts/queue refusals --release "$$released/3bec6e6/prodha"
 
-# The pages that an operator follows, on machines with systemd. They need root, and take too long for Tests/parts.txt.
-test-runbooks: test-packages program
+# The pages that an operator follows, on machines with systemd. They need root.
+test-runbooks: test-packages
 	Tests/System/Runbooks/first-day
 	Tests/System/Runbooks/run sole
 	Tests/System/Runbooks/run several
