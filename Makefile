@@ -14,7 +14,7 @@ SEEDS ?= 2000
 # A seed on a chain runs whole peers, and takes longer.
 CHAIN_SEEDS ?= 200
 # Seeds within which every mutation must be found.
-MUTATION_SEEDS ?= $(or $(BUG_SEEDS),2000)
+MUTATION_SEEDS ?= 2000
 ROUNDS ?= 2
 SECONDS ?= 60
 DEMO ?= --duration 60
@@ -136,11 +136,6 @@ mutations-units: test-packages
 # Those of the guarantees, by the random tests beside real nodeos. It needs the build of `make test`.
 mutations-real: packages
 	python3 Tests/Simulation/Mutations/find.py --real --swift $(SWIFT)
-
-# Their other names.
-bugs: mutations
-bugs-units: mutations-units
-bugs-real: mutations-real
 
 # Bytes from outside: make fuzz SECONDS=3600 TARGETS="blocks gate-stream"
 fuzz: packages

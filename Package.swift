@@ -10,10 +10,6 @@ let strict: [SwiftSetting] =
 // Of the test targets these alone, with commas between them, for a build that is soon done.
 let areas = (Context.environment["PRODHA_TEST_TARGETS"] ?? "").split(separator: ",").map(String.init)
 
-// Where `Tests/prebuilt.py` has the packages below from an earlier build: a library of them, then flags that find their modules,
-// one a line.
-let prebuilt = (Context.environment["PRODHA_PREBUILT"] ?? "").split(separator: "\n").map(String.init)
-
 // The packages that prodha depends on, and their modules that it imports.
 let packages: [(name: String, version: Version, modules: [String])] = [
     ("swift-argument-parser", "1.8.2", ["ArgumentParser"]),
@@ -425,26 +421,10 @@ for target in layers where small.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Osize"], .when(configuration: .release)))
 }
 
-if let library = prebuilt.first {
-    // The simulator and the rehearsal spend little of their time in these, and optimizing them would take minutes.
-    let plain = Set(tools.map(\.name) + ["ChainFiles", "Checks", "Configuration", "HTTP", "PeerDaemon", "Transport"])
-    for target in layers where plain.contains(target.name) {
-        target.swiftSettings?.append(.unsafeFlags(["-Onone"]))
-    }
-    for target in compiled {
-        target.dependencies.removeAll { if case .productItem = $0 { true } else { false } }
-        target.swiftSettings = (target.swiftSettings ?? []) + [.unsafeFlags(Array(prebuilt.dropFirst()))]
-        if target.type != .regular {
-            target.linkerSettings = (target.linkerSettings ?? []) + [.unsafeFlags([library, "-lstdc++"])]
-        }
-    }
-}
-
 let package = Package(
     name: "prodha",
     products: [.executable(name: "prodha", targets: ["prodha"])],
-    dependencies: prebuilt.isEmpty
-        ? packages.map { .package(url: "https://github.com/apple/\($0.name)", exact: $0.version) } : [],
+    dependencies: packages.map { .package(url: "https://github.com/apple/\($0.name)", exact: $0.version) },
     targets: layers + testTargets.filter { $0.type != .test || areas.isEmpty || areas.contains($0.name) },
     swiftLanguageModes: [.v6]
 )

@@ -3,30 +3,24 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import PackageDescription
 
-// Where `Tests/prebuilt.py` has the packages that ours depend on from the build of the tests: a library of them, then flags
-// that find their modules, one a line.
-let prebuilt = (Context.environment["PRODHA_PREBUILT"] ?? "").split(separator: "\n").map(String.init)
-
-// Without it, they are compiled here. The versions are those of the project's Package.swift.
+// The versions are those of the project's Package.swift.
 let packages: [(name: String, version: Version, products: [String])] = [
     ("swift-asn1", "1.7.4", ["SwiftASN1"]),
     ("swift-collections", "1.6.0", ["DequeModule", "HeapModule"]), ("swift-crypto", "4.5.2", ["Crypto"]),
     ("swift-log", "1.16.2", ["Logging"]), ("swift-nio-ssl", "2.37.6", ["NIOSSL"]),
     ("swift-nio", "2.101.2", ["NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOTLS"]),
 ]
-let compiled = prebuilt.isEmpty ? packages : []
-let products = compiled.flatMap { package in
+let products = packages.flatMap { package in
     package.products.map { Target.Dependency.product(name: $0, package: package.name) }
 }
 
 // Coverage and address checks on our own layers alone; assertions on, and internals open to the targets.
 let checked: [SwiftSetting] = [
-    .unsafeFlags(
-        ["-sanitize=fuzzer,address", "-enable-testing", "-assert-config", "Debug"] + prebuilt.dropFirst())
+    .unsafeFlags(["-sanitize=fuzzer,address", "-enable-testing", "-assert-config", "Debug"])
 ]
 // gold, the default, cannot link this.
 let linked: [LinkerSetting] = [
-    .unsafeFlags(["-sanitize=fuzzer,address", "-use-ld=lld", "-lstdc++"] + prebuilt.prefix(1))
+    .unsafeFlags(["-sanitize=fuzzer,address", "-use-ld=lld", "-lstdc++"])
 ]
 
 /// A module of ours. `Layers` is a link to the project's `Sources`, which `Fuzz/run` makes.
@@ -48,7 +42,7 @@ func library(_ name: String, apt package: String) -> Target {
 
 let package = Package(
     name: "prodha-fuzz",
-    dependencies: compiled.map { .package(url: "https://github.com/apple/\($0.name)", exact: $0.version) },
+    dependencies: packages.map { .package(url: "https://github.com/apple/\($0.name)", exact: $0.version) },
     targets: [
         library("CSecp256k1", apt: "libsecp256k1-dev"),
         library("CYAML", apt: "libyaml-dev"),

@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-"""Runs a build that takes the packages ours depends on as the build of the tests has left them, and compiles our own layers alone:
-the simulator, the mutation tests, the fuzz targets. Package.swift and Fuzz/Package.swift read PRODHA_PREBUILT.
+"""Runs a build that takes the packages ours depends on as the debug build has left them, and compiles our own layers alone: the
+simulator, the rehearsal's program, the mutation tests, the fuzz targets. It builds a folder of links to the package, whose
+manifest ends with Support/prebuilt-manifest.swift.
 
-This only saves time, and relies on where SwiftPM keeps its object files. Without PRODHA_FAST_BUILDS=1, or if those files are not
-found, the build is an ordinary one.
+This only saves time, and relies on where SwiftPM keeps its object files. If those are not found, the build is an ordinary one.
 
-usage: prebuilt.py SWIFT build ARGUMENT...
+usage: prebuilt.py SWIFT build --scratch-path FOLDER [--package-path FOLDER] ARGUMENT...
 """
+import argparse
 import hashlib
+import json
 import os
 import pathlib
 import subprocess
@@ -21,23 +23,19 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / ".build"
 
 
-def environment(swift):
-    """The environment of such a build. Where the tests have never been built, that is done first."""
-    if os.environ.get("PRODHA_FAST_BUILDS") != "1":
-        return os.environ
+def packages(swift):
+    """Their library, then the flags that find their modules; None if they cannot be reused. Where the program has never been
+    built, that is done first."""
     debug = BUILD / "debug"
-    if not (debug / "soak").exists():
-        done = subprocess.run([swift, "build", "--build-tests"], cwd=ROOT,
-                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        if done.returncode != 0:
-            sys.exit(done.stdout + "\nthe tests do not build")
+    if not (debug / "prodha").exists() and subprocess.call([ROOT / "Tests/run", "program"], env=dict(os.environ, SWIFT=swift)):
+        sys.exit("the program does not build")
     debug = debug.resolve()
     sources = {path.name: path for path in BUILD.glob("checkouts/*/Sources/*")}
     objects = {name: sorted(str(path) for path in (debug / f"{name}.build").rglob("*.o")) for name in sorted(sources)}
     objects = {name: paths for name, paths in objects.items() if paths}
     if "NIOCore" not in objects or not (debug / "Modules/NIOCore.swiftmodule").exists():
         print(f"prebuilt.py: {debug} has another layout than expected, so the packages are compiled again", file=sys.stderr)
-        return os.environ
+        return None
     every = [path for paths in objects.values() for path in paths]
     # Named by what is in it and by this script, so that a change of either leads to another build.
     state = hashlib.sha256("".join(f"{path} {os.stat(path).st_mtime_ns}\n" for path in [__file__, *every]).encode())
@@ -47,7 +45,7 @@ def environment(swift):
             make(place, debug, objects)
     except subprocess.CalledProcessError:
         print(f"prebuilt.py: {debug} may have objects of former packages, so the packages are compiled again", file=sys.stderr)
-        return os.environ
+        return None
     flags = [str(place / "libprebuilt.a"), "-I", str(place)]
     for name in objects:
         headers = sources[name] / "include"
@@ -56,7 +54,7 @@ def environment(swift):
                     if path.exists()]
             flags += [word for path in maps[:1] for word in ("-Xcc", f"-fmodule-map-file={path}")]
             flags += ["-Xcc", "-I", "-Xcc", str(headers)]
-    return dict(os.environ, PRODHA_PREBUILT="\n".join(flags), **HUGE_PAGES)
+    return flags
 
 
 def make(place, debug, objects):
@@ -83,7 +81,34 @@ def make(place, debug, objects):
         pass
 
 
+def link(package, folder, flags):
+    """Leaves untouched what is there and right, so that nothing is compiled again."""
+    folder.mkdir(parents=True, exist_ok=True)
+    for entry in package.iterdir():
+        if entry.name.startswith((".build", "Package.")) or (folder / entry.name).resolve() == entry.resolve():
+            continue
+        (folder / entry.name).unlink(missing_ok=True)
+        (folder / entry.name).symlink_to(entry)
+    manifest = folder / "Package.swift"
+    text = "\n".join([(package / manifest.name).read_text(), f"let prebuilt = {json.dumps(flags, ensure_ascii=False)}",
+                      (ROOT / "Tests/Support/prebuilt-manifest.swift").read_text()])
+    if not manifest.exists() or manifest.read_text() != text:
+        manifest.write_text(text)
+    return folder
+
+
+def main():
+    parser = argparse.ArgumentParser(usage=__doc__.partition("usage: ")[2], allow_abbrev=False)
+    parser.add_argument("swift")
+    parser.add_argument("--scratch-path", type=pathlib.Path, required=True)
+    parser.add_argument("--package-path", type=pathlib.Path, default=ROOT)
+    options, arguments = parser.parse_known_args()
+    package, scratch = options.package_path.absolute(), options.scratch_path.absolute()
+    if flags := packages(options.swift):
+        package = link(package, scratch / "linked" / package.name, flags)
+    os.execvpe(options.swift, [options.swift, *arguments, "--package-path", package, "--scratch-path", scratch],
+               dict(os.environ, **HUGE_PAGES))
+
+
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        sys.exit(__doc__)
-    os.execvpe(sys.argv[1], sys.argv[1:], environment(sys.argv[1]))
+    main()
