@@ -6,7 +6,7 @@
 PACKAGES := libreadline-dev librabbitmq-dev libsecp256k1-dev libsqlite3-dev libssl-dev libyaml-dev libzstd-dev zlib1g-dev
 # What `make test` needs besides. None of them is a service.
 QUICK_PACKAGES := openssl python3 python3-pip
-TEST_PACKAGES := $(QUICK_PACKAGES) curl dropbear-bin faketime fish gcc groff-base iproute2 man-db mandoc nftables openssh-client prometheus prometheus-alertmanager python3-venv rabbitmq-server strace sudo systemd systemd-container zsh
+TEST_PACKAGES := $(QUICK_PACKAGES) curl debhelper dropbear-bin fakeroot faketime fish gcc groff-base iproute2 man-db mandoc nftables openssh-client prometheus prometheus-alertmanager python3-venv rabbitmq-server strace sudo systemd systemd-container zsh
 SWIFT ?= swift
 # How much of what is random: seeds of the simulator, rounds of the tests, seconds of fuzzing. More by hand:
 # make test-all SEEDS=20000 ROUNDS=10 SECONDS=600
@@ -24,7 +24,7 @@ STATIC := --scratch-path .build-static -c release --static-swift-stdlib -Xlinker
 # The C libraries that are linked into the static program.
 LINKED := $(CURDIR)/.build-static/linked
 CODE := Sources Tests Fuzz/Targets Fuzz/Package.swift Package.swift
-# The simulator, and the program for the rehearsal.
+# The simulator, and the program for the longer system tests.
 OPTIMIZED := .build-optimized
 BUILD_OPTIMIZED := Tests/prebuilt.py $(SWIFT) build --scratch-path $(OPTIMIZED) -c release -Xswiftc -gline-tables-only
 SOAK := $(OPTIMIZED)/release/soak
@@ -33,11 +33,14 @@ export PRODHA_ROUNDS = $(ROUNDS)
 export PRODHA_SYSTEM_TESTS = 1
 export PRODHA_LONG_PROOFS = 1
 
-.PHONY: program test-suite demo demo-sites demo-nodeos test ci check test-all test-released test-runbooks test-rehearsal sanitize-thread sanitize-address simulate soak replay mutations mutations-units mutations-real bugs bugs-units bugs-real fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
+.PHONY: program optimized test-suite demo demo-sites demo-nodeos test ci check test-all test-released test-runbooks test-rehearsal sanitize-thread sanitize-address simulate soak replay mutations mutations-units mutations-real fuzz lint lint-python format man release static bench bench-nodeos clean packages test-packages
 
 # The debug program, as `swift build --product prodha` makes it. With Python, the first build is faster.
 program: packages
 	@if command -v python3 > /dev/null; then SWIFT="$(SWIFT)" Tests/run program; else $(SWIFT) build --product prodha; fi
+
+optimized: packages
+	$(BUILD_OPTIMIZED) --product prodha
 
 demo: program
 	.build/debug/prodha demo $(DEMO)
@@ -72,6 +75,10 @@ check:
 test-all: test-packages
 	@SWIFT="$(SWIFT)" Tests/run all $(PARTS)
 
+# These test the optimized program, unless PRODHA names another.
+test-released test-runbooks test-rehearsal: $(if $(PRODHA),,optimized)
+test-released test-runbooks test-rehearsal: export PRODHA ?= $(OPTIMIZED)/release/prodha
+
 # Upgrades from every release, its data, and the way back. The first run builds the releases from their commits.
 test-released: test-packages
 	released=$$(SWIFT="$(SWIFT)" Tests/System/Released/prepare) && \
@@ -86,11 +93,7 @@ test-runbooks: test-packages
 	Tests/System/Runbooks/run several
 
 # Disaster recovery between two regions in all DEPLOYMENTS, as root. Two need Spring: make test-rehearsal SPRING=/usr/bin/nodeos
-# Six peers of a debug build would keep two cores so busy that they miss each other's heartbeats. Without root, the script skips
-# all deployments and needs no program.
-test-rehearsal: export PRODHA ?= $(OPTIMIZED)/release/prodha
 test-rehearsal: test-packages
-	$(if $(filter $(OPTIMIZED)/%,$(PRODHA)),[ "$$(id -u)" != 0 ] || $(BUILD_OPTIMIZED) --product prodha)
 	Tests/System/Hosts/rehearsal $(DEPLOYMENTS) $(if $(SPRING),--nodeos "$(SPRING)")
 	$(if $(SPRING),PRODHA_NODEOS="$(SPRING)" Tests/System/Hosts/finality)
 
@@ -185,7 +188,7 @@ bench: static
 # make bench-nodeos ROUNDS=20
 bench-nodeos: static test-packages
 	$(SWIFT) build --build-tests
-	PRODHA_MEASURE=1 PRODHA_BINARY=$(CURDIR)/.build-static/prodha \
+	PRODHA_MEASURE=1 PRODHA=$(CURDIR)/.build-static/prodha \
 	    $(SWIFT) test --skip-build --no-parallel --filter NodeosTests.Guarded/Measurements
 
 clean:

@@ -342,7 +342,7 @@ def run_beside_nodeos(mutations, tree, options):
         with open(program, "w") as file:
             file.write(f'#!/bin/sh\nPRODHA_MUTATION={number} exec {shlex.quote(os.path.join(PLACE, "build/debug/prodha"))} "$@"\n')
         os.chmod(program, 0o755)
-        return run(bundle, 0, ["--testing-library", "swift-testing", "--no-parallel", "--filter", name], PRODHA_BINARY=program)
+        return run(bundle, 0, ["--testing-library", "swift-testing", "--no-parallel", "--filter", name], PRODHA=program)
 
     for name in sorted({mutation.test for mutation in mutations}):
         code, output = test_with(0, name)

@@ -6,8 +6,8 @@ import Testing
 
 /// The program under test.
 enum Program {
-    /// `PRODHA_BINARY`, else `prodha` beside the running test bundle.
-    static func path() throws -> String { try path("PRODHA_BINARY", "prodha") }
+    /// `PRODHA`, else `prodha` beside the running test bundle.
+    static func path() throws -> String { try path("PRODHA", "prodha") }
 
     /// `PRODHA_NEXT_BINARY`, else `prodha-next`: a daemon that claims the next version and store format. With
     /// `PRODHA_CLAIM=alone` it speaks only a later wire format, and with `PRODHA_CLAIM=before` the previous one.

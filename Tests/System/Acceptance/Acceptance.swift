@@ -9,7 +9,7 @@ import Testing
 // peers' logs agree and that no acknowledged block is missing. A test never relies on how long something takes: it
 // waits for what must come about, within generous bounds (`Bound`).
 //
-//     PRODHA_BINARY   the program; without it, `prodha` beside the test bundle
+//     PRODHA          the program; without it, `prodha` beside the test bundle
 //     PRODHA_ROUNDS   how often the tests that kill peers do so, 2 by default
 
 /// Only one group runs at a time, because two groups on two cores would disturb each other's elections.

@@ -13,7 +13,7 @@ import Testing
 // it must never change its mind about a block. ForkControlTests do the same to nodeos without a guard, which must fork:
 // it shows that the tests can see a fork.
 //
-//     PRODHA_BINARY   the program; without it, `prodha` beside the test bundle
+//     PRODHA          the program; without it, `prodha` beside the test bundle
 //     PRODHA_NODEOS   nodeos; without it, what `get-nodeos` brings
 //     PRODHA_ROUNDS   how often each thing is done, 2 by default
 //     PRODHA_KEEP     keeps the files of a test that fails; `all`: of every test
