@@ -136,9 +136,9 @@ mutations: packages
 mutations-units: test-packages
 	python3 Tests/Simulation/Mutations/find.py --units --swift $(SWIFT)
 
-# Those of the guarantees, by the random tests beside real nodeos. It needs the build of `make test`.
+# Those of the guarantees, by the random tests beside real nodeos.
 mutations-real: packages
-	python3 Tests/Simulation/Mutations/find.py --real --swift $(SWIFT)
+	@SWIFT="$(SWIFT)" Tests/run all "find.py --real"
 
 # Bytes from outside: make fuzz SECONDS=3600 TARGETS="blocks gate-stream"
 fuzz: packages

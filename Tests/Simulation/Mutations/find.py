@@ -331,10 +331,10 @@ def test(mutations, tree, options):
 
 def run_beside_nodeos(mutations, tree, options):
     """The same, by the random tests beside real nodeos, one at a time. Only the peers have the mutation."""
-    build(options.swift, tree, ["--product", "prodha"])
     bundle = os.path.join(ROOT, ".build/debug/prodhaPackageTests.xctest")
-    if not os.path.exists(bundle):
-        sys.exit("build the tests first: make test")
+    if not os.path.exists(bundle) or "NodeosTests." not in run(bundle, 0, ["--testing-library", "swift-testing", "--list-tests"])[1]:
+        sys.exit("build all tests first: swift build --build-tests")
+    build(options.swift, tree, ["--product", "prodha"])
 
     def test_with(number, name):
         # The tests pass on only a few variables.
