@@ -19,26 +19,22 @@ enum Flood {
         return Array("\(head)\r\n\r\n\(body)".utf8)
     }()
 
-    /// A busy machine can cause an election by itself, or slow the callers so that a peer keeps up, but not in each of three floods.
+    /// A busy machine can cause an election by itself, but not in each of three floods.
     /// - Parameter waitForBlocks: how long a flood lasts.
     static func costsNoElection(in chain: GuardedChain, _ waitForBlocks: () async throws -> Void) async throws {
         func term() async throws -> Int? { try await chain.producer().peer.status()["raft.term"]?.int }
-        var elections = 0
         for _ in 0..<3 {
             let before = try #require(try await term())
             let overloads = try await overloads(in: chain)
             do {
                 try await during(at: chain.cluster.peers, waitForBlocks)
-                guard try await term() == before else {
-                    elections += 1
-                    continue
-                }
-                if zip(try await self.overloads(in: chain), overloads).allSatisfy({ $0 > $1 }) { return }
+                guard try await term() == before else { continue }
+                let wasTooMuch = zip(try await self.overloads(in: chain), overloads).allSatisfy { $0 > $1 }
+                return #expect(wasTooMuch, "a peer had room for the whole flood, which therefore shows nothing")
             } catch let error as TimedOut {
                 throw Violation(description: "a flood has stopped the group: \(error)")
             }
         }
-        try #require(elections == 3, "a peer had room for the whole flood, which therefore shows nothing")
         throw Violation(description: "a flood has cost an election, three times in a row")
     }
 

@@ -9,7 +9,7 @@ import Testing
 
 extension Smoke {
     /// Every peer gives the same answers about blocks, also when asked again.
-    @Suite struct CommitTests {
+    @Suite(.timeLimit(.minutes(5))) struct CommitTests {
         @Test func recordedBlocksAreCommittedAndServedByEveryPeer() async throws {
             let blocks = try Recording.blocks()
             let last = try #require(blocks.last)

@@ -6,7 +6,7 @@ import Testing
 
 extension Smoke {
     /// Afterwards the harness checks that no acknowledged block is missing and that no height has two ids.
-    @Suite struct LostLeaderTests {
+    @Suite(.timeLimit(.minutes(5))) struct LostLeaderTests {
         @Test func aKilledLeaderCostsNoAcknowledgedBlock() async throws {
             try await withCluster { cluster in
                 try await cluster.start()
