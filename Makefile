@@ -26,7 +26,7 @@ LINKED := $(CURDIR)/.build-static/linked
 CODE := Sources Tests Fuzz/Targets Fuzz/Package.swift Package.swift
 # The simulator, and the program for the longer system tests.
 OPTIMIZED := .build-optimized
-BUILD_OPTIMIZED := Tests/prebuilt.py $(SWIFT) build --scratch-path $(OPTIMIZED) -c release -Xswiftc -gline-tables-only
+BUILD_OPTIMIZED := Tests/prebuilt.py $(SWIFT) build --only-cryptography --scratch-path $(OPTIMIZED) -c release -Xswiftc -gline-tables-only
 SOAK := $(OPTIMIZED)/release/soak
 
 export PRODHA_ROUNDS = $(ROUNDS)

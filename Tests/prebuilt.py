@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """Runs a build that takes the packages ours depends on as the debug build has left them, and compiles our own layers alone: the
-simulator, the rehearsal's program, the mutation tests, the fuzz targets. It builds a folder of links to the package, whose
+simulator, the optimized program, the mutation tests, the fuzz targets. It builds a folder of links to the package, whose
 manifest ends with Support/prebuilt-manifest.swift.
+
+With --only-cryptography, the other packages are compiled. That is for a program that runs in many tests: it would spend two
+fifths of its time in the debug builds of SwiftNIO and the argument parser.
 
 This only saves time, and relies on where SwiftPM keeps its object files. If those are not found, the build is an ordinary one.
 
-usage: prebuilt.py SWIFT build --scratch-path FOLDER [--package-path FOLDER] ARGUMENT...
+usage: prebuilt.py SWIFT build --scratch-path FOLDER [--package-path FOLDER] [--only-cryptography] ARGUMENT...
 """
 import argparse
 import hashlib
@@ -21,19 +24,21 @@ from fast_compiler import HUGE_PAGES
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 BUILD = ROOT / ".build"
+CRYPTOGRAPHY = ["swift-asn1", "swift-certificates", "swift-crypto", "swift-nio-ssl"]
 
 
-def packages(swift):
-    """Their library, then the flags that find their modules; None if they cannot be reused. Where the program has never been
-    built, that is done first."""
+def packages(swift, only_cryptography):
+    """The names of those that are reused, and their library with the flags that find their modules; None if they cannot be reused.
+    Where the program has never been built, that is done first."""
     debug = BUILD / "debug"
     if not (debug / "prodha").exists() and subprocess.call([ROOT / "Tests/run", "program"], env=dict(os.environ, SWIFT=swift)):
         sys.exit("the program does not build")
     debug = debug.resolve()
-    sources = {path.name: path for path in BUILD.glob("checkouts/*/Sources/*")}
+    names = CRYPTOGRAPHY if only_cryptography else sorted(path.name for path in BUILD.glob("checkouts/*"))
+    sources = {path.name: path for name in names for path in BUILD.glob(f"checkouts/{name}/Sources/*")}
     objects = {name: sorted(str(path) for path in (debug / f"{name}.build").rglob("*.o")) for name in sorted(sources)}
     objects = {name: paths for name, paths in objects.items() if paths}
-    if "NIOCore" not in objects or not (debug / "Modules/NIOCore.swiftmodule").exists():
+    if "NIOSSL" not in objects or not (debug / "Modules/NIOSSL.swiftmodule").exists():
         print(f"prebuilt.py: {debug} has another layout than expected, so the packages are compiled again", file=sys.stderr)
         return None
     every = [path for paths in objects.values() for path in paths]
@@ -54,7 +59,7 @@ def packages(swift):
                     if path.exists()]
             flags += [word for path in maps[:1] for word in ("-Xcc", f"-fmodule-map-file={path}")]
             flags += ["-Xcc", "-I", "-Xcc", str(headers)]
-    return flags
+    return names, flags
 
 
 def make(place, debug, objects):
@@ -81,7 +86,7 @@ def make(place, debug, objects):
         pass
 
 
-def link(package, folder, flags):
+def link(package, folder, names, flags):
     """Leaves untouched what is there and right, so that nothing is compiled again."""
     folder.mkdir(parents=True, exist_ok=True)
     for entry in package.iterdir():
@@ -90,7 +95,8 @@ def link(package, folder, flags):
         (folder / entry.name).unlink(missing_ok=True)
         (folder / entry.name).symlink_to(entry)
     manifest = folder / "Package.swift"
-    text = "\n".join([(package / manifest.name).read_text(), f"let prebuilt = {json.dumps(flags, ensure_ascii=False)}",
+    text = "\n".join([(package / manifest.name).read_text(), f"let reusedPackages = {json.dumps(names)}",
+                      f"let prebuilt = {json.dumps(flags, ensure_ascii=False)}",
                       (ROOT / "Tests/Support/prebuilt-manifest.swift").read_text()])
     if not manifest.exists() or manifest.read_text() != text:
         manifest.write_text(text)
@@ -102,10 +108,11 @@ def main():
     parser.add_argument("swift")
     parser.add_argument("--scratch-path", type=pathlib.Path, required=True)
     parser.add_argument("--package-path", type=pathlib.Path, default=ROOT)
+    parser.add_argument("--only-cryptography", action="store_true")
     options, arguments = parser.parse_known_args()
     package, scratch = options.package_path.absolute(), options.scratch_path.absolute()
-    if flags := packages(options.swift):
-        package = link(package, scratch / "linked" / package.name, flags)
+    if reused := packages(options.swift, options.only_cryptography):
+        package = link(package, scratch / "linked" / package.name, *reused)
     os.execvpe(options.swift, [options.swift, *arguments, "--package-path", package, "--scratch-path", scratch],
                dict(os.environ, **HUGE_PAGES))
 
