@@ -63,7 +63,7 @@ test: packages
 ci: test-packages
 	@SWIFT="$(SWIFT)" Tests/run suite ci
 
-# One of the further sections: make test-suite SUITE=acceptance
+# One of the further sections: make test-suite SUITE=nodeos
 test-suite: test-packages
 	@SWIFT="$(SWIFT)" Tests/run suite $(SUITE)
 
