@@ -20,20 +20,29 @@ enum Flood {
     }()
 
     /// A busy machine can cause an election by itself, but not in each of three floods.
-    /// - Parameter waitForBlocks: how long a flood lasts.
+    /// - Parameter waitForBlocks: how long a flood lasts at least.
     static func costsNoElection(in chain: GuardedChain, _ waitForBlocks: () async throws -> Void) async throws {
         func term() async throws -> Int? { try await chain.producer().peer.status()["raft.term"]?.int }
         for _ in 0..<3 {
             let before = try #require(try await term())
             let overloads = try await overloads(in: chain)
-            do {
-                try await during(at: chain.cluster.peers, waitForBlocks)
-                guard try await term() == before else { continue }
-                let wasTooMuch = zip(try await self.overloads(in: chain), overloads).allSatisfy { $0 > $1 }
-                return #expect(wasTooMuch, "a peer had room for the whole flood, which therefore shows nothing")
-            } catch let error as TimedOut {
-                throw Violation(description: "a flood has stopped the group: \(error)")
+            func keepsItsLeader() async throws -> Bool {
+                do {
+                    try await waitForBlocks()
+                    return try await term() == before
+                } catch let error as TimedOut {
+                    throw Violation(description: "a flood has stopped the group: \(error)")
+                }
             }
+            let wasHarmless = try await during(at: chain.cluster.peers) {
+                guard try await keepsItsLeader() else { return false }
+                // A peer reads callers with a low priority, so on a busy machine it may not have met the flood yet.
+                try await eventually("each peer runs out of room") {
+                    zip(try await self.overloads(in: chain), overloads).allSatisfy { $0 > $1 }
+                }
+                return try await term() == before
+            }
+            if wasHarmless { return }
         }
         throw Violation(description: "a flood has cost an election, three times in a row")
     }
@@ -49,13 +58,13 @@ enum Flood {
 
     /// Sends them to every peer. The callers stay connected while `body` runs, because a peer drops the requests of one that
     /// has left.
-    private static func during(at peers: [Peer], _ body: () async throws -> Void) async throws {
+    private static func during(at peers: [Peer], _ body: () async throws -> Bool) async throws -> Bool {
         let ports = peers.flatMap { repeatElement($0.apiPort, count: callersForEachPeer) }
         let requests = Array(repeatElement(request, count: requestsOfEachCaller).joined())
         let deadline = ContinuousClock.now + Bound.call
         let callers = try ports.map { try Socket(port: $0, deadline: deadline) }
         defer { withExtendedLifetime(callers) {} }
         for caller in callers { try caller.send(requests, deadline: deadline) }
-        try await body()
+        return try await body()
     }
 }
