@@ -4,8 +4,9 @@
 those of units.txt by the unit tests of their layer. Those of guarantees.txt must be found by what outside nodes and clients
 see: in the simulator's random runs, and with --real in the random tests beside real nodeos.
 
-All of a list go into one copy of the sources, which is built once; PRODHA_MUTATION says which one a run has. Each is a
-change of the very line that `prodha run` executes: where that line is not there any more, exactly once, this script fails.
+Those of units.txt go into one copy of the sources and the others into a second, and each copy is built once;
+PRODHA_MUTATION says which one a run has. Each is a change of the very line that `prodha run` executes: where that line is not
+there any more, exactly once, this script fails.
 
 usage: find.py [--units | --real] [--in PATH...] [--seeds N] [--swift COMMAND] [NAME...]
        find.py --check      only whether all lines are there
@@ -22,14 +23,18 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 import threading
 
 ROOT = os.path.abspath(os.path.join(__file__, "../../../.."))
 sys.path.insert(0, os.path.join(ROOT, "Tests"))
+from fast_compiler import whole_modules  # noqa: E402
 from outcomes import Outcome  # noqa: E402
 
 PLACE = os.path.join(ROOT, ".build-mutated")
 PREBUILT = os.path.join(ROOT, "Tests/prebuilt.py")
+# As in `make optimized`.
+OPTIMIZED = ["--only-cryptography", "-c", "release", "-Xswiftc", "-gline-tables-only"]
 # Tests that take longer run only if the quick ones do not find a mutation, one at a time and the slowest last.
 QUICK_SECONDS = 0.2
 # Layers that the tests of other layers cover, too.
@@ -44,6 +49,7 @@ NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.
 LONGEST = 3600
 FIRST_SEEDS = 20
+SCENARIOS = sorted(glob.glob(os.path.join(ROOT, "Tests/Simulation/Scenarios/*.txt")))
 # The beginning of a mutation's name can ask for another kind of run. The first that fits counts.
 KINDS = {"chain-regions-": ["--chain", "--regions"], "chain-lasting-": ["--chain", "--lasting"], "chain-": ["--chain"],
          "regions-": ["--regions"], "survivor-": ["--survivor"]}
@@ -51,6 +57,7 @@ LISTS = CORE, UNITS, GUARANTEES = "core.txt", "units.txt", "guarantees.txt"
 # How a program ends by its own fault. Other signals come from outside, such as from a lack of memory.
 CRASHES = signal.SIGILL, signal.SIGTRAP, signal.SIGSEGV, signal.SIGABRT, signal.SIGBUS
 ISSUE = re.compile(r"✘.* recorded an issue")
+ISSUE_AT = r"recorded an issue at \S+ "
 STARTED = re.compile(r"Test (?!case |run )(.+) started[.]$", re.M)
 MARK = re.compile(r"<<<(.*?) => (.*?)>>>")
 SWITCH = """import Glibc
@@ -186,12 +193,15 @@ def plant(mutations, tree):
 
 
 def build(swift, tree, arguments, environment={}):
-    command = [PREBUILT, swift, "build", "--package-path", tree, "--scratch-path", os.path.join(PLACE, "build")]
+    """Returns the folder of the build."""
+    scratch = f"{tree}-build"
+    command = [PREBUILT, swift, "build", "--package-path", tree, "--scratch-path", scratch]
     done = subprocess.run(command + arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                           env=dict(os.environ, **environment))
     if done.returncode != 0:
         errors = [line for line in done.stdout.split("\n") if "error: " in line]
         sys.exit("\n".join((errors or [done.stdout]) + ["the mutated copy does not build"]))
+    return scratch
 
 
 def run(program, number, arguments, until=None, **more):
@@ -221,13 +231,16 @@ def ending(code):
 
 
 def hunt(soak, mutation, seeds):
-    """By what it was found: scenarios, and the first seed with what that broke. None: it was not."""
+    """By what it was found: scenarios, or else the first seed with what that broke. None: it was not."""
     scenarios, kind = [], mutation.kind
     if mutation.is_for_outside and kind == ["--chain"]:
         kind = kind + ["--outside"]
-    for file in [] if kind else sorted(glob.glob(os.path.join(ROOT, "Tests/Simulation/Scenarios/*.txt"))):
+    for file in [] if kind else SCENARIOS:
         if run(soak, mutation.number, ["play", file])[0] != 0:
             scenarios.append(os.path.basename(file)[:-4])
+
+    if scenarios:
+        return mutation, scenarios, None, ""
 
     def run_seeds(first, last):
         return run(soak, mutation.number, ["run", "--first", str(first), "--seeds", str(last - first + 1), "--threads", "1",
@@ -255,18 +268,17 @@ def hunt(soak, mutation, seeds):
     return mutation, scenarios, seed, broken
 
 
-def each(mutations, find):
-    """What `find` gives for each, in order. Two at a time."""
+def each(items, work):
+    """What `work` gives for each, in order. Two at a time."""
     with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
-        yield from pool.map(find, mutations)
+        yield from pool.map(work, items)
 
 
 def simulate(mutations, tree, options):
     """The names of those that were not found."""
-    build(options.swift, tree, ["-c", "release", "-Xswiftc", "-gline-tables-only", "--product", "soak"])
-    soak = os.path.join(PLACE, "build/release/soak")
+    soak = os.path.join(build(options.swift, tree, [*OPTIMIZED, "--product", "soak"]), "release/soak")
     seeds = ["run", "--seeds", "20", "--threads", "2"]
-    for arguments in seeds, *(seeds + kind for kind in KINDS.values()), ["moments"]:
+    for arguments in seeds, *(seeds + kind for kind in KINDS.values()), ["moments"], ["play", *SCENARIOS]:
         code, output = run(soak, 0, arguments)
         if code != 0:
             sys.exit(f"{output}\nthe mutated copy fails with no mutation switched on, with {ending(code)}")
@@ -283,18 +295,21 @@ def test(mutations, tree, options):
     """The same, by unit tests; what they need of a real nodeos is left to others."""
     layers = sorted({mutation.layer for mutation in mutations})
     targets = sorted({f"{name}Tests" for layer in layers for name in TESTED_IN.get(layer, [layer])})
-    build(options.swift, tree, ["--product", "prodhaPackageTests"], {"PRODHA_TEST_TARGETS": ",".join(targets)})
-    bundle = os.path.join(PLACE, "build/debug/prodhaPackageTests.xctest")
+    environment = {"PRODHA_TEST_TARGETS": ",".join(targets), **whole_modules(options.swift)}
+    bundle = os.path.join(build(options.swift, tree, ["--product", "prodhaPackageTests"], environment), "debug/prodhaPackageTests.xctest")
 
     def tests(number, names, without=(), more=(), until=None):
         selection = ["--filter", names] + [word for name in (NEVER, *without) for word in ("--skip", name)]
         return run(bundle, number, ["--testing-library", "swift-testing", "--no-parallel", *selection, *more], until)
 
-    report = pathlib.Path(PLACE, "without-mutations.xml")
-    code, output = tests(0, "^(" + "|".join(targets) + ")[.]", more=["--xunit-output", str(report)])
-    if code != 0:
-        sys.exit(f"{output}\nthe mutated copy fails with no mutation switched on, with {ending(code)}")
-    seconds = Outcome.read(report, output).seconds
+    def time_tests(target):
+        report = pathlib.Path(PLACE, f"{target}.xml")
+        code, output = tests(0, f"^{target}[.]", more=["--xunit-output", str(report)])
+        if code != 0:
+            sys.exit(f"{output}\nthe mutated copy fails with no mutation switched on, with {ending(code)}")
+        return Outcome.read(report, output).seconds
+
+    seconds = {name: taken for times in each(targets, time_tests) for name, taken in times.items()}
 
     @functools.cache
     def passes_without_mutation(attempt):
@@ -334,15 +349,18 @@ def run_beside_nodeos(mutations, tree, options):
     bundle = os.path.join(ROOT, ".build/debug/prodhaPackageTests.xctest")
     if not os.path.exists(bundle) or "NodeosTests." not in run(bundle, 0, ["--testing-library", "swift-testing", "--list-tests"])[1]:
         sys.exit("build all tests first: swift build --build-tests")
-    build(options.swift, tree, ["--product", "prodha"])
+    mutated = os.path.join(build(options.swift, tree, [*OPTIMIZED, "--product", "prodha"]), "release/prodha")
 
-    def test_with(number, name):
+    def test_with(number, name, until=None):
         # The tests pass on only a few variables.
         program = os.path.join(PLACE, f"prodha-with-mutation-{number}")
         with open(program, "w") as file:
-            file.write(f'#!/bin/sh\nPRODHA_MUTATION={number} exec {shlex.quote(os.path.join(PLACE, "build/debug/prodha"))} "$@"\n')
+            file.write(f'#!/bin/sh\nPRODHA_MUTATION={number} exec {shlex.quote(mutated)} "$@"\n')
         os.chmod(program, 0o755)
-        return run(bundle, 0, ["--testing-library", "swift-testing", "--no-parallel", "--filter", name], PRODHA=program)
+        # A test that is ended early cannot remove its files.
+        with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as files:
+            return run(bundle, 0, ["--testing-library", "swift-testing", "--no-parallel", "--filter", name], until,
+                       PRODHA=program, TMPDIR=files)
 
     for name in sorted({mutation.test for mutation in mutations}):
         code, output = test_with(0, name)
@@ -350,7 +368,8 @@ def run_beside_nodeos(mutations, tree, options):
             sys.exit(output + "\nthe mutated copy does not pass with no mutation switched on")
     missed = []
     for mutation in mutations:
-        issues = re.findall(r"recorded an issue at \S+ (.*)", test_with(mutation.number, mutation.test)[1])
+        found = re.compile(f"{ISSUE_AT}.*({mutation.symptom})")
+        issues = re.findall(f"{ISSUE_AT}(.*)", test_with(mutation.number, mutation.test, until=found)[1])
         expected = [issue for issue in issues if re.search(mutation.symptom, issue)]
         print(f"{mutation.name:38} {(expected or issues or ['no test'])[0][:200]}", flush=True)
         if not expected:
@@ -374,19 +393,19 @@ def main():
         for name, what in stale.items():
             print(f"Tests/Simulation/Mutations: {name}: {what}")
         sys.exit(1 if stale else 0)
+    folder, planted = ("units", read_mutations(UNITS)) if options.units else ("core", read_mutations(CORE, GUARANTEES))
     if options.units:
-        mutations, folder, find = read_mutations(UNITS), "units", test
+        mutations, find = planted, test
     elif options.real:
-        mutations, folder, find = read_mutations(GUARANTEES), "real", run_beside_nodeos
+        mutations, find = [mutation for mutation in planted if mutation.is_for_outside], run_beside_nodeos
     else:
-        mutations = [mutation for mutation in read_mutations(CORE, GUARANTEES) if mutation.kind or not mutation.is_for_outside]
-        folder, find = "core", simulate
+        mutations, find = [mutation for mutation in planted if mutation.kind or not mutation.is_for_outside], simulate
     wanted = [mutation for mutation in mutations if (not options.names or mutation.name in options.names)
               and (not options.paths or any(f"{mutation.file}/".startswith(f"{path}/") for path in options.paths))]
     if not wanted:
         sys.exit("there are no such mutations")
     tree = os.path.join(PLACE, folder)
-    plant(mutations, tree)
+    plant(planted, tree)
     missed = find(wanted, tree, options)
     for mutation in missed:
         print(f"not found: {mutation.name} ({mutation.meaning})")
