@@ -40,7 +40,7 @@ enum Flood {
                 try await eventually("each peer runs out of room") {
                     zip(try await self.overloads(in: chain), overloads).allSatisfy { $0 > $1 }
                 }
-                return try await term() == before
+                return try await keepsItsLeader()
             }
             if wasHarmless { return }
         }
