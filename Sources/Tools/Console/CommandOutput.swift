@@ -12,7 +12,7 @@ final class CommandOutput: OutputSink {
     /// Held during a write, which blocks while the terminal is paused. Stopping a command must not take it.
     private let writing = NIOLock()
     private let transcript: Transcript?
-    private let flags = NIOLockedValueBox((hasConcluded: false, showsProgress: false, isPaging: false))
+    private let flags = NIOLockedValueBox((hasConcluded: false, showsProgress: false))
     /// The result so far, and the errors that have followed its beginning. Nil unless they wait for a pager.
     private let held = NIOLockedValueBox<(result: String, errors: String)?>(nil)
     /// A longer result is printed as it comes.
@@ -25,9 +25,6 @@ final class CommandOutput: OutputSink {
     var hasConcluded: Bool { flags.withLockedValue { $0.hasConcluded } }
     var showsProgress: Bool { flags.withLockedValue { $0.showsProgress } }
 
-    /// The pager has the terminal, and ^C is meant for it.
-    var isPaging: Bool { flags.withLockedValue { $0.isPaging } }
-
     /// Keeps the result back until `release`.
     func hold() { held.withLockedValue { $0 = ("", "") } }
 
@@ -36,10 +33,7 @@ final class CommandOutput: OutputSink {
         guard let (result, errors) = held.withLockedValue({ $0.take() }), !isStopped else { return }
         if let pager, let size = terminal?.size, Pager.isLong(result, rows: size.rows, columns: size.columns) {
             transcript?.note(.output, result)
-            flags.withLockedValue { $0.isPaging = true }
-            let isShown = pager.show(result)
-            flags.withLockedValue { $0.isPaging = false }
-            if !isShown {
+            if !pager.show(result) {
                 try? write(result, to: STDOUT_FILENO, while: [.open])
                 writeError("prodha: the pager has failed; an empty PRODHA_PAGER switches it off\n")
             }

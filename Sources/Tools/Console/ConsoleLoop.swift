@@ -287,7 +287,7 @@ public final class ConsoleLoop {
             editor.drop()
             mode = .running(output)
             reply.succeed(nil)
-        case .running(let output): if !output.isPaging { stop(output) }
+        case .running(let output): stop(output)
         }
     }
 

@@ -29,6 +29,11 @@ struct Pager {
     /// Blocks until the operator has left the pager. Returns false if it has failed, and so may have shown nothing.
     func show(_ text: String) -> Bool {
         guard let input = try? makePipe() else { return false }
+        // ^C is meant for the pager. If the console caught it, a busy machine could let it act after the pager's end.
+        var handling = sigaction()
+        sigaction(SIGINT, nil, &handling)
+        signal(SIGINT, SIG_IGN)
+        defer { sigaction(SIGINT, &handling, nil) }
         // Without the trap, ^C would end the shell and leave the pager on the terminal. A pager warns on standard error,
         // and `more` reads its keys there.
         let process = try? spawn(
