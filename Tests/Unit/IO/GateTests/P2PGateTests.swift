@@ -396,7 +396,9 @@ import Testing
     @Test(arguments: [(150, 120), (120, 150)])
     func hundredsOfConnectionsStayWithinTheBoundsAndLeaveNothing(maxLinks: Int, maxPerAddress: Int) async throws {
         let node = try await FakeNode.start()
-        try await TestGate.run(node: node.port, limits: quick(), maxLinks: maxLinks, maxPerAddress: maxPerAddress) {
+        // nodeos answers the first link only after the last one was dialed, however long that takes.
+        let limits = quick { $0.handshakeTimeout = .seconds(3600) }
+        try await TestGate.run(node: node.port, limits: limits, maxLinks: maxLinks, maxPerAddress: maxPerAddress) {
             gate in
             var wires: [Wire] = []
             for number in 0..<300 {
