@@ -71,7 +71,7 @@ extension GuardedRun {
             guard plan.oneHearsSurvivor else { return }
             let others = machines.compactMap(\.self).filter { $0.host != survivor || back == end }.dropFirst()
             for (nodeos, port) in chain.own where others.contains(where: { $0.nodeos === nodeos }) {
-                port.cutUntil = back == end ? end + Self.takeOverTime / 2 : end
+                port.cutUntil = back == end ? .max : end
             }
         }
     }
@@ -88,6 +88,8 @@ extension GuardedRun {
         checkers.stoodBy(hasOtherNodeosProduced: chain.lastBlockOfPlainNodeos != nil)
         guard !keepsRegionStandby else { return }
         keepsRegionStandby = true
+        // A whole group had to find the blocks through the one peer that hears them.
+        for (_, port) in chain.own where port.cutUntil == .max { port.cutUntil = 0 }
         timeline.after(milliseconds(500)) { [self] in activateOnceSurvivorHasStopped() }
     }
 

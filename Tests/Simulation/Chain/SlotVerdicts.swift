@@ -137,7 +137,7 @@ extension GuardedRun {
 /// What has really become of the producer's slots.
 private struct SlotTruth {
     let plan: ChainPlan
-    /// The group has committed a block in these.
+    /// The group has made and committed a block in these. The base of an activation may be another nodeos's block.
     let made: Set<BlockTimestamp>
     /// The chain has a block of the producer in these, whoever made it.
     let filled: Set<BlockTimestamp>
@@ -146,9 +146,9 @@ private struct SlotTruth {
 
     init(of chain: Chain) {
         plan = chain.plan
-        made = Set(chain.committedBlocks.map(\.slot))
-        kept = plan.isSole ? made : Set(chain.keptBlocks.filter(\.isCommitted).map(\.slot))
-        filled = kept.union(chain.keptBlocks.map(\.slot))
+        made = Set(chain.committedBlocks.filter(\.isSignedByGate).map(\.slot))
+        kept = plan.isSole ? made : Set(chain.keptBlocks.filter { $0.isCommitted && $0.isSignedByGate }.map(\.slot))
+        filled = Set((chain.keptBlocks + (plan.isSole ? chain.committedBlocks : [])).map(\.slot))
     }
 
     func allows(_ verdict: TurnRecord.Slot, in slot: BlockTimestamp) -> Bool {
