@@ -8,7 +8,7 @@ Those of units.txt go into one copy of the sources and the others into a second,
 PRODHA_MUTATION says which one a run has. Each is a change of the very line that `prodha run` executes: where that line is not
 there any more, exactly once, this script fails.
 
-usage: find.py [--units | --real] [--in PATH...] [--seeds N] [--swift COMMAND] [NAME...]
+usage: find.py [--units | --real] [--in PATH...] [--seeds N] [--record] [--swift COMMAND] [NAME...]
        find.py --check      only whether all lines are there
 """
 import argparse
@@ -29,6 +29,7 @@ import threading
 ROOT = os.path.abspath(os.path.join(__file__, "../../../.."))
 sys.path.insert(0, os.path.join(ROOT, "Tests"))
 from fast_compiler import whole_modules  # noqa: E402
+from findings import Findings  # noqa: E402
 from outcomes import Outcome  # noqa: E402
 
 PLACE = os.path.join(ROOT, ".build-mutated")
@@ -49,7 +50,9 @@ NEVER = "NodeosAcceptance|P2PNodeos"
 # Of one run of the tests or the simulator, in seconds.
 LONGEST = 3600
 FIRST_SEEDS = 20
-SCENARIOS = sorted(glob.glob(os.path.join(ROOT, "Tests/Simulation/Scenarios/*.txt")))
+# The exit code of Swift Testing when its filter matches no test.
+NO_TESTS = os.EX_UNAVAILABLE
+SCENARIOS = pathlib.Path(ROOT, "Tests/Simulation/Scenarios")
 # The beginning of a mutation's name can ask for another kind of run. The first that fits counts.
 KINDS = {"chain-regions-": ["--chain", "--regions"], "chain-lasting-": ["--chain", "--lasting"], "chain-": ["--chain"],
          "regions-": ["--regions"], "survivor-": ["--survivor"]}
@@ -230,68 +233,83 @@ def ending(code):
     return f"signal {-code} ({signal.strsignal(-code)})" if code < 0 else f"exit code {code}"
 
 
-def hunt(soak, mutation, seeds):
-    """By what it was found: scenarios, or else the first seed with what that broke. None: it was not."""
-    scenarios, kind = [], mutation.kind
-    if mutation.is_for_outside and kind == ["--chain"]:
-        kind = kind + ["--outside"]
-    for file in [] if kind else SCENARIOS:
-        if run(soak, mutation.number, ["play", file])[0] != 0:
-            scenarios.append(os.path.basename(file)[:-4])
-
-    if scenarios:
-        return mutation, scenarios, None, ""
-
-    def run_seeds(first, last):
-        return run(soak, mutation.number, ["run", "--first", str(first), "--seeds", str(last - first + 1), "--threads", "1",
-                                      "--quiet"] + kind)
-
-    # Most mutations show in the first few seeds. Only a chain has written plans. What a scenario or a moment finds need not be
-    # found by chance, too.
-    code, output = run_seeds(1, min(seeds, FIRST_SEEDS))
-    if code == 0 and kind == ["--chain"]:
-        scenarios = re.findall(r"^moment ([\w-]+):", run(soak, mutation.number, ["moments"])[1], re.M)
-    if code == 0 and not scenarios and seeds > FIRST_SEEDS:
-        code, output = run_seeds(FIRST_SEEDS + 1, seeds)
-    seed, broken = None, ""
-    if code != 0:
-        found = re.search(r"^seed (\d+): ([^:]*)", output, re.M)
-        trapped = re.search(r"trapped while running seed (\d+)", output)
-        if found:
-            seed, broken = int(found.group(1)), found.group(2)
-        elif trapped:
-            seed, broken = int(trapped.group(1)), "an invariant of the core"
-        else:
-            broken = output.strip().split("\n")[-1]
-    if mutation.is_for_outside and not re.fullmatch(mutation.checker, broken):
-        seed = None
-    return mutation, scenarios, seed, broken
+def arguments_of(trial, mutation):
+    """soak's arguments for a trial, such as "scenario old-copy", "moment clock-is-slow", "moments", "seed 7" or "seeds 1 20"."""
+    what, *words = trial.split()
+    if what == "scenario":
+        return ["play", str(SCENARIOS / f"{words[0]}.txt")]
+    if what in ("moment", "moments"):
+        return ["moments", *words]
+    outside = ["--outside"] if mutation.is_for_outside and mutation.kind == ["--chain"] else []
+    count = int(words[-1]) - int(words[0]) + 1
+    return ["run", "--first", words[0], "--seeds", str(count), "--threads", "1", "--quiet", *mutation.kind, *outside]
 
 
-def each(items, work):
-    """What `work` gives for each, in order. Two at a time."""
-    with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
-        yield from pool.map(work, items)
+def search_order(mutation, seeds):
+    """Most mutations show in the first few seeds. Only a chain has moments, and they use more than is seen outside."""
+    if not mutation.kind:
+        yield from (f"scenario {file.stem}" for file in sorted(SCENARIOS.glob("*.txt")))
+    yield f"seeds 1 {min(seeds, FIRST_SEEDS)}"
+    if mutation.kind == ["--chain"] and not mutation.is_for_outside:
+        yield "moments"
+    if seeds > FIRST_SEEDS:
+        yield f"seeds {FIRST_SEEDS + 1} {seeds}"
 
 
-def simulate(mutations, tree, options):
-    """The names of those that were not found."""
-    soak = os.path.join(build(options.swift, tree, [*OPTIMIZED, "--product", "soak"]), "release/soak")
-    seeds = ["run", "--seeds", "20", "--threads", "2"]
-    for arguments in seeds, *(seeds + kind for kind in KINDS.values()), ["moments"], ["play", *SCENARIOS]:
-        code, output = run(soak, 0, arguments)
-        if code != 0:
-            sys.exit(f"{output}\nthe mutated copy fails with no mutation switched on, with {ending(code)}")
+def failure_in(trial, code, output):
+    """The one scenario, moment or seed that has failed, and what it broke. None if the output names none."""
+    if code == 0:
+        return None
+    if found := re.search(r"^(seed \d+|moment [\w-]+): ([^:\n]*)", output, re.M):
+        return found.groups()
+    if trapped := re.search(r"trapped while running (seed \d+)", output):
+        return trapped.group(1), "an invariant of the core"
+    if trial.startswith("scenario") and (-code in CRASHES or re.search(r"[.]txt, line \d+", output)):
+        return trial, "an expectation" if code > 0 else "an invariant of the core"
+    return None
+
+
+def hunt(soak, mutation, trials):
+    """The first trial that fails because of the mutation, and what it broke; or None, and why."""
+    reason = "everything passes"
+    for trial in trials:
+        code, output = run(soak, mutation.number, arguments_of(trial, mutation))
+        if not (failure := failure_in(trial, code, output)):
+            reason = f"{ending(code)} in {trial}, and no broken promise" if code else reason
+            continue
+        failed, broken = failure
+        if run(soak, 0, arguments_of(failed, mutation))[0] != 0:
+            return None, f"{failed} also fails without the mutation: {broken}"
+        if not mutation.is_for_outside or re.fullmatch(mutation.checker, broken):
+            return failure
+        reason = f"{failed} shows another symptom: {broken}"
+    return None, reason
+
+
+def find_each(mutations, find, findings):
+    """Prints what `find` gives for each, two at a time. Returns those that were not found."""
     missed = []
-    for mutation, scenarios, seed, broken in each(mutations, lambda mutation: hunt(soak, mutation, options.seeds)):
-        by_seed = f"seed {seed}: {broken}" if seed else "no seed"
-        print(f"{mutation.name:34} {by_seed:44} {', '.join(scenarios) or 'no scenario'}", flush=True)
-        if not seed and not scenarios:
-            missed.append(mutation)
+    with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
+        for mutation, (trial, how) in zip(mutations, pool.map(find, mutations), strict=True):
+            print(f"{mutation.name:44} {trial or 'not found'}: {how}", flush=True)
+            if trial:
+                findings.note(mutation.name, trial)
+            else:
+                missed.append(mutation)
     return missed
 
 
-def test(mutations, tree, options):
+def simulate(mutations, tree, options, findings):
+    """Those that were not found."""
+    soak = os.path.join(build(options.swift, tree, [*OPTIMIZED, "--product", "soak"]), "release/soak")
+
+    def find(mutation):
+        return hunt(soak, mutation, [*findings.of(mutation.name), *search_order(mutation, options.seeds)])
+
+    return find_each(mutations, find, findings)
+
+
+def test(mutations, tree, options, findings):
     """The same, by unit tests; what they need of a real nodeos is left to others."""
     layers = sorted({mutation.layer for mutation in mutations})
     targets = sorted({f"{name}Tests" for layer in layers for name in TESTED_IN.get(layer, [layer])})
@@ -302,6 +320,9 @@ def test(mutations, tree, options):
         selection = ["--filter", names] + [word for name in (NEVER, *without) for word in ("--skip", name)]
         return run(bundle, number, ["--testing-library", "swift-testing", "--no-parallel", *selection, *more], until)
 
+    timing = {target: threading.Lock() for target in targets}
+
+    @functools.cache
     def time_tests(target):
         report = pathlib.Path(PLACE, f"{target}.xml")
         code, output = tests(0, f"^{target}[.]", more=["--xunit-output", str(report)])
@@ -309,39 +330,42 @@ def test(mutations, tree, options):
             sys.exit(f"{output}\nthe mutated copy fails with no mutation switched on, with {ending(code)}")
         return Outcome.read(report, output).seconds
 
-    seconds = {name: taken for times in each(targets, time_tests) for name, taken in times.items()}
-
     @functools.cache
     def passes_without_mutation(attempt):
         return tests(0, *attempt)[0] == 0
 
+    def attempts(mutation):
+        """The choices of tests, in the order in which they are tried. Only a search needs the times of all tests."""
+        own_targets = [f"{name}Tests" for name in TESTED_IN.get(mutation.layer, [mutation.layer])]
+        names = f"^({'|'.join(own_targets)})[.]"
+        for function in findings.of(mutation.name):
+            yield (f"{names}(.*/)?{re.escape(function)}",)
+        seconds = {}
+        for target in own_targets:
+            with timing[target]:
+                seconds |= time_tests(target)
+        if not seconds:
+            sys.exit(f"{mutation.name}: {mutation.layer} has no tests of its own, and no entry in TESTED_IN")
+        slow = tuple(f"^{re.escape(name)}" for name in sorted(seconds, key=seconds.get) if seconds[name] > QUICK_SECONDS)
+        yield from [(names, slow)] * (len(slow) < len(seconds)) + [(name,) for name in slow]
+
     def find(mutation):
-        """The first test that fails."""
-        layer = mutation.layer
-        names = f"^({'|'.join(TESTED_IN.get(layer, [layer]))})Tests[.]"
-        own = sorted((name for name in seconds if re.match(names, name)), key=seconds.get)
-        if not own:
-            sys.exit(f"{mutation.name}: {layer} has no tests of its own, and no entry in TESTED_IN")
-        slow = tuple(f"^{re.escape(name)}" for name in own if seconds[name] > QUICK_SECONDS)
-        for attempt in [(names, slow)] * (len(slow) < len(own)) + [(name,) for name in slow]:
+        """The first test that fails, and how."""
+        for attempt in attempts(mutation):
             code, output = tests(mutation.number, *attempt, until=ISSUE)
-            if code == 0:
+            # A recorded test may have been renamed.
+            if code in (0, NO_TESTS):
                 continue
             # An issue from another thread does not name its test.
             started, has_issue = STARTED.findall(output), ISSUE.search(output)
             if not started or not has_issue and -code not in CRASHES:
-                sys.exit(f"{output}\n{mutation.name}: the tests end with {ending(code)}, and name no issue")
+                return None, f"the tests end with {ending(code)}, and name no issue:\n{output}"
             if not passes_without_mutation(attempt):
-                sys.exit(f"{output}\n{mutation.name}: the same choice of tests fails with no mutation switched on")
-            return mutation, started[-1] + ("" if has_issue else f", with {ending(code)}")
-        return mutation, None
+                return None, f"{started[-1]}, or a test chosen with it, also fails without the mutation"
+            return started[-1], "an issue" if has_issue else ending(code)
+        return None, "everything passes"
 
-    missed = []
-    for mutation, failed in each(mutations, find):
-        print(f"{mutation.name:34} {failed or 'no test'}", flush=True)
-        if not failed:
-            missed.append(mutation)
-    return missed
+    return find_each(mutations, find, findings)
 
 
 def run_beside_nodeos(mutations, tree, options):
@@ -385,6 +409,7 @@ def main():
     parser.add_argument("--check", action="store_true", help="only look whether the lines of all lists are there")
     parser.add_argument("--in", action="append", default=[], dest="paths", metavar="PATH", help="only those below PATH")
     parser.add_argument("--seeds", type=int, default=2000, help="how many the simulator may take for each")
+    parser.add_argument("--record", action="store_true", help="write what has found each to findings.txt")
     parser.add_argument("--swift", default=os.environ.get("SWIFT", "swift"))
     parser.add_argument("names", nargs="*", help="only these")
     options = parser.parse_args()
@@ -394,12 +419,14 @@ def main():
             print(f"Tests/Simulation/Mutations: {name}: {what}")
         sys.exit(1 if stale else 0)
     folder, planted = ("units", read_mutations(UNITS)) if options.units else ("core", read_mutations(CORE, GUARANTEES))
+    findings = Findings(pathlib.Path(__file__).with_name("findings.txt"), [mutation.name for mutation in read_mutations(*LISTS)])
     if options.units:
-        mutations, find = planted, test
+        mutations, find = planted, functools.partial(test, findings=findings)
     elif options.real:
         mutations, find = [mutation for mutation in planted if mutation.is_for_outside], run_beside_nodeos
     else:
-        mutations, find = [mutation for mutation in planted if mutation.kind or not mutation.is_for_outside], simulate
+        mutations = [mutation for mutation in planted if mutation.kind or not mutation.is_for_outside]
+        find = functools.partial(simulate, findings=findings)
     wanted = [mutation for mutation in mutations if (not options.names or mutation.name in options.names)
               and (not options.paths or any(f"{mutation.file}/".startswith(f"{path}/") for path in options.paths))]
     if not wanted:
@@ -407,6 +434,10 @@ def main():
     tree = os.path.join(PLACE, folder)
     plant(planted, tree)
     missed = find(wanted, tree, options)
+    if options.record:
+        findings.write()
+    elif findings.changed:
+        print(f"{findings.changed} needed a search. With --record, the next run is spared that.")
     for mutation in missed:
         print(f"not found: {mutation.name} ({mutation.meaning})")
     print(f"{len(wanted) - len(missed)} passed, {len(missed)} failed")

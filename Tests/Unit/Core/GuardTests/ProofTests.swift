@@ -412,6 +412,18 @@ import Vocabulary
         #expect([wasMadeElsewhere, peer.value.isMadeElsewhere(block.id, peer.facts)] == [false, isGenuine])
     }
 
+    /// The height proves nothing here, because nodeos may have made one uncommitted block itself.
+    @Test(arguments: [false, true]) func aSingleBlockFromOutsideShowsASurvivor(isGenuine: Bool) throws {
+        let block = try header(on: head)
+        peer.listenForSurvivor()
+        peer.noteStatus()
+        _ = peer.judgeIncoming(block, signature: isGenuine ? signature : .zero, isFromUnlistedNode: true)
+        (peer.nodeosStatus.head, peer.nodeosStatus.headProducer) = (block.id, Self.own)
+        peer.noteStatus()
+        _ = peer.advanceProofs() + answer(signed(block))
+        #expect(peer.value.holdsSurvivorsBlock(peer.facts) == isGenuine)
+    }
+
     @Test func predictedHeadersMakeNoUncommittedParentPublic() throws {
         beAmongOthers()
         peer.noteStatus()
