@@ -131,7 +131,9 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         fakes.change { $0.refuseActivation = { $0 == "east" } }
         let outcome = try await Operator(fakes)(drill)
         #expect(outcome.kind == .failed && outcome.kind.exitCode == 1 && outcome.reason == "not_back")
-        #expect(outcome.message.hasPrefix("drill failed; there: block 1005 was the last"), "\(outcome.message)")
+        // The fake region makes blocks as it is asked, and a slow machine asks more often.
+        let last = try #require(fakes["west"].base).number
+        #expect(outcome.message.hasPrefix("drill failed; there: block \(last) was the last"), "\(outcome.message)")
         #expect(outcome.message.contains("Not back: rolled back: "), "\(outcome.message)")
         #expect(
             outcome.message.hasSuffix("active now: west; prodha failover --region east brings it back"),
