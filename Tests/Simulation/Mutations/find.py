@@ -288,9 +288,15 @@ def hunt(soak, mutation, trials):
 
 def find_each(mutations, find, findings):
     """Prints what `find` gives for each, two at a time. Returns those that were not found."""
+    def find_in_time(mutation):
+        try:
+            return find(mutation)
+        except subprocess.TimeoutExpired:
+            return None, f"a run did not end within {LONGEST} s"
+
     missed = []
     with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
-        for mutation, (trial, how) in zip(mutations, pool.map(find, mutations), strict=True):
+        for mutation, (trial, how) in zip(mutations, pool.map(find_in_time, mutations), strict=True):
             print(f"{mutation.name:44} {trial or 'not found'}: {how}", flush=True)
             if trial:
                 findings.note(mutation.name, trial)
@@ -413,13 +419,13 @@ def main():
     parser.add_argument("--swift", default=os.environ.get("SWIFT", "swift"))
     parser.add_argument("names", nargs="*", help="only these")
     options = parser.parse_args()
+    findings = Findings(pathlib.Path(__file__).with_name("findings.txt"), [mutation.name for mutation in read_mutations(*LISTS)])
     if options.check:
         stale = {name: what for file in LISTS for name, what in mutated_files(read_mutations(file))[1].items()}
         for name, what in stale.items():
             print(f"Tests/Simulation/Mutations: {name}: {what}")
         sys.exit(1 if stale else 0)
     folder, planted = ("units", read_mutations(UNITS)) if options.units else ("core", read_mutations(CORE, GUARANTEES))
-    findings = Findings(pathlib.Path(__file__).with_name("findings.txt"), [mutation.name for mutation in read_mutations(*LISTS)])
     if options.units:
         mutations, find = planted, functools.partial(test, findings=findings)
     elif options.real:
@@ -437,7 +443,7 @@ def main():
     if options.record:
         findings.write()
     elif findings.changed:
-        print(f"{findings.changed} needed a search. With --record, the next run is spared that.")
+        print(f"{findings.changed} mutations needed a search. Use --record to save the results in findings.txt.")
     for mutation in missed:
         print(f"not found: {mutation.name} ({mutation.meaning})")
     print(f"{len(wanted) - len(missed)} passed, {len(missed)} failed")

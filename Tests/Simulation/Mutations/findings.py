@@ -1,16 +1,24 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """What has found each mutation before. It is tried first, which saves the search and proves nothing by itself."""
 import pathlib
+import re
+import sys
 
 HEADER = "# What `find.py` tries first for each mutation. `find.py --record` writes this file."
+LINE = re.compile(r"([\w-]+): (seed \d+|(?:scenario|moment) [\w-]+|\w+\([\w:]*\))")
 
 
 class Findings:
     def __init__(self, file: pathlib.Path, names: list[str]) -> None:
         """`names` are all mutations. The findings of any other are dropped."""
         self.file, self.names = file, names
-        self.trials = dict(line.split(": ", 1) for line in file.read_text().splitlines() if line and not line.startswith("#"))
+        self.trials: dict[str, str] = {}
         self.changed = 0
+        for number, line in enumerate(file.read_text().splitlines(), 1):
+            if found := LINE.fullmatch(line):
+                self.trials[found[1]] = found[2]
+            elif line and not line.startswith("#"):
+                sys.exit(f"{file}:{number}: not a mutation with its seed, scenario, moment or test; delete the line")
 
     def of(self, name: str) -> list[str]:
         return [self.trials[name]] if name in self.trials else []
