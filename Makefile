@@ -1,5 +1,5 @@
 # The commands: `make demo` shows two regions at work, `make demo-sites` three sites, `make demo-nodeos` real nodeos; `make test` is for every change,
-# `make check AREA=Raft` for one module, `make ci` has what else CI demands, and `make test-all` has everything. All install the packages they need where they
+# `make check AREA=Raft` for one module, `make ci` has what else CI demands, and `make test-all` has all suites. All install the packages they need where they
 # may (apt, and root or sudo), else they say which to install.
 
 # Ubuntu 22.04 and 24.04 and Debian 12 and 13 must all have a package under the name that is given here.
@@ -71,7 +71,7 @@ test-suite: test-packages
 check:
 	@SWIFT="$(SWIFT)" Tests/run area $(AREA)
 
-# Everything, or the parts with these words in their names: make test-all PARTS="Console simulate"
+# All suites, or the parts with these words in their names: make test-all PARTS="Console simulate"
 test-all: test-packages
 	@SWIFT="$(SWIFT)" Tests/run all $(PARTS)
 

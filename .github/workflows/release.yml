@@ -29,6 +29,20 @@ jobs:
     needs: notes
     uses: ./.github/workflows/suites.yml
 
+  upgrade:
+    needs: notes
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    steps:
+      # The earlier releases are built from their commits.
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: ./.github/actions/swift
+      - run: sudo git config --system --add safe.directory "$PWD"
+      - run: sudo env "PATH=$PATH" CI=true make test-released
+
   package:
     needs: notes
     uses: ./.github/workflows/package.yml
@@ -50,7 +64,7 @@ jobs:
 
   # Only this job may write, and it runs none of the project's code.
   publish:
-    needs: [install, suites]
+    needs: [install, suites, upgrade]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
