@@ -16,7 +16,7 @@ private enum Proof {
     static let isTimed = environment["PRODHA_PROOF_TIMED"] == "1"
     /// A pattern for the names of the spoils whose remedies are tried, and of the hidden ones; by default all.
     static let spoils = environment["PRODHA_PROOF_FAULTS"] ?? "."
-    static let healthyMinutes = environment["PRODHA_HEALTHY_MINUTES"].flatMap(Int.init)
+    static let healthyMinutes = environment["PRODHA_HEALTHY_MINUTES"].flatMap(Int.init) ?? 2
 }
 
 /// SplitMix64. The choices of a seed must not depend on the version of the standard library.
@@ -220,15 +220,14 @@ struct ReadinessProofTests {
     }
 
     /// Half of the time in the schedule, and half outside.
-    @Test(.enabled(if: Proof.healthyMinutes != nil, "set PRODHA_HEALTHY_MINUTES"))
-    func aHealthyGroupHasNoFindingAndNoWarning() async throws {
+    @Test func aHealthyGroupHasNoFindingAndNoWarning() async throws {
         try await RivalChain.run { chain in
             let peers = chain.machines.map(\.peer)
             func status() async throws -> Finished {
                 try await Program.run(["status", "--config", peers[0].configurationFile.path], in: peers[0].directory)
             }
             func watch(_ phase: String) async throws {
-                let end = ContinuousClock.now + .seconds((Proof.healthyMinutes ?? 0) * 30)
+                let end = ContinuousClock.now + .seconds(Proof.healthyMinutes * 30)
                 var looks = (all: 0, green: 0)
                 while ContinuousClock.now < end {
                     let finished = try await status()

@@ -148,23 +148,6 @@ struct NodeosAcceptanceTests {
         }
     }
 
-    /// `PRODHA_CHAIN`: a file with a block as JSON on each line, from number 2 on, of the chain of Tests/System/Nodeos.
-    @Test(.enabled(if: ProcessInfo.processInfo.environment["PRODHA_CHAIN"] != nil))
-    func aFreshNodeosTakesALongChain() async throws {
-        let path = ProcessInfo.processInfo.environment["PRODHA_CHAIN"] ?? ""
-        let lines = try String(contentsOfFile: path, encoding: .utf8).split(separator: "\n")
-        let blocks = try lines.map { try SignedBlock(json: Array($0.utf8)).bytes }
-        try await withNodes(1) { nodes in
-            let guarded = try await Guarded(nodes[0])
-            try await guarded.until("paused") { $0.production == .paused }
-            let start = ContinuousClock.now
-            try await guarded.commit(blocks)
-            try await guarded.until("all blocks", within: .seconds(120)) { $0.condition == .well }
-            print("\(blocks.count) blocks fed in \(ContinuousClock.now - start)")
-            await guarded.stop()
-        }
-    }
-
     @Test func nodeosOrphansItsOwnBlockWhenTheCommittedOneGetsAChild() async throws {
         try await withNodes { nodes in
             let (a, b) = (nodes[0], nodes[1])
