@@ -132,7 +132,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         let outcome = try await Operator(fakes)(drill)
         #expect(outcome.kind == .failed && outcome.kind.exitCode == 1 && outcome.reason == "not_back")
         // The fake region makes blocks as it is asked, and a slow machine asks more often.
-        let last = try #require(fakes["west"].base).number
+        let last = fakes["east"].head.number
         #expect(outcome.message.hasPrefix("drill failed; there: block \(last) was the last"), "\(outcome.message)")
         #expect(outcome.message.contains("Not back: rolled back: "), "\(outcome.message)")
         #expect(
