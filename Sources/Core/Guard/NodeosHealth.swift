@@ -69,7 +69,7 @@ extension NodeosGuard {
     func fitness(_ facts: Facts) -> NodeosFitness {
         guard status.isReachable, !owesPause(facts), !facts.replica.isForbidden() else { return .unusable }
         if couldTakeOver(facts) { return .healthy }
-        guard control.hungSince == nil else { return .unusable }
+        guard !control.hung.isHeld else { return .unusable }
         let isNearHead =
             switch status.condition {
             case .well, .behind: !isFarBehind

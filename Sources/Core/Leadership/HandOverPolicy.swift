@@ -86,7 +86,7 @@ public struct HandOverPolicy: Sendable {
 
     private struct Attempt {
         var at: Instant
-        var pause: Duration
+        var pause: RetryPause
     }
 
     /// In blocks of a turn. One dropped block is common where the next producer is far away.
@@ -95,7 +95,7 @@ public struct HandOverPolicy: Sendable {
     static let longestPause = Duration.seconds(60)
     /// After so long with dropped blocks, a peer is tried that has lost as many before: its cause may have ended unseen. The pause
     /// grows, so that leadership comes to rest if all peers keep losing some blocks.
-    static let firstRetryAfterDrops = RetryPause(length: .seconds(600), longest: .seconds(6 * 3600))
+    static let firstRetryAfterDrops = RetryPause(first: .seconds(600), longest: .seconds(6 * 3600))
 
     /// Nil if no site is preferred, or if this peer is in that site.
     public private(set) var preferredSite: PreferredSite?
@@ -104,7 +104,7 @@ public struct HandOverPolicy: Sendable {
     private var lastBlock: LogIndex?
     private var overload = Overload()
     private var lastResort = LastResort()
-    private var dropsSince: (term: Term, at: Instant)?
+    private var drops = HeldSince()
     private var retryAfterDrops = firstRetryAfterDrops
 
     public init(preferredSite: PreferredSite? = nil) { self.preferredSite = preferredSite }
@@ -135,8 +135,8 @@ public struct HandOverPolicy: Sendable {
         if case .droppedBlocks = nodeos.shortfall {
             losesBlocks = nodeos.failedInTerm == term && !nodeos.haveDropsCeased
         }
-        dropsSince = losesBlocks ? dropsSince.flatMap { $0.term == term ? $0 : nil } ?? (term, now) : nil
-        if nodeos.haveDropsCeased { retryAfterDrops = Self.firstRetryAfterDrops }
+        drops.observe(losesBlocks, in: term, at: now)
+        if nodeos.haveDropsCeased { retryAfterDrops.reset() }
     }
 
     // MARK: - The reasons
@@ -171,7 +171,7 @@ public struct HandOverPolicy: Sendable {
     {
         guard let shortfall = nodeos.shortfall, replica.state.region.activity == .active else { return nil }
         switch shortfall {
-        case .droppedBlocks: if facts.isInTurn || dropsSince == nil { return .stay(.awaitsResults) }
+        case .droppedBlocks: if facts.isInTurn || !drops.isHeld { return .stay(.awaitsResults) }
         case .emptySlots: if overload.excuses(nodeos, at: now) { return .stay(.allAreSlow) }
         case .failedTest, .clock: break
         }
@@ -185,9 +185,7 @@ public struct HandOverPolicy: Sendable {
         return Choice(replica.bestSuccessor(among: worthATry, at: now), else: .noneIsBetter)
     }
 
-    private func isRetryAfterDropsDue(at now: Instant) -> Bool {
-        dropsSince.map { now - $0.at >= retryAfterDrops.length } ?? false
-    }
+    private func isRetryAfterDropsDue(at now: Instant) -> Bool { drops.hasHeld(for: retryAfterDrops.length, at: now) }
 
     private func choice(forFaultOf nodeos: Diagnosis, _ replica: Replica, at now: Instant) -> Choice? {
         // A new group needs a healthy nodeos to begin. A standby region needs none.
@@ -222,12 +220,12 @@ public struct HandOverPolicy: Sendable {
     private mutating func attempt(_ reason: Reason, at now: Instant) -> Bool {
         let reason = reason == .lastResort ? .nodeos : reason
         // A successor's nodeos needs some slots to show that it works.
-        var pause: Duration = reason == .nodeos ? .seconds(3) : .seconds(1)
+        var pause = RetryPause(first: reason == .nodeos ? .seconds(3) : .seconds(1), longest: Self.longestPause)
         if let last = lastAttempts[reason] {
-            guard now - last.at >= last.pause else { return false }
+            guard now - last.at >= last.pause.length else { return false }
             // Outside the schedule, no block shows that an earlier fault is over.
             let isSameIncident = now - last.at < Self.longestPause * 2
-            if isSameIncident { pause = min(last.pause * 2, Self.longestPause) }
+            if isSameIncident { pause = last.pause.extended }
         }
         lastAttempts = lastAttempts.filter { $0.key == .results || reason == .results }
         lastAttempts[reason] = Attempt(at: now, pause: pause)

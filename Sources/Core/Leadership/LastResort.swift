@@ -14,18 +14,18 @@ struct LastResort: Sendable {
     /// The same for a peer that has already failed. A cause can end unseen, so every peer is tried again and again.
     static let retryInterval = Duration.seconds(60)
 
-    private var failingSince: (term: Term, at: Instant)?
+    private var failing = HeldSince()
 
     /// Call this before each decision.
     mutating func observe(isFailing: Bool, in term: Term, at now: Instant) {
-        failingSince = isFailing ? failingSince.flatMap { $0.term == term ? $0 : nil } ?? (term, now) : nil
+        failing.observe(isFailing, in: term, at: now)
     }
 
     /// Nil unless the leader makes no blocks.
     /// - Parameter isOverloaded: see `Overload.excuses`.
     func choice(_ nodeos: Diagnosis, _ replica: Replica, isOverloaded: Bool, at now: Instant) -> HandOverPolicy.Choice?
     {
-        guard let since = failingSince?.at else { return nil }
+        guard failing.isHeld else { return nil }
         let candidates = replica.possibleSuccessors(hasNodeos: true, need: .anyChance)
         guard !candidates.isEmpty else { return .stay(.noSuccessor) }
         // Only maintenance, or a log that lags, keeps these from being ready.
@@ -42,7 +42,7 @@ struct LastResort: Sendable {
         // but lost its quorum at once. It counts as tried, and is still the only one that can continue.
         let hasBetterPeer = nodeos.isUnfit && candidates.contains { replica.fitness(of: $0) >= .degraded }
         let isPromising = !untried.isEmpty || hasBetterPeer
-        if nodeos.hasEnded || now - since >= (isPromising ? Self.patience : Self.retryInterval) {
+        if nodeos.hasEnded || failing.hasHeld(for: isPromising ? Self.patience : Self.retryInterval, at: now) {
             return .successor(next)
         }
         return .stay(isPromising ? .awaitsOwnNodeos(next: next) : .othersWereTried(next: next))

@@ -19,7 +19,7 @@ struct Overload: Sendable {
     /// The terms since the last whole turn that ended because their leader lost blocks.
     private var failedTerms: Set<Term> = []
     /// Since when nodeos has been failing beside a healthy peer, while slowness looks common.
-    private var worseSince: (term: Term, at: Instant)?
+    private var worse = HeldSince()
     private var isCommon = false
 
     /// Call this before each decision.
@@ -38,13 +38,13 @@ struct Overload: Sendable {
         // Between two turns, no block can show that empty slots are over.
         let isFailing = nodeos.fault != nil || nodeos.leavesSlotsEmpty && nodeos.isOwnSlot
         let isWorse = isCommon && isFailing && !replica.peersWithHealthyNodeos.isEmpty
-        worseSince = isWorse ? worseSince.flatMap { $0.term == term ? $0 : nil } ?? (term, now) : nil
+        worse.observe(isWorse, in: term, at: now)
     }
 
     /// Whether a hand-over would only cost a further block.
     func excuses(_ nodeos: Diagnosis, at now: Instant) -> Bool {
         // A nodeos that has begun its turn on an old block does not recover from that.
-        isCommon && !nodeos.isOnOldBranch && now - (worseSince?.at ?? now) < Self.patience
+        isCommon && !nodeos.isOnOldBranch && !worse.hasHeld(for: Self.patience, at: now)
     }
 
     private func doSuccessorsStallToo(_ nodeos: Diagnosis, _ replica: Replica) -> Bool {

@@ -11,7 +11,7 @@ public struct PreferredSite: Sendable {
 
     public let site: String
     let delay: Duration
-    private var ableSince: [PeerID: Instant] = [:]
+    private var ableSince: [PeerID: HeldSince] = [:]
 
     public init(_ site: String, delay: Duration) {
         self.site = site
@@ -31,8 +31,8 @@ public struct PreferredSite: Sendable {
     /// - Returns: the peers that have been able to for the whole delay.
     mutating func settled(among able: Set<PeerID>, at now: Instant) -> Set<PeerID> {
         ableSince = ableSince.filter { able.contains($0.key) }
-        for peer in able where ableSince[peer] == nil { ableSince[peer] = now }
-        return Set(ableSince.filter { now - $0.value >= delay }.keys)
+        for peer in able { ableSince[peer, default: HeldSince()].observe(true, at: now) }
+        return Set(ableSince.filter { $0.value.hasHeld(for: delay, at: now) }.keys)
     }
 
     /// Whether the last return is long enough ago. The history is replicated, so it includes returns by other leaders.

@@ -8,16 +8,16 @@ public struct TermRenewal: Sendable {
     /// A peer that starts links with the others within this time.
     private static let linkingTime = Duration.seconds(2)
 
-    private var awaitedSince: Instant?
+    private var awaited = HeldSince()
 
     public init() {}
 
     /// Call this once a second.
     public mutating func isDue(_ replica: Replica, _ facts: HandOverPolicy.Facts, at now: Instant) -> Bool {
-        awaitedSince = replica.voterAwaitsNextTerm ? awaitedSince ?? now : nil
-        guard let since = awaitedSince, now - since >= Self.linkingTime else { return false }
+        awaited.observe(replica.voterAwaitsNextTerm, at: now)
+        guard awaited.hasHeld(for: Self.linkingTime, at: now) else { return false }
         guard replica.raft.transfer == nil, !facts.isHandingOver, !facts.isInTurn else { return false }
-        awaitedSince = nil
+        awaited.reset()
         return true
     }
 }

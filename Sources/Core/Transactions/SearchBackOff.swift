@@ -9,7 +9,7 @@ package struct SearchBackOff {
     /// The limit is shared by all searches that wait, so that each of them does not spend it on a dead nodeos.
     private static let patience = Duration.seconds(10)
 
-    private var failingSince: Instant?
+    private var failing = HeldSince()
 
     package init() {}
 
@@ -17,12 +17,11 @@ package struct SearchBackOff {
     package mutating func delay(after reading: BlockReading, at now: Instant) -> Duration? {
         switch reading {
         case .block, .unavailable:
-            failingSince = nil
+            failing.reset()
             return nil
         case .later, .failed:
-            let since = failingSince ?? now
-            failingSince = since
-            return now - since < Self.patience ? Self.pause : nil
+            failing.observe(true, at: now)
+            return failing.hasHeld(for: Self.patience, at: now) ? nil : Self.pause
         }
     }
 }

@@ -2,6 +2,7 @@
 
 import APITypes
 import Raft
+import Vocabulary
 
 /// Sends waiting transactions to the leader's nodeos, and decides from its responses whether to send them again.
 extension TransactionTracker {
@@ -15,7 +16,7 @@ extension TransactionTracker {
     /// The current leader, and the state of flow control towards it.
     struct Destination {
         let leader: Leader
-        var backoff: Duration
+        var backoff: RetryPause
         var inFlight: Set<Attempt> = []
         /// The leader did not accept a transaction, so nothing is sent until this time.
         var pausedUntil: Instant?
@@ -27,7 +28,9 @@ extension TransactionTracker {
 
     mutating func leaderChanged(to new: Leader?, _ now: Instant) {
         guard new != destination?.leader else { return }
-        destination = new.map { Destination(leader: $0, backoff: bounds.firstBackoff) }
+        destination = new.map {
+            Destination(leader: $0, backoff: RetryPause(first: bounds.firstBackoff, longest: bounds.maxBackoff))
+        }
         guard let new else { return }
         queue.emptyForNewLeader()
         // Keys are in the order of arrival. What has only had errors goes last.
@@ -36,7 +39,7 @@ extension TransactionTracker {
                 entries[key]?.mayBeHandedIn = true
                 countIfSlow(key, isAnswered: false, now)
             }
-            entries[key]?.resendDelay = bounds.resendDelay
+            entries[key]?.resendDelay.reset()
             queueAgain(key)
         }
         let resent = entries.values.count { $0.mayBeHandedIn && $0.phase == .queued }
@@ -121,12 +124,12 @@ extension TransactionTracker {
         switch outcome {
         case .answered, .unknown:
             destination?.isProbing = false
-            destination?.backoff = bounds.firstBackoff
+            destination?.backoff.reset()
         case .notTaken:
             // If several attempts are in progress, only the first refusal counts.
             if let backoff = destination?.backoff, destination?.pausedUntil == nil {
-                destination?.pausedUntil = now + backoff
-                destination?.backoff = min(backoff * 2, bounds.maxBackoff)
+                destination?.pausedUntil = now + backoff.length
+                destination?.backoff.extend()
             }
         }
         // The transaction may have been committed before the response arrived.
@@ -228,8 +231,8 @@ extension TransactionTracker {
 
     private mutating func scheduleResend(_ key: Key, for time: Duration? = nil, _ now: Instant) {
         guard let entry = entries[key] else { return }
-        let until = now + (time ?? entry.resendDelay)
-        if time == nil { entries[key]?.resendDelay = min(entry.resendDelay * 2, bounds.maxResendDelay) }
+        let until = now + (time ?? entry.resendDelay.length)
+        if time == nil { entries[key]?.resendDelay.extend() }
         entries[key]?.phase = .awaitingCommit(until: until)
         setAlarm(Alarm(at: until, target: .entry(key)))
     }

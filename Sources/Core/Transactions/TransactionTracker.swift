@@ -5,6 +5,7 @@ import Antelope
 import DequeModule
 import HeapModule
 import Raft
+import Vocabulary
 
 /// The transactions that wait at this peer for a committed block, and the results of earlier ones. Like `RaftCore` it
 /// is a value without clock or I/O: events and the time go in, actions come out.
@@ -42,7 +43,7 @@ public struct TransactionTracker: Sendable {
         let since: Instant
         var clients: [Ticket: Wait] = [:]
         var phase = Phase.queued
-        var resendDelay: Duration
+        var resendDelay: RetryPause
         var mayBeHandedIn = false
         /// A nodeos has executed it, or has called it a duplicate.
         var wasAccepted = false
@@ -208,7 +209,7 @@ public struct TransactionTracker: Sendable {
         entries[key] = Entry(
             transaction: handIn.transaction, call: handIn.call, body: handIn.body,
             weight: ReadingCost(of: handIn.body).bytes, since: now,
-            resendDelay: bounds.resendDelay)
+            resendDelay: RetryPause(first: bounds.resendDelay, longest: bounds.maxResendDelay))
         setID(handIn.transaction?.id, of: key)
         if let transaction = handIn.transaction, isInNoBlock(transaction) { entries[key]?.isInNoBlock = true }
         waitingBytes += handIn.body.count

@@ -9,8 +9,8 @@ import Vocabulary
 /// So a call that is not answered in time fails, but its connection stays open. Further calls of that URL are not sent until
 /// the server answers one, and fail at their own deadlines. A call may also have been lost, so one is sent now and then.
 final class LateCalls {
-    /// The first pause between such calls. It quadruples up to the second.
-    private static let (firstPause, longestPause) = (TimeAmount.seconds(4), TimeAmount.seconds(256))
+    /// The pause between such calls.
+    private static let firstPause = RetryPause(first: .seconds(4), longest: .seconds(256), factor: 4)
     /// For each URL.
     private static let mostOpen = 8
 
@@ -31,8 +31,7 @@ final class LateCalls {
         guard var stall = stalls[url] else { return send() }
         let isDue = stall.nextCall <= .now()
         if isDue {
-            stall.nextCall = .now() + stall.pause
-            stall.pause = min(stall.pause * 4, Self.longestPause)
+            stall.nextCall = .now() + TimeAmount(stall.pause.next())
         } else {
             stall.held = stall.held.filter { !$0.exchange.isOver } + [(exchange, send)]
         }

@@ -77,7 +77,7 @@ extension PeerLinks {
         remote.connection = nil
         remote.status.lastFailure = reason
         let uptime = connection.upSince.map { Duration(NIODeadline.now() - $0) } ?? .zero
-        if uptime >= settings.limits.settledAfter { remote.pause = settings.limits.redialPause.lowerBound }
+        if uptime >= settings.limits.settledAfter { remote.pause.reset() }
         logThrottled(.warning, kind: "\(peer) lost \(reason)", "the link to peer \(peer) is down: \(reason)")
         owner?.linkDown(peer, reason: reason)
     }

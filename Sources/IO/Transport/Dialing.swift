@@ -84,9 +84,7 @@ extension PeerLinks {
     func dialLater(_ remote: RemotePeer) {
         remote.isBusy = false
         guard isRunning, remote.isDialed, remote.redial == nil else { return }
-        let pauses = settings.limits.redialPause
-        let pause = remote.pause * Double.random(in: 0.5...1)
-        remote.pause = min(remote.pause * 2, pauses.upperBound)
+        let pause = remote.pause.next() * Double.random(in: 0.5...1)
         remote.redial = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(pause)) {
             remote.redial = nil
             self.dial(remote)

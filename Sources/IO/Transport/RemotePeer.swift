@@ -24,7 +24,7 @@ final class RemotePeer {
     var attemptBegan = NIODeadline.now()
     var dial: EventLoopFuture<Void>?
     var redial: Scheduled<Void>?
-    var pause: Duration
+    var pause: RetryPause
     /// The link: both sides have greeted.
     var connection: Connection?
     /// Where the peer last connected from.
@@ -42,7 +42,7 @@ final class RemotePeer {
         self.isDialed = isDialed
         addresses = [address.numeric].compactMap(\.self)
         isNamed = addresses.isEmpty
-        pause = limits.redialPause.lowerBound
+        pause = RetryPause(limits.redialPause)
     }
 
     /// Takes over the link and the status from the record for the peer's previous address.

@@ -11,7 +11,7 @@ package struct AgreedClock {
 
     /// The time of day at the zero of the monotonic clock, in milliseconds since 1970.
     private var base: Int64?
-    private var jumpedAt: Instant?
+    private var jumped = HeldSince()
 
     package init() {}
 
@@ -20,16 +20,10 @@ package struct AgreedClock {
         let new = wall - now.nanoseconds / 1_000_000
         guard let base, abs(new - base) > NodeosTiming.maxPlausibleClockSkew else {
             if !isOff { self.base = new }
-            jumpedAt = nil
-            return
+            return jumped.reset()
         }
-        guard !isOff else {
-            jumpedAt = nil
-            return
-        }
-        let since = jumpedAt ?? now
-        jumpedAt = since
-        if now - since >= Self.trial { (self.base, jumpedAt) = (new, nil) }
+        jumped.observe(!isOff, at: now)
+        if jumped.hasHeld(for: Self.trial, at: now) { (self.base, jumped) = (new, HeldSince()) }
     }
 
     func time(at now: Instant) -> Int64? { base.map { $0 + now.nanoseconds / 1_000_000 } }

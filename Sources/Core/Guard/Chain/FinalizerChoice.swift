@@ -42,7 +42,7 @@ struct FinalizerChoice {
     let delay: Duration
     /// When this peer began to lead.
     let since: Instant
-    private var absentSince: Instant?
+    private var absent = HeldSince()
     private var readAt: Instant
     private var sendAt: Instant
 
@@ -55,9 +55,9 @@ struct FinalizerChoice {
     func shouldReadTable(at now: Instant) -> Bool { now >= readAt }
 
     mutating func shouldActivate(_ key: ActiveKey, at now: Instant) -> Bool {
-        absentSince = key == .onNoLivingPeer ? absentSince ?? now : nil
+        absent.observe(key == .onNoLivingPeer, at: now)
         guard key != .here, now >= sendAt else { return false }
-        return now - since >= delay || absentSince.map { now - $0 >= Self.absence } ?? false
+        return now - since >= delay || absent.hasHeld(for: Self.absence, at: now)
     }
 
     mutating func actionWasSent(at now: Instant) { sendAt = now + Self.retry }

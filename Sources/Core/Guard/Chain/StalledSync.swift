@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import Leadership
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// Notices a paused nodeos that has stopped catching up. Leap drops the blocks that arrive while it produces, as it may have
 /// done just before its pause, and then waits for them until its link ends. It also waits for those that the gate has dropped.
@@ -14,7 +14,7 @@ import ReplicatedState
 struct StalledSync {
     /// Twice the time after which nodeos itself gives up a source that sends nothing. It grows, because new links may
     /// not help, and they disturb the other nodes.
-    private static let firstWait = RetryPause(length: .seconds(10), longest: .seconds(320))
+    private static let firstWait = RetryPause(first: .seconds(10), longest: .seconds(320))
 
     private var stall: (head: BlockID, since: Instant, wait: RetryPause)?
 

@@ -7,7 +7,7 @@ import Raft
 struct NodeosClockWatch: Sendable {
     /// By how many milliseconds nodeos's clock is ahead. Nil unless it is known to differ by more than the limit.
     private(set) var offset: Int64?
-    private var since: Instant?
+    private var off = HeldSince()
     private var lateHeads = 0
 
     /// - Parameters:
@@ -23,11 +23,11 @@ struct NodeosClockWatch: Sendable {
             offset = lateHeads > 1 ? ahead : nil
         } else if let offset, offset > 0 {
             self.offset = nil
-        } else if let since, offset != nil, now - since >= NodeosTiming.clockRetry {
+        } else if offset != nil, off.hasHeld(for: NodeosTiming.clockRetry, at: now) {
             // A nodeos with a late clock stays paused, so no block could show that the clock was set. Try again.
             reset()
         }
-        since = offset == nil ? nil : since ?? now
+        off.observe(offset != nil, at: now)
     }
 
     /// Discards all observations, because somebody may have set a clock.

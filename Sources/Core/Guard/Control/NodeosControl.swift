@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 /// Brings the local nodeos into the state that the group wants: paused and supplied with the committed blocks, or
 /// producing on top of them. Like `RaftCore` it is a value without clock or I/O: events and the time go in, actions
@@ -121,7 +122,7 @@ public struct NodeosControl: Sendable {
     // The lane of ordered calls.
     var pendingCall: (id: CallID, what: PendingCall, since: Instant)?
     var nextCallDue: Instant
-    var failures = 0
+    var callBackoff = NodeosTiming.backoff
     /// When a call of either lane failed last.
     var lastFailure: Instant
     /// A pause was not answered. nodeos may carry it out much later, together with the next one.
@@ -134,7 +135,7 @@ public struct NodeosControl: Sendable {
     var stuckSince: Instant?
     /// When the first call was sent that nodeos's main thread has not answered. Since Spring 1.1 another thread answers
     /// `get_info`.
-    var hungSince: Instant?
+    var hung = HeldSince()
     /// When nodeos last got a signature, for which its main thread asks.
     var mainThreadSeenAt: Instant?
     /// nodeos reports that it is paused although it was told to produce: it waits for finalizers' votes.
@@ -149,7 +150,7 @@ public struct NodeosControl: Sendable {
     // The lane of `get_info`.
     var infoCall: (id: CallID, sentAt: Instant)?
     var infoDue: Instant
-    var infoFailures = 0
+    var infoBackoff = NodeosTiming.backoff
     var stalls = StallDetector()
     var linksLostAt: Instant?
     var confirmCall: (id: CallID, question: UInt64, sentAt: Instant)?
@@ -157,7 +158,7 @@ public struct NodeosControl: Sendable {
     var confirmDue: Instant
 
     var nextCall: CallID = 1
-    var unhealthySince: Instant?
+    var unhealthy = HeldSince()
     var actions: [Action] = []
 
     package init(producers: GuardedProducers = .all, at now: Instant) {
@@ -170,7 +171,7 @@ public struct NodeosControl: Sendable {
         checkDue = now
         infoDue = now
         confirmDue = now
-        unhealthySince = now
+        unhealthy.observe(true, at: now)
     }
 
     package var isKnownPaused: Bool { production == .paused }
@@ -179,9 +180,9 @@ public struct NodeosControl: Sendable {
 
     /// False if nodeos has been down, hung, behind or on another chain for so long that another peer should lead.
     package func isHealthy(at now: Instant) -> Bool {
-        if let hungSince, now - hungSince > NodeosTiming.unhealthyTime { return false }
+        if let hungSince = hung.start, now - hungSince > NodeosTiming.unhealthyTime { return false }
         if silentSince?.isDead == true { return false }
-        return unhealthySince.map { now - $0 <= NodeosTiming.unhealthyTime } ?? true
+        return unhealthy.start.map { now - $0 <= NodeosTiming.unhealthyTime } ?? true
     }
 
     package mutating func step(_ event: Event, at now: Instant) -> [Action] {
@@ -280,7 +281,7 @@ public struct NodeosControl: Sendable {
         if hasHeadOfPause, isInStep, hasAppliedAll { new.pausedAt = orders.committed }
         new.isReadyToProduce = isSound && production == .resumed && orders.mayProduce && !isWithoutVotes
         let isHealthy = isSound && (!orders.mayProduce || production == .resumed || orders.committed == nil)
-        unhealthySince = isHealthy ? nil : unhealthySince ?? silentSince?.at ?? now
+        unhealthy.observe(!isHealthy, at: silentSince?.at ?? now)
         guard new != status else { return }
         status = new
         actions.append(.statusChanged(new))

@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 // Decides which call `NodeosControl` makes next in each of its two lanes.
 
@@ -126,7 +127,9 @@ extension NodeosControl {
 
     /// Calls `get_info` now instead of later.
     private mutating func refreshInfo(_ now: Instant) {
-        if infoCall == nil, isDue(headAskedAt + NodeosTiming.firstVerifyWait, now) { infoCall = (call(.info), now) }
+        if infoCall == nil, isDue(headAskedAt + NodeosTiming.firstVerifyWait.length, now) {
+            infoCall = (call(.info), now)
+        }
     }
 
     private mutating func call(_ request: NodeosRequest) -> CallID {

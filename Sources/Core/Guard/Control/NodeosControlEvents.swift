@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 // Updates what `NodeosControl` knows about nodeos when an event arrives.
 
@@ -34,7 +35,7 @@ extension NodeosControl {
         if signing == .signed {
             signedAt = signedAt ?? now
             mainThreadSeenAt = now
-            hungSince = nil
+            hung.reset()
         }
         switch production {
         // nodeos continues to produce: somebody resumed it, or it was restarted.
@@ -54,7 +55,7 @@ extension NodeosControl {
         }
         guard let pendingCall, pendingCall.id == id, case .call(let request) = pendingCall.what else { return }
         self.pendingCall = nil
-        if request.isForProducerAPI { hungSince = nil }
+        if request.isForProducerAPI { hung.reset() }
         switch (request, answer) {
         case (.pause, .done):
             let isSlow =
@@ -100,14 +101,14 @@ extension NodeosControl {
         // The answer to the trial's `resume` must not be taken for that to a real one.
         if pendingCall?.what != .call(.resume) || pendingCall?.id == id { endTrial(isComplete: false) }
         if let sentAt = endInfoCall(id, nil, now) {
-            infoFailures += 1
+            let pause = infoBackoff.next()
             let isDead = if case .unreachable = failure { true } else { false }
             silentSince = (silentSince?.at ?? sentAt, isDead)
             if isShortStall(failure, now) {
                 infoDue = now
                 return
             }
-            infoDue = now + max(NodeosTiming.backoff(infoFailures), infoInterval(now))
+            infoDue = now + max(pause, infoInterval(now))
             unreachable = failure.description
             lostContact()
             return
@@ -136,7 +137,7 @@ extension NodeosControl {
             if isMakingBlocks {
                 problem = nil
             } else {
-                hungSince = hungSince ?? sentAt
+                hung.observe(true, at: sentAt)
                 problem = "its main thread does not answer (\(request.name)): it hangs, or is writing a snapshot"
             }
         }
@@ -205,12 +206,12 @@ extension NodeosControl {
     private mutating func infoReceived(
         _ new: NodeosInfo, _ id: CallID, _ sentAt: Instant, _ wallClock: Int64, _ now: Instant
     ) {
-        infoFailures = 0
+        infoBackoff.reset()
         silentSince = nil
         if unreachable != nil {
             clock.reset()
             unreachable = nil
-            (failures, nextCallDue) = (0, now)
+            (callBackoff, nextCallDue) = (NodeosTiming.backoff, now)
         }
         guard id > knownBy else { return }
         let isGuarded = producers == .all || isOurs(new)
@@ -263,13 +264,10 @@ extension NodeosControl {
         feed = nil
     }
 
-    mutating func retryLater(_ now: Instant) {
-        failures += 1
-        nextCallDue = now + NodeosTiming.backoff(failures)
-    }
+    mutating func retryLater(_ now: Instant) { nextCallDue = now + callBackoff.next() }
 
     mutating func succeeded() {
-        failures = 0
+        callBackoff.reset()
         problem = nil
     }
 

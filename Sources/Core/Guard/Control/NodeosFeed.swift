@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 /// The state of the block delivery. It starts at the first height at which nodeos's chain differs from the group's, and
 /// sends one block after the other.
@@ -18,7 +19,7 @@ struct Feed: Sendable {
         /// nodeos lacks the parent of the group's block above this height. Did the group make that parent, too?
         case descend(UInt32, parent: BlockID)
         /// Did nodeos accept this block? Asked again until `NodeosTiming.verifyTime` after `since`.
-        case verify(FeedBlock, since: Instant, next: Instant, wait: Duration)
+        case verify(FeedBlock, since: Instant, next: Instant, wait: RetryPause)
         /// The block competes with nodeos's own, and its child does not exist yet. nodeos may have accepted it
         /// nevertheless.
         case verifyFork(FeedBlock)
@@ -203,7 +204,7 @@ extension NodeosControl {
             feed?.step = .push(number + 1)
         case .verify(let block, let since, _, let wait) where block.number == number:
             if now - since < NodeosTiming.verifyTime {
-                feed?.step = .verify(block, since: since, next: now + wait, wait: min(wait * 2, .milliseconds(50)))
+                feed?.step = .verify(block, since: since, next: now + wait.length, wait: wait.extended)
             } else if producers != .all {
                 waitForOtherProducers(before: number, now)
             } else {

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The intervals and time limits of `NodeosControl`.
 public enum NodeosTiming {
     /// The interval between routine `get_info` calls.
@@ -25,11 +27,11 @@ public enum NodeosTiming {
     static let proposePause = Duration.milliseconds(100)
     /// The delay before a late clock is trusted again.
     static let clockRetry = Duration.seconds(60)
-    /// How long an accepted block may take to become visible, and the delay before the second check.
+    /// How long an accepted block may take to become visible, and the delay between two checks.
     static let verifyTime = Duration.milliseconds(500)
-    static let firstVerifyWait = Duration.milliseconds(5)
-    /// The delay before a failed call is repeated. It doubles each time.
-    static let firstBackoff = Duration.milliseconds(20)
+    static let firstVerifyWait = RetryPause(first: .milliseconds(5), longest: .milliseconds(50))
+    /// The delay before a failed call is repeated.
+    static let backoff = RetryPause(first: .milliseconds(20), longest: maxBackoff)
     static let maxBackoff = Duration.seconds(1)
     /// How long nodeos may have a problem before this peer should hand over leadership. A closed port counts at once.
     static let unhealthyTime = Duration.seconds(2)
@@ -50,8 +52,4 @@ public enum NodeosTiming {
     public static let maxBlockLead: Int64 = 7000
     /// The largest accepted difference between two clocks, in milliseconds.
     public static let maxPlausibleClockSkew: Int64 = 5000
-
-    static func backoff(_ failures: Int) -> Duration {
-        min(firstBackoff * (1 << min(max(failures, 1) - 1, 16)), maxBackoff)
-    }
 }

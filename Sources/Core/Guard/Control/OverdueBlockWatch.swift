@@ -13,20 +13,20 @@ public struct OverdueBlockWatch: Sendable {
     static let longestDelivery = Duration.milliseconds(400)
 
     private let producers: GuardedProducers
-    private(set) var readySince: Instant?
+    private(set) var ready = HeldSince()
     private var lastRequest: (at: Instant, wasSigned: Bool)?
 
     public init(producers: GuardedProducers) { self.producers = producers }
 
     public mutating func sawSigningRequest(wasSigned: Bool, at now: Instant) { lastRequest = (now, wasSigned) }
 
-    var hasStarted: Bool { readySince != nil }
+    var hasStarted: Bool { ready.isHeld }
 
     /// nodeos was resumed. It owes blocks from now on, even if it stops answering.
-    public mutating func start(at now: Instant) { readySince = readySince ?? now }
+    public mutating func start(at now: Instant) { ready.observe(true, at: now) }
 
     /// nodeos may no longer produce.
-    public mutating func stop() { readySince = nil }
+    public mutating func stop() { ready.reset() }
 
     func nextSlot(after slot: BlockTimestamp, _ schedule: ProducerSchedule?) -> BlockTimestamp? {
         producers == .all
@@ -38,11 +38,11 @@ public struct OverdueBlockWatch: Sendable {
     func hasLeftEmpty(
         slots: Int, after last: BlockTimestamp, schedule: ProducerSchedule?, at now: Instant, wallClock: Int64
     ) -> Bool {
-        guard let readySince,
-            let ready = BlockTimestamp(containingUnixMilliseconds: wallClock - Int64((now - readySince).inMilliseconds))
+        guard let readySince = ready.start,
+            let first = BlockTimestamp(containingUnixMilliseconds: wallClock - Int64((now - readySince).inMilliseconds))
         else { return false }
         // The slot that had begun does not count.
-        var slot = max(last, BlockTimestamp(slot: ready.slot &+ 1))
+        var slot = max(last, BlockTimestamp(slot: first.slot &+ 1))
         for _ in 0..<slots {
             guard let next = nextSlot(after: slot, schedule),
                 Duration.milliseconds(wallClock - next.unixMilliseconds) > Self.longestDelay
@@ -62,7 +62,7 @@ public struct OverdueBlockWatch: Sendable {
     ) -> Bool {
         let owesSignedBlock = isSignatureOutstanding && lastRequest?.wasSigned == true
         let tolerated = owesSignedBlock ? Self.longestDelivery : Self.longestSilence
-        guard let readySince, now - (lastRequest?.at ?? readySince) > tolerated else { return false }
+        guard let readySince = ready.start, now - (lastRequest?.at ?? readySince) > tolerated else { return false }
         guard let due = nextSlot(after: head, schedule)?.unixMilliseconds else { return false }
         let delay = Duration.milliseconds(wallClock - due)
         // A slot that began before nodeos was ready says nothing about it. Otherwise leadership would keep moving while

@@ -8,7 +8,7 @@ import ReplicatedState
 package struct AbsentMembers {
     private static let askingInterval = Duration.seconds(2)
 
-    private var unlinkedSince: [PeerID: Instant] = [:]
+    private var unlinkedSince: [PeerID: HeldSince] = [:]
     private var askedAtReturn: ReturnCheck.Return?
 
     package init() {}
@@ -21,9 +21,9 @@ package struct AbsentMembers {
 
     /// Call this once a second.
     package mutating func toAsk(among unlinked: [PeerID], by own: PeerID, at now: Instant) -> [PeerID] {
-        let due = unlinked.filter { now - (unlinkedSince[$0] ?? now) >= Self.askingInterval }
+        let due = unlinked.filter { unlinkedSince[$0]?.hasHeld(for: Self.askingInterval, at: now) == true }
         unlinkedSince = unlinkedSince.filter { unlinked.contains($0.key) && !due.contains($0.key) }
-        for peer in unlinked where unlinkedSince[peer] == nil { unlinkedSince[peer] = now }
+        for peer in unlinked { unlinkedSince[peer, default: HeldSince()].observe(true, at: now) }
         // Lower ids are dialled all the time.
         return due.filter { $0 > own }
     }

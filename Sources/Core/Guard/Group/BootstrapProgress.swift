@@ -23,21 +23,21 @@ struct BootstrapProgress {
 
     private var relinkDue: Instant?
     private var heads: Set<BlockID> = []
-    private var since: Instant?
+    private var searching = HeldSince()
     private var stableSince: Instant?
     /// When the leader began to wait for a block that fewer than a quorum have.
-    private var spreadsSince: Instant?
+    private var spreading = HeldSince()
     /// When the leader was first seen behind a quorum.
-    private var lagsSince: Instant?
+    private var lagging = HeldSince()
     /// The height that a forced switch first asked for, how far it has come, and since when.
     private var fetch: (goal: UInt32, reached: UInt32, since: Instant)?
 
     /// - Parameter isDeferred: the heads may only stand still because blocks wait in a gate.
     mutating func observe(_ new: Set<BlockID>, isDeferred: Bool = false, at now: Instant) {
-        since = since ?? now
+        searching.observe(true, at: now)
         guard new != heads || stableSince == nil || isDeferred else { return }
         heads = new
-        (stableSince, spreadsSince) = (isDeferred ? nil : now, nil)
+        (stableSince, spreading) = (isDeferred ? nil : now, HeldSince())
     }
 
     /// When the heads will have stood still for long enough; nil if they have.
@@ -47,7 +47,7 @@ struct BootstrapProgress {
     }
 
     func areHeadsStable(_ now: Instant) -> Bool { endOfRest(isShort: false, at: now) == nil }
-    func isReportWaitOver(_ now: Instant) -> Bool { since.map { now - $0 >= Self.reportWait } ?? false }
+    func isReportWaitOver(_ now: Instant) -> Bool { searching.hasHeld(for: Self.reportWait, at: now) }
 
     /// The height of the highest block above the leader's that a quorum of the other nodeos has. A block that only one has
     /// may be one that it signed and never published.
@@ -60,12 +60,11 @@ struct BootstrapProgress {
 
     /// Call this while the leader is behind a quorum.
     mutating func lagLasts(_ now: Instant) -> Bool {
-        let since = lagsSince ?? now
-        lagsSince = since
-        return now - since >= Self.spreadTime
+        lagging.observe(true, at: now)
+        return lagging.hasHeld(for: Self.spreadTime, at: now)
     }
 
-    mutating func forgetLag() { (lagsSince, fetch) = (nil, nil) }
+    mutating func forgetLag() { (lagging, fetch) = (HeldSince(), nil) }
 
     /// Call this while blocks up to `goal` are missing. The wait lasts as long as blocks keep arriving. Only those up to the
     /// first goal count, because on a chain that moves, a slow nodeos might never reach the present one.
@@ -84,9 +83,8 @@ struct BootstrapProgress {
     /// - Parameter announced: the height of a block that a listed node has.
     mutating func awaitsBlock(above height: UInt32, announced: UInt32? = nil, at now: Instant) -> Bool {
         guard announced ?? 0 > height || heads.contains(where: { $0.blockNumber > height }) else { return false }
-        let start = spreadsSince ?? now
-        spreadsSince = start
-        return now - start < Self.spreadTime
+        spreading.observe(true, at: now)
+        return !spreading.hasHeld(for: Self.spreadTime, at: now)
     }
 
     /// Call this while a nodeos is behind. On a chain that stands still, Spring can end its synchronization one
@@ -97,5 +95,5 @@ struct BootstrapProgress {
         return now >= due
     }
 
-    func takesLong(_ now: Instant) -> Bool { since.map { now - $0 >= Self.patience } ?? false }
+    func takesLong(_ now: Instant) -> Bool { searching.hasHeld(for: Self.patience, at: now) }
 }

@@ -34,7 +34,7 @@ package struct ProductionRecord {
     private var recentDrops: [Int] = []
     /// How many turns in a row the chain has kept, whichever peer made them.
     private var goodTurns = 0
-    private var clockOffSince: Instant?
+    private var clockOff = HeldSince()
     private var clockShortfall: Shortfall?
 
     /// Why this peer would lose blocks now.
@@ -46,7 +46,7 @@ package struct ProductionRecord {
     package var hasFailure: Bool { failure != nil }
     /// True a turn before the followers forget their own drops, which would else look like a reason to hand over.
     var haveDropsCeased: Bool { goodTurns >= Self.turnsRemembered - 1 }
-    var isClockOff: Bool { clockOffSince != nil }
+    var isClockOff: Bool { clockOff.isHeld }
     /// A nodeos that asks may only have to confirm its head, or to restore the queue's order.
     fileprivate var toleratedEmptySlots: Int { lastRequest == .noRequest ? 1 : 3 }
 
@@ -117,8 +117,8 @@ package struct ProductionRecord {
         let offset = lead.map { max($0, .zero - $0) } ?? .zero
         // A clock at the limit must not move leadership to and fro.
         let tolerance = clockShortfall == nil ? clockTolerance : clockTolerance * 0.8
-        clockOffSince = offset > tolerance ? clockOffSince ?? now : nil
-        clockShortfall = now - (clockOffSince ?? now) >= Self.clockPatience ? .clock(offset) : nil
+        clockOff.observe(offset > tolerance, at: now)
+        clockShortfall = clockOff.hasHeld(for: Self.clockPatience, at: now) ? .clock(offset) : nil
     }
 }
 
@@ -155,7 +155,7 @@ extension NodeosGuard {
     }
 
     mutating func turnWasSettled(beginningAt start: Int64, dropped: Int, _ facts: Facts) {
-        let hasLed = overdue.readySince.map { facts.now - $0 > .milliseconds(facts.wallClock - start) } ?? false
+        let hasLed = overdue.ready.start.map { facts.now - $0 > .milliseconds(facts.wallClock - start) } ?? false
         record.turnWasSettled(dropped: dropped, ledIn: hasLed ? facts.replica.raft.term : nil)
     }
 }

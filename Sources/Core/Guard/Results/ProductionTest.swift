@@ -45,7 +45,7 @@ package struct ProductionTest {
     /// What only the daemon knows. Nothing is tested before it has looked at nodeos's links.
     var outerHindrance: Hindrance? = .groupUnsettled
     /// Since when nothing has hindered a test, under one leader and in one state of the region.
-    var calm: (since: Instant, term: Term, epoch: Epoch)?
+    var calm = (held: HeldSince(), epoch: Epoch.unset)
     /// In milliseconds since 1970. They outlast a restart of nodeos, but not one of this process.
     package private(set) var lastPass: Int64?
     package private(set) var lastBlock: Int64?
@@ -171,7 +171,8 @@ package struct ProductionTest {
 
     mutating func forgetResults() {
         if couldAttemptMakeBlock(in: nil) { isUnexplained = true }
-        (results, misses, attempt, calm) = ([:], [:], nil, nil)
+        (results, misses, attempt) = ([:], [:], nil)
+        calm.held.reset()
     }
 
     /// It may come back with another configuration.

@@ -86,12 +86,12 @@ extension NodeosGuard {
     }
 
     /// Call this once a second.
-    /// - Returns: for how long nothing has hindered a test.
-    @discardableResult mutating func watchCalm(_ facts: Facts) -> Duration {
-        let (term, epoch) = (facts.replica.raft.term, facts.state.region.epoch)
-        let since = productionTest.calm.flatMap { $0.term == term && $0.epoch == epoch ? $0.since : nil } ?? facts.now
-        productionTest.calm = hindranceToTest(facts) == nil ? (since, term, epoch) : nil
-        return productionTest.calm == nil ? .zero : facts.now - since
+    /// - Returns: whether nothing has hindered a test for `calmBeforeTest`.
+    @discardableResult mutating func watchCalm(_ facts: Facts) -> Bool {
+        let (isCalm, epoch) = (hindranceToTest(facts) == nil, facts.state.region.epoch)
+        if productionTest.calm.epoch != epoch { productionTest.calm = (HeldSince(), epoch) }
+        productionTest.calm.held.observe(isCalm, in: facts.replica.raft.term, at: facts.now)
+        return productionTest.calm.held.hasHeld(for: Self.calmBeforeTest, at: facts.now)
     }
 
     /// Call this when nodeos's status has changed. A test begins only on the producer's block of the slot before, so
@@ -103,7 +103,7 @@ extension NodeosGuard {
         else { return }
         let slot = BlockTimestamp(slot: head.slot &+ 1)
         let wait = slot.unixMilliseconds - facts.wallClock
-        guard Self.timeBeforeTestSlot.contains(wait), isTester(in: slot, facts), watchCalm(facts) >= Self.calmBeforeTest
+        guard Self.timeBeforeTestSlot.contains(wait), isTester(in: slot, facts), watchCalm(facts)
         else { return }
         let due = facts.now + .milliseconds(wait)
         productionTest.begin(for: producer, in: slot, resumeDue: due, above: status.irreversible)

@@ -20,7 +20,8 @@ final class LossComparer {
     private static let blocksOfRound = 500
     private static let reportTimeout = TimeAmount.seconds(3)
     private static let blockTimeout = TimeAmount.seconds(30)
-    private static let longestBackOff = Duration.seconds(16)
+    /// Between two rounds, unless the first has failed.
+    private static let interval = Duration.milliseconds(500)
 
     private struct Source {
         var region: RegionReport
@@ -38,7 +39,7 @@ final class LossComparer {
     private var isRunning = false
     /// The record has got a block in this round.
     private var hasAdvanced = false
-    private var backOff = Duration.zero
+    private var backOff = RetryPause(first: .seconds(1), longest: .seconds(16))
     private var nextRound: Instant?
 
     init(_ loss: KeptLoss, group: any Group, beacon: RegionBeacon?) {
@@ -89,9 +90,9 @@ final class LossComparer {
         if let text, problem == nil {
             group.logger.info("the record of the loss at epoch \(loss.record.superseded.epoch): \(text)")
         }
-        backOff = text == nil ? .zero : min(max(backOff * 2, .seconds(1)), Self.longestBackOff)
+        if text == nil { backOff.reset() }
         (problem, hasTried, isRunning) = (text, true, false)
-        nextRound = Clock.now() + max(backOff, .milliseconds(500))
+        nextRound = Clock.now() + (text == nil ? Self.interval : backOff.next())
     }
 
     /// Those that answer come first.

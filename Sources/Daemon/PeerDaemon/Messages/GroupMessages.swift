@@ -32,7 +32,7 @@ struct GroupMessages {
     private var visiblePeers = LastingStates<PeerID>()
     private var random: SplitMix64
     private var heard: [PeerID: (report: MessageReport, at: Instant)] = [:]
-    private var chosenSince: Instant?
+    private var chosen = HeldSince()
     private var lastStep: Instant?
 
     private var open: [MessageReport.Episode] = []
@@ -102,13 +102,13 @@ struct GroupMessages {
     mutating func step(linked: [PeerID], at now: Instant) -> (send: [GroupMessage], report: MessageReport) {
         heard = heard.filter { now - $0.value.at <= Self.longestSilence }
         // While this process stood still, another peer may have taken its place.
-        if let lastStep, now - lastStep > Self.longestSilence { chosenSince = nil }
+        if let lastStep, now - lastStep > Self.longestSilence { chosen.reset() }
         lastStep = now
         let steady = visiblePeers.lasting(among: Set(linked + [id]), patience: Self.steadyTime, at: now.sinceOrigin)
         let own = MessageReport.Candidate(id: id.value, hasHook: hasHook, reach: steady.count)
         let isChosen = own.outranks(heard.values.map(\.report.best))
-        chosenSince = isChosen ? chosenSince ?? now : nil
-        let isSender = chosenSince.map { now - $0 >= Self.settlingTime } ?? false
+        chosen.observe(isChosen, at: now)
+        let isSender = chosen.hasHeld(for: Self.settlingTime, at: now)
         let old = ages.lasting(among: Set(open.map(\.id)), patience: Self.noticingTime, at: now.sinceOrigin)
         let messages = isSender ? takeEndings() + takeBeginnings(old: old) + takeTurns() : []
         judgement = nil

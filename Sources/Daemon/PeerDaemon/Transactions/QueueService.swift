@@ -62,10 +62,8 @@ final class QueueService {
     private var setAsides = OnceAMinute()
     private var lossWarnings = OnceAMinute()
     private(set) var lostReplies: UInt64 = 0
-    /// Consecutive sessions that received messages but finished none.
-    private var stalledSessions = 0
-    /// How often the retry interval is doubled at most. The default of half a second grows to 32 s.
-    private static let maxDoublings = 6
+    /// It grows with each consecutive session that received messages but finished none: by default from half a second to 32 s.
+    private var backOff: RetryPause
     /// An operator stopped the consumption here. Another peer that produces may consume the queue.
     private var isHeld: Bool
     private var isStopped = false
@@ -87,6 +85,7 @@ final class QueueService {
         self.transactions = transactions
         self.settings = settings
         isHeld = settings.startsStopped
+        backOff = RetryPause(first: settings.retryInterval, longest: settings.retryInterval * 64)
         brokerSettings = AMQPSettings(
             settings, connectionName: "prodha \(group.settings.region)/\(group.id)")
         probe = BrokerProbe(brokerSettings, group: group)
@@ -191,8 +190,8 @@ final class QueueService {
         let counters = queue.counters
         let isStalled =
             counters.delivered > (session?.counters.delivered ?? 0) && counters.done == session?.counters.done
-        stalledSessions = isStalled ? min(stalledSessions + 1, Self.maxDoublings) : 0
-        return settings.retryInterval * (1 << stalledSessions)
+        if isStalled { backOff.extend() } else { backOff.reset() }
+        return backOff.length
     }
 
     private func ended(_ reason: AMQPCloseReason) {

@@ -103,7 +103,7 @@ final class P2PGate {
         votes = P2PVotes(learnsFrom: now() + limits.earlierVotesTime)
         workload = P2PWorkload(on: queue, owner: owner, limits: limits)
         namedBlocks = P2PNamedBlocks(limit: limits.maxRememberedBlocks)
-        peers = settings.peers.map { P2PGatePeer($0, pause: limits.redialPause.lowerBound) }
+        peers = settings.peers.map { P2PGatePeer($0, pause: RetryPause(limits.redialPause)) }
         names = P2PHostNames(settings)
     }
 

@@ -27,7 +27,7 @@ final class P2PGatePeer {
     let address: HostPort
     let traffic: P2PEndpoint.Traffic
     var state = State.idle
-    var pause: Duration
+    var pause: RetryPause
     /// Only the latest attempt to connect counts.
     var attempts: UInt64 = 0
     var failures = 0
@@ -35,7 +35,7 @@ final class P2PGatePeer {
     /// The last attempt failed for that reason.
     var isOfAnotherChain = false
 
-    init(_ endpoint: P2PEndpoint, pause: Duration) {
+    init(_ endpoint: P2PEndpoint, pause: RetryPause) {
         address = endpoint.address
         traffic = endpoint.traffic
         self.pause = pause
@@ -67,7 +67,6 @@ struct P2PNodeosState {
     var isFirstWait = false
     var waiting: [P2PLink] = []
     var probe: Scheduled<Void>?
-    var probePause: Duration = .zero
     var wait = ReconnectDelay()
 }
 
@@ -105,7 +104,7 @@ extension P2PGate {
         nodeos.waiting.removeAll { $0 === link }
         guard isRunning, let peer = peer(of: link) else { return }
         if let upSince = link.upSince, NIODeadline.now() - upSince >= TimeAmount(limits.settledAfter) {
-            peer.pause = limits.redialPause.lowerBound
+            peer.pause.reset()
             peer.failures = 0
         }
         if isDuplicate(link) {
@@ -132,8 +131,7 @@ extension P2PGate {
             peer.state = .idle
             return
         }
-        let pause = peer.pause * Double.random(in: 0.75...1)
-        peer.pause = min(peer.pause * 2, limits.redialPause.upperBound)
+        let pause = peer.pause.next() * Double.random(in: 0.75...1)
         wait(peer, pause)
     }
 
@@ -253,14 +251,13 @@ extension P2PGate {
 
     private func beginProbing(_ node: HostPort) {
         nodeos.wait.begin()
-        nodeos.probePause = limits.probePause.lowerBound
-        probe(node)
+        probe(node, after: RetryPause(limits.probePause))
     }
 
     /// Tries to connect until nodeos accepts a connection. Then all waiting links continue.
-    private func probe(_ node: HostPort) {
-        nodeos.probe = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(nodeos.probePause)) {
-            self.nodeos.probePause = min(self.nodeos.probePause * 2, self.limits.probePause.upperBound)
+    private func probe(_ node: HostPort, after pause: RetryPause) {
+        nodeos.probe = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(pause.length)) {
+            let pause = pause.extended
             self.connect(to: node, side: .local) { result in
                 switch result {
                 case .failure(let error):
@@ -270,13 +267,13 @@ extension P2PGate {
                     }
                     self.nodeos.isFirstWait = false
                     self.nodeos.wait.begin()
-                    self.probe(node)
+                    self.probe(node, after: pause)
                 case .success(let end):
                     end.close()
                     self.refreshFacts {
                         self.nodeos.wait.portIsOpen(
                             isNodeosReady: self.facts.isNodeosReady, limit: self.limits.readyTime, at: Instant(.now()))
-                        if self.nodeos.wait.isOver { self.nodeosIsBack() } else { self.probe(node) }
+                        if self.nodeos.wait.isOver { self.nodeosIsBack() } else { self.probe(node, after: pause) }
                     }
                 }
             }

@@ -21,7 +21,7 @@ extension P2PGate {
         let former = peers
         peers = endpoints.map { endpoint in
             former.first { $0.address == endpoint.address && $0.traffic == endpoint.traffic }
-                ?? P2PGatePeer(endpoint, pause: limits.redialPause.lowerBound)
+                ?? P2PGatePeer(endpoint, pause: RetryPause(limits.redialPause))
         }
         for peer in former where !peers.contains(where: { $0 === peer }) {
             if case .pausing(let timer) = peer.state { timer.cancel() }
@@ -55,7 +55,7 @@ extension P2PGate {
             case .dialling: break
             case .idle, .waitingForNodeos, .linked: continue
             }
-            (peer.state, peer.pause) = (.idle, limits.redialPause.lowerBound)
+            (peer.state, peer.pause) = (.idle, RetryPause(limits.redialPause))
         }
         dialPeers()
     }

@@ -33,7 +33,7 @@ final class GuardRig {
         facts.groupObstacle = nil
         value = NodeosGuard(.init(producers: producers, signingKeys: [key], finalizer: nil), facts)
         value.control.status = NodeosStatus(condition: .well)
-        (value.control.production, value.control.unhealthySince) = (.paused, nil)
+        (value.control.production, value.control.unhealthy) = (.paused, HeldSince())
         if isJustStarted { value.control.knownBy = value.control.pausedBy + 1 } else { value.firstHeight = 0 }
     }
 

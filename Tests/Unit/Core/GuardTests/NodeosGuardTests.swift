@@ -371,7 +371,7 @@ import Vocabulary
         let (peer, head) = (try GuardRig(), BlockID(number: height, digest: .zero))
         peer.value.control.orders.committed = peer.groupState.head?.block.id
         (peer.value.control.head, peer.nodeosStatus.condition) = (head, .diverged(head))
-        peer.value.control.unhealthySince = peer.facts.now
+        peer.value.control.unhealthy.observe(true, at: peer.facts.now)
         peer.facts.now = peer.facts.now + .seconds(3)
         #expect(peer.value.fitness(peer.facts) == fitness)
         #expect(peer.value.diagnosis(peer.facts).isUnfit == (fitness == .faulty))
