@@ -50,8 +50,6 @@ public struct Diagnosis: Hashable, Sendable {
     public var hasEnded = false
     /// It answers and is resumed, and the group could commit its next block.
     public var isReadyToProduce = false
-    /// Its `NodeosFitness` is below `degraded`: something known keeps it from making the next block.
-    public var isUnfit = false
     public var isBlockOverdue = false
     /// It has left the latest slots of this leadership empty.
     public var leavesSlotsEmpty = false

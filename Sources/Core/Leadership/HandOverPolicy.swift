@@ -75,6 +75,8 @@ public struct HandOverPolicy: Sendable {
         public var peersWithBetterNodeos: Set<PeerID> = []
         /// The producer's turn is in progress or about to begin.
         public var isInTurn = false
+        /// The terms whose leaders handed over of their own accord.
+        public var termsHandedOver: Set<Term> = []
         /// In milliseconds since 1970.
         public var wallClock: Int64
 
@@ -152,7 +154,9 @@ public struct HandOverPolicy: Sendable {
         case .nodeos: return facts.nodeos.flatMap { choice(forFaultOf: $0, replica, at: now) }
         case .lastResort:
             guard let nodeos = facts.nodeos else { return nil }
-            return lastResort.choice(nodeos, replica, isOverloaded: overload.excuses(nodeos, at: now), at: now)
+            return lastResort.choice(
+                nodeos, replica, handedOver: facts.termsHandedOver, isOverloaded: overload.excuses(nodeos, at: now),
+                at: now)
         case .regionStart: return facts.peersWithBetterNodeos.isEmpty ? nil : best(of: facts.peersWithBetterNodeos)
         case .file: return replica.successorByFiles(at: now).map(Choice.successor)
         case .maintenance:

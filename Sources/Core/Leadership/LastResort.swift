@@ -22,9 +22,12 @@ struct LastResort: Sendable {
     }
 
     /// Nil unless the leader makes no blocks.
-    /// - Parameter isOverloaded: see `Overload.excuses`.
-    func choice(_ nodeos: Diagnosis, _ replica: Replica, isOverloaded: Bool, at now: Instant) -> HandOverPolicy.Choice?
-    {
+    /// - Parameters:
+    ///   - handedOver: see `HandOverPolicy.Facts.termsHandedOver`.
+    ///   - isOverloaded: see `Overload.excuses`.
+    func choice(
+        _ nodeos: Diagnosis, _ replica: Replica, handedOver: Set<Term>, isOverloaded: Bool, at now: Instant
+    ) -> HandOverPolicy.Choice? {
         guard failing.isHeld else { return nil }
         let candidates = replica.possibleSuccessors(hasNodeos: true, need: .anyChance)
         guard !candidates.isEmpty else { return .stay(.noSuccessor) }
@@ -35,22 +38,23 @@ struct LastResort: Sendable {
         }
         // Spring has stopped by itself, because it may be cut off from the chain. Resuming another one would override that.
         guard nodeos.fault != .obstacle(.nodeosWithoutVotes) else { return .stay(.noPeerGetsVotes) }
-        let untried = candidates.filter { !wasTried($0, replica) }
+        let untried = candidates.filter { !wasTried($0, replica, handedOver: handedOver) }
         let longestAgo = candidates.min { (replica.lastTerm(ledBy: $0), $0) < (replica.lastTerm(ledBy: $1), $1) }
         guard let next = replica.bestSuccessor(among: untried, at: now) ?? longestAgo else { return nil }
-        // Say peer 1's nodeos holds a rival of the group's block 20, and peer 2's an uncommitted block 21. Peer 2 has led since,
-        // but lost its quorum at once. It counts as tried, and is still the only one that can continue.
-        let hasBetterPeer = nodeos.isUnfit && candidates.contains { replica.fitness(of: $0) >= .degraded }
-        let isPromising = !untried.isEmpty || hasBetterPeer
+        let isPromising = !untried.isEmpty
         if nodeos.hasEnded || failing.hasHeld(for: isPromising ? Self.patience : Self.retryInterval, at: now) {
             return .successor(next)
         }
         return .stay(isPromising ? .awaitsOwnNodeos(next: next) : .othersWereTried(next: next))
     }
 
-    /// It is known to make no blocks, or has led in vain since the group's last block.
-    private func wasTried(_ peer: PeerID, _ replica: Replica) -> Bool {
-        replica.makesNoBlocks(peer) || replica.lastTerm(ledBy: peer) > replica.state.head?.term ?? 0
+    /// It is known to make no blocks, or has led since the group's last block and has given up.
+    ///
+    /// Say peer 1's nodeos holds a rival of the group's block 20, and peer 2's an uncommitted block 21. Peer 2 has led since,
+    /// but lost its quorum at once. That says nothing about its nodeos, which is the only one that can continue.
+    private func wasTried(_ peer: PeerID, _ replica: Replica, handedOver: Set<Term>) -> Bool {
+        let term = replica.lastTerm(ledBy: peer)
+        return replica.makesNoBlocks(peer) || term > replica.state.head?.term ?? 0 && handedOver.contains(term)
     }
 }
 

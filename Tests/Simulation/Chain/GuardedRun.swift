@@ -29,6 +29,8 @@ final class GuardedRun: PeerProgram {
     /// When a machine, a link or the chain was last seen out of order.
     var lastTrouble: Time = 0
     var lastProductionTest: Time?
+    /// Real peers pass these on in their reports.
+    var termsHandedOver: Set<Term> = []
     /// Of all processes so far.
     var slotBooks: [SlotBook] = []
     let broker: Broker?

@@ -296,7 +296,8 @@ final class Peer {
     }
 
     private func reviewLeadership(_ facts: NodeosGuard.Facts) {
-        let facts = nodeosGuard.handOverFacts(facts)
+        var facts = nodeosGuard.handOverFacts(facts)
+        facts.termsHandedOver = run.termsHandedOver
         guard let replica = process.replica, let diagnosis = facts.nodeos else { return }
         let decision = policy.decide(replica, facts, at: now)
         if exchange(&lastDecision, with: decision) != decision, case .stay(let reason, let why) = decision {
@@ -304,6 +305,7 @@ final class Peer {
         }
         guard case .handOver(let successor, let reason) = decision else { return }
         note { "hands over to \(successor) for its \(reason): \(diagnosis.fault.map { "\($0)" } ?? "no fault")" }
+        run.termsHandedOver.insert(replica.raft.term)
         if reason == .lastResort { run.checkers.count("last resorts") }
         handle(
             .request(reason.isFailure ? .handOver(to: successor, after: diagnosis) : .drain(.transfer(to: successor))))

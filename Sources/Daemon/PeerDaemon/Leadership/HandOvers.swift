@@ -39,7 +39,8 @@ final class HandOvers {
     /// Must be called after anything that may have given a leader a reason to hand over.
     func consider(at now: Instant) {
         guard group.isLeader else { return }
-        let facts = transfers.facts
+        var facts = transfers.facts
+        facts.termsHandedOver = leaders.departures.handedOver
         let since = stay.take()?.since ?? now
         switch policy.decide(group.replica, facts, at: now) {
         case nil: break

@@ -374,7 +374,6 @@ import Vocabulary
         peer.value.control.unhealthy.observe(true, at: peer.facts.now)
         peer.facts.now = peer.facts.now + .seconds(3)
         #expect(peer.value.fitness(peer.facts) == fitness)
-        #expect(peer.value.diagnosis(peer.facts).isUnfit == (fitness == .faulty))
         peer.nodeosStatus.condition = .unreachable("connection refused")
         #expect(peer.value.fitness(peer.facts) == .unusable)
     }

@@ -17,6 +17,7 @@ import Vocabulary
     private var nodeos = Diagnosis()
     private var wallClock: Int64 = 0
     private var slot: UInt32 = 0
+    private var handedOver: Set<Term> = []
 
     init() throws {
         trio = try Trio.serving()
@@ -42,7 +43,7 @@ import Vocabulary
 
     private func decide(at second: Int = 0) -> HandOverPolicy.Decision? {
         var facts = HandOverPolicy.Facts(wallClock: wallClock)
-        facts.nodeos = nodeos
+        (facts.nodeos, facts.termsHandedOver) = (nodeos, handedOver)
         return policy.decide(trio.replicas[0], facts, at: trio.now + .seconds(second))
     }
 
@@ -53,6 +54,7 @@ import Vocabulary
         var leader = 0
         for peer in peers {
             let term = trio.replicas[leader].raft.term
+            handedOver.insert(term)
             if leader == 0 {
                 nodeos.failedInTerm = term
                 _ = decide()
@@ -111,22 +113,19 @@ import Vocabulary
         #expect(firstHandOver(within: 100) == 60)
     }
 
-    @Test(
-        arguments: [(true, .degraded, 3), (true, .faulty, 60), (false, .degraded, 60)] as [(Bool, NodeosFitness, Int)])
-    func aPeerThatHasFailedIsTriedSoonOnlyIfItAloneCouldContinue(isUnfit: Bool, other: NodeosFitness, leavesAt: Int)
-        throws
-    {
+    @Test(arguments: [NodeosFitness.degraded, .faulty])
+    func aPeerThatOnlyLostItsQuorumCountsAsNotTried(fitness: NodeosFitness) throws {
         try passLeadership(through: [2, 1, 0])
+        handedOver.remove(try #require(trio.replicas[0].state.history.lastTerm(ledBy: one)))
         fail(.nodeosDiverged)
-        nodeos.isUnfit = isUnfit
-        report(other, .faulty)
-        #expect(firstHandOver(within: 100) == leavesAt)
+        report(fitness, .faulty)
+        #expect(decide() == .stay(despite: .lastResort, because: .awaitsOwnNodeos(next: one)))
+        #expect(decide(at: 3) == .handOver(to: one, .lastResort))
     }
 
-    @Test(arguments: [[1, 0], [2, 1, 0]]) func aBetterNodeosDoesNotTakeAnotherPeersTurn(leaders: [Int]) throws {
-        try passLeadership(through: leaders)
+    @Test func aBetterNodeosDoesNotTakeAnotherPeersTurn() throws {
+        try passLeadership(through: [1, 0])
         fail(.nodeosDiverged)
-        nodeos.isUnfit = true
         report(.degraded, .faulty)
         #expect(decide() == .stay(despite: .lastResort, because: .awaitsOwnNodeos(next: two)))
         #expect(decide(at: 3) == .handOver(to: two, .lastResort))
