@@ -200,7 +200,8 @@ let coreTests = folder(
         tests(
             "GuardTests",
             uses: [
-                "Antelope", "Guard", "Keys", "Leadership", "LongProofs", "Raft", "ReplicaFixtures", "ReplicatedState",
+                "Antelope", "Checks", "Guard", "Keys", "Leadership", "LongProofs", "Raft", "ReplicaFixtures",
+                "ReplicatedState",
                 "Vocabulary",
             ]),
         tests("SwitchEngineTests", uses: ["LongProofs", "Raft", "SwitchEngine", "Vocabulary"]),

@@ -44,6 +44,20 @@ public struct Check: Hashable, Sendable {
         }
     }
 
+    /// How a fault of a peer keeps that peer from leading while another one is ready.
+    public enum Bearing: Sendable {
+        /// The peer tells its guard and the others that it fails the check.
+        case reported
+        /// The same, but only among other producers. A sole producer needs no node outside the group to make blocks, and an
+        /// unlisted node could move its leadership by linking to one gate only.
+        case reportedAmongOthers
+        /// Raft or the guard sees the same fact at once, and knows when a hand-over would not help. A report would come late, and
+        /// outlast the fault by a second, just when a successor is needed.
+        case observed
+        /// The peer could produce. It only could not take over from a leader that has died.
+        case irrelevant
+    }
+
     /// The Prometheus alert of a check.
     public struct Alert: Sendable {
         public let name: String
@@ -72,11 +86,12 @@ public struct Check: Hashable, Sendable {
     public let alert: Alert?
     /// The findings from which a failure of this check follows. The first one that is there counts.
     let causes: [Cause]
+    public let bearing: Bearing
     let evaluate: @Sendable (Facts) -> Outcome
 
     init(
         _ name: String, _ severity: Severity, label: String, promise: String, remedy: String, alert: Alert?,
-        explainedBy causes: [Cause] = [], evaluate: @escaping @Sendable (Facts) -> Outcome
+        explainedBy causes: [Cause] = [], bearing: Bearing = .reported, evaluate: @escaping @Sendable (Facts) -> Outcome
     ) {
         self.name = name
         self.severity = severity
@@ -85,6 +100,7 @@ public struct Check: Hashable, Sendable {
         remedyTemplate = remedy
         self.alert = alert
         self.causes = causes
+        self.bearing = bearing
         self.evaluate = evaluate
     }
 
@@ -108,12 +124,20 @@ public struct CheckResult: Hashable, Sendable {
     public let peer: Int?
     public let outcome: Check.Outcome
     public internal(set) var findings: [Finding] = []
+    /// See `Check.Bearing`.
+    fileprivate let bearsOnLead: Bool
 
     init(_ check: Check, _ facts: Facts, isOfPeer: Bool) {
         let peer = isOfPeer ? facts.status.peer.id : nil
         self.check = check
         self.peer = peer
         outcome = check.evaluate(facts)
+        bearsOnLead =
+            switch check.bearing {
+            case .reported, .observed: isOfPeer
+            case .reportedAmongOthers: isOfPeer && facts.isAmongOthers
+            case .irrelevant: false
+            }
         guard case .found(let symptoms) = outcome else { return }
         findings = symptoms.map { symptom in
             let subject = symptom.peer ?? peer
@@ -134,4 +158,7 @@ extension [CheckResult] {
 
     /// The one reason why the peer could not take over; nil if it is ready.
     public var obstacle: Finding? { findings.first { $0.severity >= .fault } }
+
+    /// The reason why the peer neither keeps nor gets the lead beside a ready one.
+    public var obstacleToLeading: Finding? { filter(\.bearsOnLead).obstacle }
 }

@@ -42,6 +42,13 @@ public struct Facts: Sendable {
     public var peerResults: [CheckResult] { Check.ofPeer.map { CheckResult($0, self, isOfPeer: true) } }
     public var groupResults: [CheckResult] { Check.ofGroup.map { CheckResult($0, self, isOfPeer: false) } }
 
+    /// The fault that this peer reports to its guard and to the other peers. See `Check.Bearing`.
+    public var reportedFault: Finding? {
+        Check.ofPeer.filter { $0.severity >= .fault && $0.bearing != .observed }.map {
+            CheckResult($0, self, isOfPeer: true)
+        }.obstacleToLeading
+    }
+
     /// Those of the group and of every peer, with their causes.
     public var findings: [Finding] { Assessment(self).findings }
 

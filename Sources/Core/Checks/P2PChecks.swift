@@ -35,7 +35,7 @@ extension Check {
             .own("group_current"), Cause(scope: .own, checks: ofLostLinks),
             Cause(scope: .eachInvolved, checks: ofLostLinks), .anywhere("peers_answer").when { $0.isIsolated },
             ofSilentRegion,
-        ]
+        ], bearing: .reportedAmongOthers
     ) { facts in
         facts.withGate { p2p, chain in
             let members = facts.ownNodes

@@ -12,12 +12,12 @@ extension Check {
     private static let membership: [Check] = [
         Check(
             "running", .fault, label: "shutting down", promise: "the peer is not shutting down",
-            remedy: "on {host}: systemctl start {service}", alert: Alert("ProdhaPeerStopping")
+            remedy: "on {host}: systemctl start {service}", alert: Alert("ProdhaPeerStopping"), bearing: .observed
         ) { $0.withEvidence { $0.shuttingDown ? .it("is shutting down") : .passed } },
         Check(
             "group_current", .fault, label: "superseded",
             promise: "no survivor has continued the group without the peer",
-            remedy: "on {host}: prodha rejoin", alert: Alert("ProdhaGroupSuperseded", "critical")
+            remedy: "on {host}: prodha rejoin", alert: Alert("ProdhaGroupSuperseded", "critical"), bearing: .observed
         ) { facts in
             facts.status.production.reason == .groupSuperseded
                 ? .failed("a survivor has continued the group without it") : .passed
@@ -31,7 +31,8 @@ extension Check {
             "vote", .fault, label: "no vote", promise: "the peer's vote counts",
             remedy:
                 "wait: it gets its vote a few seconds after it has caught up; if not: prodha transfer{region}",
-            alert: Alert("ProdhaNoVote", after: "10m"), explainedBy: [.own("one_process", "in_quorum", "disk_writes")]
+            alert: Alert("ProdhaNoVote", after: "10m"), explainedBy: [.own("one_process", "in_quorum", "disk_writes")],
+            bearing: .observed
         ) { facts in
             facts.withEvidence {
                 $0.voter
@@ -42,7 +43,8 @@ extension Check {
         Check(
             "in_quorum", .fault, label: "cut off", promise: "the peer follows a leader, or leads a quorum",
             remedy: "start the other peers, or repair the network to them", alert: Alert("ProdhaPeerCutOff"),
-            explainedBy: [.split, .own("running", "disk_writes", "peer_links"), .anywhere("quorum", "production")]
+            explainedBy: [.split, .own("running", "disk_writes", "peer_links"), .anywhere("quorum", "production")],
+            bearing: .observed
         ) { facts in
             facts.withEvidence {
                 if $0.inQuorum { return .passed }
@@ -52,7 +54,7 @@ extension Check {
         Check(
             "file_allows", .fault, label: "file says false", promise: "the peer's file lets it produce",
             remedy: "on {host}, write is_active_raft_cluster: true into {file}, then: systemctl reload {service}",
-            alert: Alert("ProdhaForbiddenByFile")
+            alert: Alert("ProdhaForbiddenByFile"), bearing: .observed
         ) { facts in
             facts.withEvidence {
                 $0.forbiddenByFile ? .its("file says is_active_raft_cluster: false") : .passed
@@ -63,7 +65,7 @@ extension Check {
             "log", .fault, label: "log behind", promise: "the peer has applied the group's log",
             remedy: "wait until it has caught up; if this lasts, check its disk and its network",
             alert: Alert("ProdhaPeerBehind"),
-            explainedBy: [.split, .own("disk_writes", "in_quorum", "vote", "peer_links")]
+            explainedBy: [.split, .own("disk_writes", "in_quorum", "vote", "peer_links")], bearing: .observed
         ) { facts in
             let raft = facts.status.raft
             // A deposed leader may have answered at another moment than the others.
@@ -100,7 +102,8 @@ extension Check {
 
     public static let maintenance = Check(
         "maintenance", .fault, label: "maintenance", promise: "the peer is not in maintenance",
-        remedy: "prodha maintenance off {peer}{region}", alert: Alert("ProdhaMaintenance", "info", after: "12h")
+        remedy: "prodha maintenance off {peer}{region}", alert: Alert("ProdhaMaintenance", "info", after: "12h"),
+        bearing: .observed
     ) { facts in
         facts.isInMaintenance(facts.status.peer.id)
             ? .failed(Symptom(.it, "is in maintenance", plural: "are in maintenance", isExpected: true)) : .passed
@@ -109,7 +112,8 @@ extension Check {
     public static let spareQuorum = Check(
         "spare_quorum", .fault, label: "too few links", promise: "the peer has links to a quorum without the leader",
         remedy: "start the other peers, or repair the network to them", alert: Alert("ProdhaNoSpareQuorum"),
-        explainedBy: [.split, .own("peer_links"), .oneInvolved("peers_answer", "vote"), .anywhere("successor")]
+        explainedBy: [.split, .own("peer_links"), .oneInvolved("peers_answer", "vote"), .anywhere("successor")],
+        bearing: .irrelevant
     ) { facts in
         facts.withEvidence { _ in
             let raft = facts.status.raft
@@ -136,7 +140,7 @@ extension Check {
             + "such as a full disk or a full state database. If it hangs, \(restartUnlessBusy). "
             + "If it runs, correct nodeos.http in {file}, then: systemctl restart {service}",
         alert: Alert("ProdhaNodeosDown"),
-        explainedBy: [.own("snapshot_pause", "disk_space", "state_space")]
+        explainedBy: [.own("snapshot_pause", "disk_space", "state_space")], bearing: .observed
     ) { facts in
         guard let nodeos = facts.status.nodeos else { return .skipped("no nodeos is attached") }
         return nodeos.reachable
@@ -151,7 +155,7 @@ extension Check {
         explainedBy: [
             .split, .anywhere("abandoned_block"), .own("nodeos_fits", "clock", "disk_writes", "log", "p2p_node"),
             .anywhere("safety"), .twoBranches,
-        ]
+        ], bearing: .observed
     ) { facts in
         facts.withChain { nodeos, chain in
             guard nodeos.condition == .diverged, !chain.steady else { return .passed }
@@ -172,7 +176,7 @@ extension Check {
             promise: "nodeos is of a supported version, and on the chain of the group and of the active region",
             remedy:
                 "correct nodeos.http or nodeos.producers, or run Spring 1.x, Leap 4 or Leap 5",
-            alert: Alert("ProdhaNodeosWrong")
+            alert: Alert("ProdhaNodeosWrong"), bearing: .observed
         ) { facts in
             facts.withNodeos { nodeos in
                 if let symptom = facts.otherChain(of: nodeos) { return .failed(symptom) }
@@ -216,7 +220,7 @@ extension Check {
                 .own(
                     "snapshot_pause", "nodeos_fits", "clock", "p2p_node", "disk_writes", "in_quorum", "p2p_links",
                     "nodeos_branch", "log"),
-            ]
+            ], bearing: .observed
         ) { facts in
             facts.withChain { nodeos, chain in
                 if let lag = chain.lagBlocks { return .its("nodeos is \(counted(Int(lag), "block")) behind") }
@@ -317,7 +321,7 @@ extension Check {
     private static let machine: [Check] = [
         Check(
             "clock", .fault, label: "clock off", promise: "the clock is within 250 ms of most peers' clocks",
-            remedy: "on {host}: timedatectl set-ntp true", alert: Alert("ProdhaClockOff")
+            remedy: "on {host}: timedatectl set-ntp true", alert: Alert("ProdhaClockOff"), bearing: .observed
         ) { facts in
             facts.withEvidence { evidence in
                 func text(_ offset: Double) -> String { "\(span(abs(offset))) \(offset > 0 ? "ahead of" : "behind")" }
@@ -339,7 +343,7 @@ extension Check {
                     "snapshot_pause", "nodeos_fits", "clock", "signer", "producer_key", "disk_writes", "p2p_node",
                     "finalizer_votes",
                     "production_test")
-            ]
+            ], bearing: .observed
         ) { facts in
             facts.withChain { nodeos, chain in
                 if let empty = chain.emptySlots { return .failed(empty.symptom) }

@@ -59,7 +59,8 @@ extension Check {
     /// The cause of whatever else a nodeos fails meanwhile, because it does nothing else.
     public static let snapshotPause = Check(
         "snapshot_pause", .fault, label: "writes snapshot", promise: "nodeos is not busy with a snapshot",
-        remedy: "wait until it has finished and caught up; the alerts allow that for two hours", alert: nil
+        remedy: "wait until it has finished and caught up; the alerts allow that for two hours", alert: nil,
+        bearing: .observed
     ) { facts in
         guard let time = facts.snapshotTime, let nodeos = facts.status.nodeos else { return .passed }
         let chain = facts.status.liveChain

@@ -83,6 +83,9 @@ extension NodeosGuard {
         case withdrawActivationByFiles
         /// What the settings and nodeos's links say against production tests; nil if nothing.
         case hinderTests(ProductionTest.Hindrance?)
+        /// The name of the check by which this peer's status says that it could not produce; nil if there is none. It ranks the
+        /// peers, and never withholds a signature.
+        case noteFailedCheck(String?)
     }
 
     // MARK: - Who hears what
@@ -160,6 +163,7 @@ extension NodeosGuard {
         case .handOver(let successor, let diagnosis): handOver(to: successor, after: diagnosis, facts)
         case .activate(let activation): begin(activation, facts)
         case .hinderTests(let hindrance): hinderTests(hindrance)
+        case .noteFailedCheck(let name): noteFailedCheck(name, facts)
         case .withdrawActivationByFiles: if baseSearch.activation?.isByFiles == true { endActivation(.refused(.busy)) }
         }
     }

@@ -43,6 +43,8 @@ public enum Shortfall: Hashable, Sendable {
 public struct Diagnosis: Hashable, Sendable {
     public var fault: NodeosFault?
     public var shortfall: Shortfall?
+    /// The name of a check by which this peer is not ready, although `fault` may be nil.
+    public var failedCheck: String?
     /// The last term in which it lost blocks.
     public var failedInTerm: Term?
 

@@ -18,6 +18,8 @@ public struct HandOverPolicy: Sendable {
         case nodeos
         /// The local nodeos makes no blocks, and another one answers.
         case lastResort
+        /// This peer fails a check, and another one is ready.
+        case failedCheck
         /// A switch is about to start this region, and another peer's nodeos has more of the chain.
         case regionStart
         /// This peer's file says `is_active_raft_cluster: false`, but no quorum of files does.
@@ -83,7 +85,9 @@ public struct HandOverPolicy: Sendable {
         public init(wallClock: Int64) { self.wallClock = wallClock }
 
         /// What an operator's transfer asks of its target.
-        public var need: SuccessionNeed { nodeos?.makesNoBlocks == true ? .anyChance : .readiness }
+        public var need: SuccessionNeed { nodeos?.makesNoBlocks == true ? .anyChance : usualNeed }
+        /// What a leader asks of its successor while it still makes blocks.
+        public var usualNeed: SuccessionNeed { nodeos?.failedCheck == nil ? .readiness : .health }
     }
 
     private struct Attempt {
@@ -145,7 +149,7 @@ public struct HandOverPolicy: Sendable {
 
     /// Nil unless the reason holds.
     private func choice(for reason: Reason, _ replica: Replica, _ facts: Facts, at now: Instant) -> Choice? {
-        var ready: Set<PeerID> { replica.possibleSuccessors(hasNodeos: facts.nodeos != nil) }
+        var ready: Set<PeerID> { replica.possibleSuccessors(hasNodeos: facts.nodeos != nil, need: facts.usualNeed) }
         func best(of peers: Set<PeerID>) -> Choice {
             Choice(replica.bestSuccessor(among: peers, at: now), else: .noSuccessor)
         }
@@ -157,6 +161,7 @@ public struct HandOverPolicy: Sendable {
             return lastResort.choice(
                 nodeos, replica, handedOver: facts.termsHandedOver, isOverloaded: overload.excuses(nodeos, at: now),
                 at: now)
+        case .failedCheck: return facts.nodeos.flatMap { choice(forFailedCheckOf: $0, replica, facts, at: now) }
         case .regionStart: return facts.peersWithBetterNodeos.isEmpty ? nil : best(of: facts.peersWithBetterNodeos)
         case .file: return replica.successorByFiles(at: now).map(Choice.successor)
         case .maintenance:
@@ -179,7 +184,7 @@ public struct HandOverPolicy: Sendable {
         case .emptySlots: if overload.excuses(nodeos, at: now) { return .stay(.allAreSlow) }
         case .failedTest, .clock: break
         }
-        let ready = replica.possibleSuccessors(hasNodeos: true)
+        let ready = replica.possibleSuccessors(hasNodeos: true, need: facts.usualNeed)
         guard !ready.isEmpty else { return .stay(.noSuccessor) }
         // If all lose alike, the fault is the chain's, and leadership stays.
         let worthATry = ready.filter { peer in
@@ -199,6 +204,24 @@ public struct HandOverPolicy: Sendable {
         let healthy = replica.peersWithHealthyNodeos
         let useful = healthy.filter { !nodeos.onlyLacksBlocks || !replica.makesNoBlocks($0) }
         return Choice(replica.bestSuccessor(among: useful, at: now), else: .noneIsBetter)
+    }
+
+    /// Say peer 1's keosd is restarted after a turn, so that its wallet is locked, and peer 2 is ready. If peer 1 waited for a
+    /// failed signature, the next turn would lose three blocks.
+    ///
+    /// A leader that stays needs no explanation, because the check's own finding has the remedy.
+    private func choice(forFailedCheckOf nodeos: Diagnosis, _ replica: Replica, _ facts: Facts, at now: Instant)
+        -> Choice?
+    {
+        // A fault of nodeos is a reason of its own, which an overload may excuse.
+        guard nodeos.failedCheck != nil, nodeos.fault == nil, replica.state.region.activity == .active else {
+            return nil
+        }
+        // While its blocks come, a hand-over could only cost one. Between two turns it costs none.
+        let isMakingTurn = facts.isInTurn && nodeos.isOwnSlot && replica.state.head?.term == replica.raft.term
+        guard !isMakingTurn else { return nil }
+        let ready = replica.possibleSuccessors(hasNodeos: true).filter { !replica.makesNoBlocks($0) }
+        return replica.bestSuccessor(among: ready, at: now).map(Choice.successor)
     }
 
     // MARK: - Spacing

@@ -8,6 +8,9 @@ import Vocabulary
 public enum SuccessionNeed: Hashable, Sendable {
     /// It takes over at once, so that no block is lost.
     case readiness
+    /// The leader fails a check itself. So may its successor, unless another peer is ready: a fault that all peers share, such as
+    /// a dead relay, must not keep the operator from moving leadership.
+    case health
     /// The leader makes no blocks. Only a peer that cannot lead, may not produce, or has no nodeos that answers is left out.
     case anyChance
 }
@@ -23,6 +26,7 @@ public enum SuccessionObstacle: Hashable, Sendable, CustomStringConvertible {
     case behind(entries: UInt64)
     case unhealthyNodeos
     case silentNodeos
+    case failedCheck
 
     /// The most entries by which the target of a transfer may lag.
     static let maxLag: UInt64 = 20
@@ -38,6 +42,7 @@ public enum SuccessionObstacle: Hashable, Sendable, CustomStringConvertible {
         case .behind(let entries): "it is \(entries) entries behind"
         case .unhealthyNodeos: "its nodeos is unhealthy"
         case .silentNodeos: "its nodeos does not answer"
+        case .failedCheck: "it is not ready, and prodha status says why"
         }
     }
 }
@@ -51,17 +56,17 @@ extension Replica {
         guard peer != raft.id else { return nil }
         guard let progress = raft.progress[peer] else { return .notAMember }
         if groupMembers.isWitness(peer) { return .witness }
-        if need == .readiness, isInMaintenance(peer) { return .maintenance }
+        if need != .anyChance, isInMaintenance(peer) { return .maintenance }
         if isForbidden(peer) { return .forbiddenByFile }
         guard progress.isLinked else { return .unreachable }
         guard progress.isVoter, raft.members.voters.contains(peer) else { return .noVote }
         let behind = raft.lastIndex - min(progress.match, raft.lastIndex)
-        if need == .readiness, behind > SuccessionObstacle.maxLag { return .behind(entries: behind) }
+        if need != .anyChance, behind > SuccessionObstacle.maxLag { return .behind(entries: behind) }
         guard hasNodeos, state.region.activity == .active else { return nil }
-        return switch need {
-        case .readiness: fitness(of: peer) == .healthy ? nil : .unhealthyNodeos
-        case .anyChance: fitness(of: peer) == .unusable ? .silentNodeos : nil
-        }
+        if need == .anyChance { return fitness(of: peer) == .unusable ? .silentNodeos : nil }
+        guard fitness(of: peer) == .healthy else { return .unhealthyNodeos }
+        guard leadingRecords[peer]?.failsCheck == true else { return nil }
+        return need == .health && possibleSuccessors(hasNodeos: true).isEmpty ? nil : .failedCheck
     }
 
     public func possibleSuccessors(hasNodeos: Bool, need: SuccessionNeed = .readiness) -> Set<PeerID> {

@@ -36,6 +36,7 @@ extension Replica {
                 follower.hasAnswered(within: recent, at: now) ? 1 : 0,
                 Int(fitness(of: peer).rawValue),
                 record.makesNoBlocks ? 0 : 1,
+                record.failsCheck ? 0 : 1,
                 isInMaintenance(peer) ? 0 : 1,
                 -Int(record.expectedLoss),
                 // Of two that have failed alike, the earlier one comes first, so all peers get a try in turn.

@@ -85,6 +85,25 @@ struct ReadinessProofTests {
         }
     }
 
+    /// The faults of one peer that no other part of it would notice.
+    private static let checksAgainstLeading: Set = [
+        "p2p_gate", "p2p_node", "producer_key", "production_test", "signer",
+    ]
+
+    @Test func aLeaderThatIsNotReadyHandsOverBeforeItsBlocksFail() async throws {
+        try await Scene.run { scene in
+            try await scene.verdict("a new group is ready", until: \.isGreen)
+            let first = try await scene.chain.producer()
+            try await first.nodeos.ask("/v1/net/connect", .string("127.0.0.1:\(scene.closedPort)"))
+            try await eventually("another peer leads", within: .seconds(90)) { try await scene.leader() !== first }
+            #expect(first.peer.log.contains("which is ready: it fails the check p2p_gate"))
+            try await first.nodeos.ask("/v1/net/disconnect", .string("127.0.0.1:\(scene.closedPort)"))
+            try await scene.verdict("the group is ready again", until: \.isGreen)
+            let transfer = try await scene.prodha(["transfer", "\(first.peer.id)"])
+            #expect(transfer.ending == .exit(0), "\(transfer)")
+        }
+    }
+
     private func heal(_ spoil: InjectedFault, in scene: Scene) async throws {
         let victim = scene.chain.others(than: try await scene.chain.producer())[0]
         try await spoil.apply(scene, victim)
@@ -97,6 +116,10 @@ struct ReadinessProofTests {
         }
         print("\(spoil.name):\n\(try await scene.prodha(["status"]).output)")
         fflush(nil)
+        if !spoil.checks.isDisjoint(with: Self.checksAgainstLeading) {
+            let transfer = try await scene.prodha(["transfer", "\(victim.peer.id)"])
+            #expect(transfer.ending == .exit(3), "\(spoil.name): \(transfer)")
+        }
         for step in spoil.remedy { try await step.act(scene, victim) }
         try await scene.verdict("its remedy heals the group") {
             $0.isGreen && ($0.hasTested(victim) || !spoil.checks.contains("production_test"))

@@ -27,6 +27,7 @@ extension NodeosGuard {
         result.fault = fault(isBlockOverdue: result.isBlockOverdue, facts)
         (result.shortfall, result.failedInTerm) = (record.shortfall, record.forOthers.failedInTerm)
         (result.hasEnded, result.isReadyToProduce) = (status.isPortClosed, status.isReadyToProduce)
+        result.failedCheck = record.failedCheck
         result.leavesSlotsEmpty = record.emptySlots != nil
         result.haveDropsCeased = record.haveDropsCeased
         result.isStalling = isStalling(at: facts.now)

@@ -36,6 +36,11 @@ package struct ProductionRecord {
     private var goodTurns = 0
     private var clockOff = HeldSince()
     private var clockShortfall: Shortfall?
+    /// See `Request.noteFailedCheck`.
+    package fileprivate(set) var reportedCheck: String?
+
+    /// The check of the clock is judged here, and not by its report, because a clock at the limit passes and fails it in turn.
+    var failedCheck: String? { reportedCheck ?? clockShortfall.map { _ in "clock" } }
 
     /// Why this peer would lose blocks now.
     package var shortfall: Shortfall? {
@@ -51,7 +56,9 @@ package struct ProductionRecord {
     fileprivate var toleratedEmptySlots: Int { lastRequest == .noRequest ? 1 : 3 }
 
     var forOthers: LeadingRecord {
-        LeadingRecord(failedInTerm: failure?.term, expectedLoss: UInt8(clamping: shortfall?.loss ?? 0))
+        LeadingRecord(
+            failedInTerm: failure?.term, expectedLoss: UInt8(clamping: shortfall?.loss ?? 0),
+            failsCheck: failedCheck != nil)
     }
 
     mutating func saw(_ request: SigningRequest, _ response: SigningResponse) {
@@ -147,6 +154,12 @@ extension NodeosGuard {
     /// Call this once a second.
     mutating func reviewRecord(_ facts: Facts) {
         record.sawClock(lead: facts.clockLead(isKnownOff: record.isClockOff), at: facts.now)
+    }
+
+    mutating func noteFailedCheck(_ name: String?, _ facts: Facts) {
+        record.reportedCheck = name
+        actions.append(.sendReport(to: nil))
+        reviewLeadership(facts)
     }
 
     mutating func forgiveEarlierSlots(_ facts: Facts) {

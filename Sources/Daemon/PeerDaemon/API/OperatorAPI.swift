@@ -48,10 +48,11 @@ struct OperatorAPI: APISection {
         if let item = earlier(act) { return answer(done(at: item.index)) }
         if group.replica.isInMaintenance(peer) == body.on { return answer(done(at: nil)) }
         let others = voters.filter { $0 != peer && !group.replica.isInMaintenance($0) }
-        guard !body.on || others.contains(where: { transfers.obstacleToLeading($0, need: .readiness) == nil }) else {
+        let need = transfers.facts.usualNeed
+        guard !body.on || others.contains(where: { transfers.obstacleToLeading($0, need: need) == nil }) else {
             let why =
                 others.isEmpty
-                ? "all others are in maintenance" : transfers.obstaclesToLeading(others, need: .readiness)
+                ? "all others are in maintenance" : transfers.obstaclesToLeading(others, need: need)
             throw rejection(.maintenanceRefused, "no other peer could lead: \(why)")
         }
         return group.change(.record(.maintenance(peer, isOn: body.on, act))).assumeIsolated().flatMap { result in

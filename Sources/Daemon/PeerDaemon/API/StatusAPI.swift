@@ -45,14 +45,20 @@ struct StatusAPI: APISection {
     }
 
     private func readiness(_ request: Request) -> Answer<HealthDocument> {
-        let obstacle = snapshot().facts.peerResults.obstacle
+        let obstacle = reviewedFacts().peerResults.obstacle
         return health(obstacle == nil, check: obstacle?.check.name)
     }
 
     private func status(_ request: Request) -> Answer<StatusDocument> {
-        var status = snapshot().status
+        var status = reviewedFacts().status
         if request.query["group"] == "true" { status.group = knownStatuses() }
         return answer(.document(status))
+    }
+
+    private func reviewedFacts() -> Facts {
+        let facts = snapshot().facts
+        attachment?.reviewChecks(facts)
+        return facts
     }
 
     /// The last known status of every member.

@@ -13,6 +13,7 @@ extension HandOverPolicy.Reason {
         switch self {
         case .results: (nodeos?.shortfall ?? .emptySlots).text
         case .nodeos, .lastResort: (nodeos?.fault ?? .lateBlock).text
+        case .failedCheck: "it fails the check \(nodeos?.failedCheck ?? "")"
         case .regionStart:
             "the region is about to start, and the local nodeos lacks the chain's last blocks or does not answer"
         case .file: "its file says is_active_raft_cluster: false"

@@ -59,6 +59,7 @@ final class HandOvers {
         case .nodeos: group.logger.warning("hands leadership to peer \(successor), whose nodeos is healthy: \(cause)")
         case .lastResort:
             group.logger.warning("hands leadership to peer \(successor), the best one whose nodeos answers: \(cause)")
+        case .failedCheck: group.logger.warning("hands leadership to peer \(successor), which is ready: \(cause)")
         case .regionStart: group.logger.notice("hands leadership to peer \(successor): \(cause)")
         case .file:
             group.logger.notice("may not produce, since its file says false: hands leadership to peer \(successor)")

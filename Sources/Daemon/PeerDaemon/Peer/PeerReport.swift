@@ -34,6 +34,7 @@ struct PeerReport {
     /// The two bits from here on have the fitness of a nodeos that is not healthy.
     private static let fitnessShift: UInt8 = 3
     private static let changeOfChainBit: UInt8 = 32
+    private static let failedCheckBit: UInt8 = 64
 
     typealias Chain = GuardReport.Chain
     typealias Nodeos = GuardReport.Nodeos
@@ -77,7 +78,7 @@ struct PeerReport {
         let fitness = nodeos.flatMap { $0.isHealthy ? nil : $0.fitness.rawValue } ?? 0
         let flags = [
             (isStalling, Self.stallingBit), (defersBlocks, Self.deferringBit), (isAskingForHeads, Self.askingBit),
-            (mayChangeChain, Self.changeOfChainBit),
+            (mayChangeChain, Self.changeOfChainBit), (record.failsCheck, Self.failedCheckBit),
         ]
         let bits = flags.reduce(fitness << Self.fitnessShift) { $1.0 ? $0 | $1.1 : $0 }
         let hasRecord = record != LeadingRecord() || announcedHeight != nil || bits != 0 || confirmedActivation != nil
@@ -130,8 +131,9 @@ extension PeerReport {
         guard chain != nil else { return }
         departures = Departures.read(from: &input)
         guard let (term, loss) = input.readMultipleIntegers(endianness: .little, as: (Term, UInt8).self) else { return }
-        record = LeadingRecord(failedInTerm: term == 0 ? nil : term, expectedLoss: loss)
         let bits = input.readInteger(as: UInt8.self) ?? 0
+        record = LeadingRecord(
+            failedInTerm: term == 0 ? nil : term, expectedLoss: loss, failsCheck: bits & Self.failedCheckBit != 0)
         (isStalling, defersBlocks) = (bits & Self.stallingBit != 0, bits & Self.deferringBit != 0)
         (isAskingForHeads, mayChangeChain) = (bits & Self.askingBit != 0, bits & Self.changeOfChainBit != 0)
         if nodeos?.isHealthy == false, let fitness = NodeosFitness(rawValue: bits >> Self.fitnessShift & 3) {

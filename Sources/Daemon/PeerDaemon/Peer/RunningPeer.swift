@@ -136,6 +136,7 @@ final class RunningPeer {
         problems.logLastingProblems(at: now)
         slots.runPeriodicTasks(now, lastContact: reports.lastContact)
         readiness.runPeriodicTasks(now)
+        attachment?.reviewChecks(snapshot().facts)
         messages.runPeriodicTasks(now)
         handOvers.watchPreferredSite(among: membership.peers, at: now)
         handOvers.logStay(at: now)

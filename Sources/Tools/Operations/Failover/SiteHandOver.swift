@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Checks
 import Vocabulary
 
 // `prodha failover --region` with the name of a site. This is a leadership transfer within one group, which loses
@@ -14,16 +15,15 @@ extension ClusterView {
 }
 
 extension RegionView {
-    /// Why the peer could not lead now, according to its status. The leader checks again before a transfer.
+    /// Why the peer could not lead now, by the checks of `status`. The leader decides when it gets the request.
     func obstacleToLeading(_ peer: PeerView) -> String? {
         if peer.isWitness == true { return "it is a witness" }
-        guard let status = peer.status else { return "it gives no status" }
-        if maintenance.contains(where: { $0.peer == peer.id }) { return "it is in maintenance" }
-        if let lag = peer.lag, lag > ClusterView.maxLag { return "it is \(lag) entries behind" }
-        if let nodeos = status.nodeos, nodeos.condition != .well {
-            return "its nodeos is \(printable(nodeos.condition.rawValue))"
+        guard peer.status != nil else { return "it gives no status" }
+        // If no peer is ready, the leader also accepts one that has a fault.
+        let isAnyReady = peers.contains {
+            $0.status != nil && $0.isWitness != true && results(of: $0).obstacleToLeading == nil
         }
-        return nil
+        return isAnyReady ? results(of: peer).obstacleToLeading?.text : nil
     }
 }
 

@@ -266,6 +266,24 @@ import Vocabulary
         #expect(!group.status.contains("survive") && refusal() == "two_groups", "\(group.status)")
     }
 
+    @Test(arguments: (ofPeers + ofNodeos).indices) func aPeerReportsEachFaultThatItsGuardCannotSee(_ index: Int) throws
+    {
+        let (name, _, group) = Self.faulty[index]
+        let finding = try #require(group.findings.first { $0.check.name == name })
+        guard let status = group.peers.first(where: { $0.peer.id == finding.peer }) else { return }
+        let facts = Facts(status, others: group.peers.filter { $0.peer.id != finding.peer }, now: Group.inDays(0))
+        let isReported =
+            finding.severity >= .fault && [.reported, .reportedAmongOthers].contains(finding.check.bearing)
+        #expect(facts.reportedFault?.check.name == (isReported ? name : nil))
+    }
+
+    @Test func anUnlistedNodeAtOneGateDoesNotMoveASoleProducersLeadership() {
+        var group = Group { $0.everywhere { $0.evidence?.chain?.amongOthers = false } }
+        group.chain.linkedNodes = ["node2", "node3"]
+        let facts = Facts(group.peers[0], others: Array(group.peers[1...]), now: Group.inDays(0))
+        #expect(facts.peerResults.obstacle?.check == .p2pLinks && facts.reportedFault == nil)
+    }
+
     @Test func everyCheckIsDeclaredOnceAndTried() {
         #expect(Set(Check.all.map(\.name)).count == Check.all.count)
         // These need a file or two regions, and have tests of their own.

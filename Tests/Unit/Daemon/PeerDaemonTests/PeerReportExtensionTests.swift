@@ -59,6 +59,14 @@ import Vocabulary
                 == [1, 2, 4, 8].map { flags & $0 != 0 })
     }
 
+    @Test(arguments: [false, true]) func aFailedCheckIsOneBitThatReleasedVersionsIgnore(fails: Bool) {
+        var report = PeerReport(chain: .init(acceptsOtherProducers: true), record: LeadingRecord(failedInTerm: 3))
+        let released = report.encoded()
+        report.record.failsCheck = fails
+        #expect(PeerReport(encoded: report.encoded())?.record == report.record)
+        #expect(report.encoded() == released.dropLast() + [fails ? 64 : 0])
+    }
+
     @Test(arguments: [NodeosFitness.unusable, .faulty, .degraded, .healthy])
     func theFitnessFollowsAllThatReleasedVersionsRead(fitness: NodeosFitness) {
         func report(_ fitness: NodeosFitness) -> [UInt8] {
