@@ -238,7 +238,7 @@ extension Check {
         Check(
             "signer", .fault, label: "cannot sign", promise: "every key of the signer makes a test signature",
             remedy:
-                "on {host}: cleos wallet unlock -n WALLET; if keosd does not answer, start it first; or correct nodeos.signer in {file}, then: systemctl reload {service}",
+                "start keosd or unlock its wallet, as prodha doctor says; or on {host}, correct nodeos.signer in {file}, then: systemctl reload {service}",
             alert: Alert("ProdhaSignerFails")
         ) { facts in
             guard facts.status.nodeos?.signer != nil else { return .skipped("there is no signature gate") }
@@ -247,13 +247,9 @@ extension Check {
             }
             guard let test = facts.status.evidence?.chain?.signerTest else { return .skipped("not tested yet") }
             guard let problem = test.problem else { return .passed }
-            let remote = facts.status.remoteKeosds
-            let unlock = remote.map { shell("cleos --wallet-url \("http://" + $0) wallet unlock -n WALLET") }
-            let remedy =
-                "\(unlock.joined(separator: " && ")); if keosd does not answer, first start it or repair the network to it; or on {host}, correct nodeos.signer in {file}, then: systemctl reload {service}"
             return .failed(
                 Symptom(
-                    .its, "signer fails: \(problem)", remedy: remote.isEmpty ? nil : remedy,
+                    .its, "signer fails: \(problem)", remedy: test.remedy(remoteKeosds: facts.status.remoteKeosds),
                     severity: facts.losesTurnsForLackOfSigner ? .critical : nil
                 ).from(facts.sourcesOfSigner(problem)))
         },

@@ -318,8 +318,13 @@ extension StatusDocument {
     public struct SignerTest: Codable, Hashable, Sendable {
         /// Null if every key has signed.
         @Nullable public var problem: String?
+        /// Only present if a keosd has the key that failed: its `host:port`, and the HTTP status if it has answered.
+        public var keosd: String?
+        public var httpStatus: Int?
 
-        public init(problem: String?) { self.problem = problem }
+        public init(problem: String?, keosd: String? = nil, httpStatus: Int? = nil) {
+            (self.problem, self.keosd, self.httpStatus) = (problem, keosd, httpStatus)
+        }
     }
 
     /// A producer's block signing authority, and how much of it the signature gate has.

@@ -122,7 +122,9 @@ public struct CanProduceReason: Word {
     public static let nodeosSignerFailed = Self(
         "nodeos_signer_failed", .trouble, clause: "but no signature can be made",
         "The local nodeos asks for an unknown key, or keosd does not sign; unlock the wallet, or correct nodeos.signer.",
-        remedy: "Run `cleos wallet unlock`, and `prodha validate --nodeos-config /etc/nodeos/config.ini`.")
+        remedy:
+            "`prodha status` has keosd's answer and the command for it. For an unknown key, run `prodha validate --nodeos-config /etc/nodeos/config.ini`."
+    )
     public static let nodeosUnsupported = Self(
         "nodeos_unsupported", .trouble, clause: "but its nodeos cannot be guarded",
         "This version of nodeos is not supported; use Spring 1.x, or Leap 4 or 5.")

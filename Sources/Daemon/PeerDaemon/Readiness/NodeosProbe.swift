@@ -71,17 +71,19 @@ struct NodeosProbe: Sendable {
 
     private mutating func testSigner(_ keys: [SigningKey], isSigning: Bool) {
         guard !keys.isEmpty else { return }
-        var problem: String?
-        for key in keys where problem == nil && !(isSigning && keys.count == 1) {
+        var test = StatusDocument.SignerTest(problem: nil)
+        for key in keys where test.problem == nil && !(isSigning && keys.count == 1) {
             do {
                 _ = try KeySigner(key, client: keosd).sign(Self.testDigest).wait()
             } catch {
-                problem = printable("no test signature for \(key.publicKey): \(error)", limit: 400)
+                test.problem = printable("no test signature for \(key.publicKey): \(error)", limit: 600)
+                if case .keosd(let url, _) = key { test.keosd = "\(url.endpoint)" }
+                test.httpStatus = (error as? KeosdRefusal)?.status
             }
         }
-        if problem == nil || signerHasFailed { chain.signerTest = .init(problem: problem) }
-        signerHasFailed = problem != nil
-        if problem == nil { provedKeys = keys.map(\.publicKey) }
+        if test.problem == nil || signerHasFailed { chain.signerTest = test }
+        signerHasFailed = test.problem != nil
+        if test.problem == nil { provedKeys = keys.map(\.publicKey) }
     }
 
     private mutating func judgeKeys(_ keys: Set<PublicKey>, _ readings: NodeosReadings, _ schedule: ActiveSchedule) {

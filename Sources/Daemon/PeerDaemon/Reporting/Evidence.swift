@@ -81,8 +81,8 @@ extension NodeosAttachment {
         chain.amongOthers = isAmongOthers
         chain.turns = lastTurns
         chain.signerTest = probe?.signerTest(of: readiness.keys.map(\.publicKey))
-        if nodeosGuard.isSignerFailing(at: now) {
-            chain.signerTest = .init(problem: chain.signerTest?.problem ?? "nodeos's last requests got no signature")
+        if nodeosGuard.isSignerFailing(at: now), chain.signerTest?.problem == nil {
+            chain.signerTest = .init(problem: "nodeos's last requests got no signature")
         }
         let isStandby = group.replica.state.region.activity != .active
         chain.lagBlocks = isStandby ? nodeosGuard.lagOnStandby(facts) : nodeosGuard.lag(facts)

@@ -83,9 +83,20 @@ extension ConfigurationRules {
                     "\(path).keosd_url", "\(signer.listen) is the signature gate itself",
                     "give the address of the keosd that has the key, or key_file")
             }
+            if findings.checksFiles, let url = entry.keosdURL { checkKeosd(url, at: "\(path).keosd_url") }
             if let publicKey = entry.publicKey, !seen.insert(publicKey).inserted {
                 findings.error("\(path).public_key", "\(publicKey) is listed twice", "keep one")
             }
+        }
+    }
+
+    /// Another path may be that of a proxy, or of a signer that only behaves like keosd.
+    private func checkKeosd(_ url: ServiceURL, at key: String) {
+        let remedy = "write \("http://\(url.endpoint)".quoted)"
+        if url.scheme != .http {
+            findings.error(key, "prodha reaches a keosd by http:// only", "\(remedy), with keosd's http-server-address")
+        } else if url.path.split(separator: "/").first == "v1", !url.path.hasPrefix(SigningSecret.route) {
+            findings.error(key, "keosd signs at \(SigningSecret.route), and not at \(url.path.quoted)", remedy)
         }
     }
 

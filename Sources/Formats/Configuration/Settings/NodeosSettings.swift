@@ -217,7 +217,7 @@ extension NodeosSettings.Signer.Entry: FileObject {
     fileprivate static let publicKeyHelp = "A key that signs blocks, `EOS...`, `PUB_K1_...` or `PUB_R1_...`."
     fileprivate static let keyFileHelp =
         "The file with the private key on one line. Its mode is as for `api.token_file`. Give this or `keosd_url`."
-    fileprivate static let keosdHelp = "The keosd that has the private key and signs."
+    fileprivate static let keosdHelp = "The keosd that has the private key and signs, as an `http://` URL."
 
     static let keys: [FileKey<Self>] = [
         FileKey("public_key", \.publicKey, .publicKey, required: sample, publicKeyHelp),

@@ -21,6 +21,21 @@ public enum SigningKey: Sendable {
     }
 }
 
+/// keosd has answered a request for a signature with an error.
+public struct KeosdRefusal: Error, CustomStringConvertible {
+    public let status: Int
+    public let description: String
+
+    init(_ answer: HTTPAnswer, from url: ServiceURL) {
+        let error = NodeosErrorBody(Array(buffer: answer.body))
+        // Its HTTP server refuses some requests in plain text.
+        let text = error.isWellFormed ? error.message : String(buffer: answer.body)
+        let reason = printable(text, limit: NodeosErrorBody.longestMessage, mask: " ")
+        status = Int(answer.status.code)
+        description = "keosd at \(url) answers \(status)" + (reason.isEmpty ? "" : ": \(reason)")
+    }
+}
+
 /// Signs with a key in memory, or through a keosd.
 public struct KeySigner: BlockSigner {
     /// Must be shorter than nodeos's `keosd-provider-timeout`.
@@ -51,7 +66,7 @@ public struct KeySigner: BlockSigner {
         return client.send(call).flatMapThrowing { answer in
             let text = String(buffer: answer.body)
             guard answer.status == .created || answer.status == .ok else {
-                throw PlainError("keosd at \(url) answers \(answer.status.code): is its wallet unlocked?")
+                throw KeosdRefusal(answer, from: url)
             }
             guard text.count <= 200, let signature = try? Signature(text: text.filter { $0 != "\"" && $0 != "\n" })
             else { throw PlainError("keosd at \(url) does not answer with a signature") }

@@ -193,6 +193,23 @@ import Vocabulary
         #expect(group.findings.first?.remedy.hasPrefix("cleos --wallet-url http://10.0.0.9:8900 wallet unlock") == true)
     }
 
+    @Test(
+        arguments: [
+            (
+                500,
+                "on 10.0.0.1: cleos --wallet-url http://localhost:8900 wallet unlock -n WALLET; if no wallet has the key"
+            ),
+            (
+                nil,
+                "on 10.0.0.1: cleos --wallet-url http://localhost:8900 wallet unlock -n WALLET; if keosd does not answer"
+            ),
+            (400, "add http-alias = localhost:8900 to keosd's config.ini"), (404, "on 10.0.0.1, remove the path"),
+        ] as [(Int?, String)])
+    func theRemedyFollowsFromKeosdsAnswer(status: Int?, remedy: String) {
+        let group = Group { $0.chain.signerTest = .init(problem: "no", keosd: "localhost:8900", httpStatus: status) }
+        #expect(group.findings.first?.remedy.hasPrefix(remedy) == true, "\(group.status)")
+    }
+
     @Test func theLossOfTheLastSignerIsCritical() {
         var group = Group { $0.everywhere { $0.evidence?.chain?.signerTest = .init(problem: "locked") } }
         #expect(group.findings.complaints.map(\.severity) == [.critical, .critical, .critical])

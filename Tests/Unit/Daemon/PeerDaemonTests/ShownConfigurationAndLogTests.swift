@@ -41,11 +41,11 @@ import Testing
                             "local_listen": "127.0.0.1:9879", "group_listen": "0.0.0.0:9881", "key_file": "%/key"},
                     "signer": {"listen": "127.0.0.1:9880", "secret_file": "%/token",
                                "public_key": "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV",
-                               "keosd_url": "http://127.0.0.1:9900/v1",
+                               "keosd_url": "http://127.0.0.1:9900/v1/wallet/sign_digest",
                                "keys": [{"public_key": "PUB_R1_6dTawVrr1LFKuC3oRLXqtPf7iDB8zE8zUNTB381gRiYAPfd3ys",
                                          "key_file": "%/key"},
                                         {"public_key": "EOS7s7hn59GKtNjiQ2t9CHwB9RWsdNDNecnqm9ZthD1TYrpQTFPp4",
-                                         "keosd_url": "http://127.0.0.1:9901/v1"}]},
+                                         "keosd_url": "http://127.0.0.1:9901/v1/wallet/sign_digest"}]},
                     "finalizer": {"account": "bp", "permission": "finalizer", "key_file": "%/key", "delay_s": 7,
                                   "finalizer_key": "PUB_BLS_\(finalizer)"}},
          "amqp": {"address": "amqps://b%70:p%40ss%2Fw%3Ard%25@h:5673/v%2Fh", "queue": "q", "queue_size": 7,
@@ -84,7 +84,8 @@ import Testing
         case "keosd": configuration = try load(Self.file)
         case "key file":
             configuration = try load(
-                Self.file.replacing("\"keosd_url\": \"http://127.0.0.1:9900/v1\"", with: "\"key_file\": \"%/key\""))
+                Self.file.replacing(
+                    "\"keosd_url\": \"http://127.0.0.1:9900/v1/wallet/sign_digest\"", with: "\"key_file\": \"%/key\""))
         case "taurus":
             configuration = try load(
                 """
@@ -119,8 +120,10 @@ import Testing
     @Test func noKeyIsForgotten() throws {
         let shown = try load(Self.file).shown
         let signer = try load(
-            Self.file.replacing("\"keosd_url\": \"http://127.0.0.1:9900/v1\"", with: "\"key_file\": \"%/key\"")
-                .replacing("\"queue\": \"q\"", with: "\"queue\": \"q\", \"password_file\": \"%/token\"")
+            Self.file.replacing(
+                "\"keosd_url\": \"http://127.0.0.1:9900/v1/wallet/sign_digest\"", with: "\"key_file\": \"%/key\""
+            )
+            .replacing("\"queue\": \"q\"", with: "\"queue\": \"q\", \"password_file\": \"%/token\"")
         ).shown
         func keys(_ value: JSONValue, _ path: String) -> Set<String> {
             switch value {

@@ -101,6 +101,8 @@ struct Case: CustomTestStringConvertible, Sendable {
         Case(#""nodeos": {"signer": {}}"#, "nodeos.signer.key_file", "nothing to sign with"),
         Case(
             #""nodeos": {"signer": {"key_file": "/k", "keosd_url": "http://a:1"}}"#, "nodeos.signer.keosd_url", "both"),
+        Case(#""nodeos": {"signer": {"keosd_url": "https://a:1"}}"#, "nodeos.signer.keosd_url", "http:// only"),
+        Case(#""nodeos": {"signer": {"keosd_url": "http://a:1/v1/wallet"}}"#, "nodeos.signer.keosd_url", "signs at"),
         Case(#""nodeos": {"signer": {"listen": "0.0.0.0:9000"}}"#, "nodeos.signer.listen", "not loopback"),
         Case(#""nodeos": {"signer": {"listen": "127.0.0.1:9988"}}"#, "nodeos.signer.listen", "in the way of the API"),
         Case(
