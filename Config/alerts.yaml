@@ -373,7 +373,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: wrong nodeos"
-          description: "prodha doctor has the finding. Expected: nodeos is of a supported version, and on the chain of the group and of the active region."
+          description: "prodha doctor has the finding. Expected: nodeos is of a supported version, is on the chain of the group and of the active region, and accepts its blocks."
           action: "correct nodeos.http or nodeos.producers, or run Spring 1.x, Leap 4 or Leap 5"
       - alert: ProdhaNodeosDiverged
         expr: prodha_check_failed{check="nodeos_branch"} == 1
@@ -438,7 +438,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: cannot sign"
           description: "prodha doctor has the finding. Expected: every key of the signer makes a test signature."
-          action: "on its machine: cleos wallet unlock -n WALLET; if keosd does not answer, start it first; or correct nodeos.signer in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+          action: "start keosd or unlock its wallet, as prodha doctor says; or on its machine, correct nodeos.signer in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
       - alert: ProdhaWrongKey
         expr: prodha_check_failed{check="producer_key"} == 1
         for: 30s

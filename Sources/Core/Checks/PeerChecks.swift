@@ -173,7 +173,8 @@ extension Check {
         snapshotPause, nodeosAnswers,
         Check(
             "nodeos_fits", .fault, label: "wrong nodeos",
-            promise: "nodeos is of a supported version, and on the chain of the group and of the active region",
+            promise:
+                "nodeos is of a supported version, is on the chain of the group and of the active region, and accepts its blocks",
             remedy:
                 "correct nodeos.http or nodeos.producers, or run Spring 1.x, Leap 4 or Leap 5",
             alert: Alert("ProdhaNodeosWrong"), bearing: .observed
@@ -187,6 +188,7 @@ extension Check {
                             "on {host}, run Spring 1.x, Leap 4 or Leap 5, with chain_api_plugin and producer_api_plugin"
                     )
                 }
+                if let symptom = facts.rejectedBlock { return .failed(symptom) }
                 return facts.status.liveChain?.obstacle == .nodeosOtherProducers
                     ? .it(
                         "expects to make all blocks, but the chain has other producers",
@@ -444,6 +446,20 @@ extension StatusDocument {
 }
 
 extension Facts {
+    fileprivate var rejectedBlock: Symptom? {
+        guard let number = status.liveChain?.rejectedBlockNum else { return nil }
+        // With a slow clock, nodeos rejects blocks as too early.
+        let offsets = [status.evidence?.clockOffsetMS, status.nodeos?.clockOffsetMS].compactMap(\.self?.value)
+        guard offsets.allSatisfy({ $0 >= Margin.nodeosClock.lowerBound }) else { return nil }
+        return Symptom(
+            .its, "nodeos rejects block \(number) of the chain, and closes each link that brings it",
+            remedy:
+                "on {host}, read nodeos's log for the reason. If it lacks a protocol feature, install a nodeos that "
+                + "has it, or enable it in the folder protocol_features, and restart nodeos",
+            label: "rejects blocks"
+        ).from(["block \(number)"])
+    }
+
     fileprivate var hasOtherWorkingNodeos: Bool {
         // A standby follows the active region, whose nodeos work.
         !status.production.regionActive || others.contains { $0.nodeos?.condition == .well }

@@ -11,13 +11,22 @@ extension Check {
         remedy: "prodha snapshot makes one on a follower's machine, and its manual page describes a timer for that",
         alert: nil
     ) { facts in
-        let kept = facts.all.compactMap { status in status.evidence?.snapshots.map { (status.peer.id, $0.newest) } }
+        let kept = facts.all.compactMap { status in status.evidence?.snapshots.map { (status.peer.id, $0) } }
         guard !kept.isEmpty, !facts.isNew else { return .skipped("no peer reports snapshots, or the group is new") }
-        let times = kept.compactMap { peer, newest in newest.map { (peer: peer, time: $0) } }
+        let times = kept.compactMap { peer, own in own.newest.map { (peer: peer, time: $0, block: own.newestBlockNum) }
+        }
         guard let newest = times.max(by: { $0.time < $1.time }) else {
             return .failed("no peer keeps a snapshot of nodeos, which you need if all machines lose power")
         }
         let age = Double(facts.now.unixMilliseconds - newest.time.unixMilliseconds)
+        if let block = newest.block, !facts.mayHaveBlocks(after: block) {
+            return .failed(
+                "the newest snapshot of nodeos is \(span(age)) old, and cannot restore the chain: no block log of a nodeos "
+                    + "and no log of a peer has the next block, \(block &+ 1)",
+                remedy:
+                    "keep more blocks on one nodeos (block-log-retain-blocks, max-retained-block-files), or on a node outside "
+                    + "the group; then run on a follower's machine: prodha snapshot")
+        }
         return .failed(
             "the newest snapshot of nodeos is \(span(age)) old, and peer \(newest.peer) keeps it",
             remedy: age < Margin.snapshotRuns.value ? "none, as long as a timer runs prodha snapshot" : nil)
@@ -86,6 +95,17 @@ extension Facts {
     /// In milliseconds: for how long this peer's nodeos has been making a snapshot, or catching up after it.
     fileprivate var snapshotTime: Double? {
         status.evidence?.snapshots?.writingSince.map { Double(now.unixMilliseconds - $0.unixMilliseconds) }
+    }
+
+    /// False only if that is known. Other producers keep the chain, too.
+    fileprivate func mayHaveBlocks(after number: UInt32) -> Bool {
+        isAmongOthers || all.count < members.count
+            || (all + (survey?.otherRegions.flatMap(\.all) ?? [])).contains { status in
+                let ofNodeos = status.nodeos == nil ? nil : status.evidence?.chain?.earliestBlockNum ?? 0
+                return [ofNodeos, status.evidence?.snapshots?.earliestBlockNumInLog].contains {
+                    $0.map { UInt64($0) <= UInt64(number) + 1 } ?? false
+                }
+            }
     }
 
     public var isInSnapshotPause: Bool { snapshotTime.map { $0 < Margin.snapshotPause.value } ?? false }

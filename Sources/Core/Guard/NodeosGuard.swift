@@ -125,7 +125,7 @@ package struct NodeosGuard {
     package init(_ settings: Settings, _ facts: Facts) {
         producers = settings.producers
         hasP2PGate = settings.hasP2PGate
-        control = NodeosControl(producers: producers, at: facts.now)
+        control = NodeosControl(producers: producers, hasSignatureGate: settings.signingKeys != nil, at: facts.now)
         overdue = OverdueBlockWatch(producers: producers)
         signer = settings.signingKeys.map { SignatureGate(keys: $0) }
         soleCheck = SoleProducerCheck(ownKeys: Self.spellings(of: settings.signingKeys ?? []))

@@ -239,6 +239,10 @@ extension StatusDocument {
         @Nullable public var peersOfOtherChains: [String]?
         /// Only present if a link has lately ended because of a fork: entries of `nodeos.p2p.peers`, and hosts that dialled in.
         public var forkedNodes: [String]?
+        /// Only present while nodeos closes each link that brings the block after its head.
+        public var rejectedBlockNum: UInt32?
+        /// The oldest block that nodeos has. Absent up to version 0.5.0.
+        public var earliestBlockNum: UInt32?
         /// `nodeos.p2p.node`, while the gate cannot connect to it.
         @Nullable public var unreachedNode: String?
         /// Null unless nodeos has `db_size_api_plugin`. The last value stays while nodeos is down.

@@ -131,6 +131,9 @@ extension StatusDocument {
         public var count: Int
         /// The time of the newest one's block.
         @Nullable public var newest: UTCInstant?
+        /// Its number, and that of the oldest block in this peer's log. Both are absent up to version 0.5.0.
+        public var newestBlockNum: UInt32?
+        public var earliestBlockNumInLog: UInt32?
         /// When `prodha snapshot` asked nodeos. Present until that command has ended.
         public var writingSince: UTCInstant?
         /// Absent unless the last run of that command has made no snapshot.

@@ -103,10 +103,13 @@ public struct NodeosInfo: Hashable, Sendable {
     public var version: String?
     /// Why this version of nodeos cannot be guarded, and which to use instead; nil if it can.
     public var unsupported: String?
+    /// The oldest block that nodeos can give to another node.
+    public var earliestBlock: UInt32?
 
     package init(
         chainID: Checksum256, head: BlockID, headTime: BlockTimestamp, headProducer: Name? = nil,
-        bestBlock: BlockID? = nil, irreversible: BlockID, version: String? = nil, unsupported: String? = nil
+        bestBlock: BlockID? = nil, irreversible: BlockID, version: String? = nil, unsupported: String? = nil,
+        earliestBlock: UInt32? = nil
     ) {
         self.chainID = chainID
         self.head = head
@@ -116,6 +119,7 @@ public struct NodeosInfo: Hashable, Sendable {
         self.irreversible = irreversible
         self.version = version
         self.unsupported = unsupported
+        self.earliestBlock = earliestBlock
     }
 }
 

@@ -146,6 +146,7 @@ public struct SnapshotStore: Sendable {
     public var evidence: StatusDocument.Snapshots {
         let kept = snapshots
         var evidence = StatusDocument.Snapshots(count: kept.count, newest: kept.first?.blockTime)
+        evidence.newestBlockNum = kept.first?.blockNum
         // The claim is taken before the record is written, and released after it. So a command that was not seen at either
         // end of this reading has really ended.
         let (wasClaimed, attempt) = (isClaimed, attempt)

@@ -29,20 +29,17 @@ enum NodeosDocuments {
         var time: BlockTimestamp?
         var producer: Name?
         var version: String?
-        var hasEarliestBlock = false
         try scanner.object { scanner, name throws(InvalidJSON) in
             switch name {
             case "chain_id", "head_block_id", "fork_db_head_block_id", "last_irreversible_block_id":
                 ids[name] = try scanner.checksum()
-            case "head_block_num", "last_irreversible_block_num": numbers[name] = try scanner.integer(UInt32.self)
+            case "head_block_num", "last_irreversible_block_num", "earliest_available_block_num":
+                numbers[name] = try scanner.integer(UInt32.self)
             case "head_block_time":
                 time = BlockTimestamp(try scanner.string())
                 if time == nil { throw scanner.invalid("a slot's time") }
             case "head_block_producer": producer = try? Name(try scanner.string())
             case "server_version_string": version = try scanner.string()
-            case "earliest_available_block_num":
-                hasEarliestBlock = true
-                try scanner.skip()
             default: try scanner.skip()
             }
         }
@@ -50,11 +47,13 @@ enum NodeosDocuments {
         guard let chain = ids["chain_id"], let head = ids["head_block_id"], let time,
             let irreversible = ids["last_irreversible_block_id"]
         else { throw scanner.invalid("a member of get_info") }
+        let earliest = numbers["earliest_available_block_num"]
         let info = NodeosInfo(
             chainID: chain, head: BlockID(head), headTime: time, headProducer: producer,
             bestBlock: ids["fork_db_head_block_id"].map { BlockID($0) }, irreversible: BlockID(irreversible),
             version: version.map { printable($0, limit: 40) },
-            unsupported: version.flatMap { whyUnsupported($0, hasEarliestBlock: hasEarliestBlock) })
+            unsupported: version.flatMap { whyUnsupported($0, hasEarliestBlock: earliest != nil) },
+            earliestBlock: earliest)
         guard numbers["head_block_num"] == info.head.blockNumber,
             numbers["last_irreversible_block_num"] == info.irreversible.blockNumber,
             info.irreversible.blockNumber <= info.head.blockNumber

@@ -157,11 +157,16 @@ public struct NodeosControl: Sendable {
     var confirmWaiting: UInt64?
     var confirmDue: Instant
 
+    let hasSignatureGate: Bool
+    /// The gate has signed since nodeos's head last grew.
+    var hasSignedSinceHead = false
+
     var nextCall: CallID = 1
     var unhealthy = HeldSince()
     var actions: [Action] = []
 
-    package init(producers: GuardedProducers = .all, at now: Instant) {
+    package init(producers: GuardedProducers = .all, hasSignatureGate: Bool = false, at now: Instant) {
+        self.hasSignatureGate = hasSignatureGate
         self.producers = producers
         nextWake = now
         headAskedAt = now
@@ -268,6 +273,7 @@ public struct NodeosControl: Sendable {
         new.headTime = info?.headTime
         new.headProducer = info?.headProducer
         new.irreversible = info?.irreversible
+        new.earliestBlock = info?.earliestBlock
         new.isPortClosed = silentSince?.isDead == true
         new.chainID = info?.chainID
         new.version = info?.version

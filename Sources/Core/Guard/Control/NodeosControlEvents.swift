@@ -34,7 +34,7 @@ extension NodeosControl {
         }
         if signing == .signed {
             signedAt = signedAt ?? now
-            mainThreadSeenAt = now
+            (mainThreadSeenAt, hasSignedSinceHead) = (now, true)
             hung.reset()
         }
         switch production {
@@ -203,7 +203,7 @@ extension NodeosControl {
     }
 
     /// Handles the response to `get_info`, unless a later call has already been answered.
-    private mutating func infoReceived(
+    mutating func infoReceived(
         _ new: NodeosInfo, _ id: CallID, _ sentAt: Instant, _ wallClock: Int64, _ now: Instant
     ) {
         infoBackoff.reset()
@@ -216,9 +216,12 @@ extension NodeosControl {
         guard id > knownBy else { return }
         let isGuarded = producers == .all || isOurs(new)
         let hasGrown = info.map { $0.head.blockNumber < new.head.blockNumber } ?? false
-        // Another producer's time stamp says nothing about this nodeos's clock.
+        // Another producer's time stamp says nothing about this nodeos's clock. Nor does that of a block which it has only
+        // fetched: after a forced switch, a resumed nodeos may still catch up on the other region's blocks of 19 s ago.
+        let mayHaveMadeHead = production == .resumed && (hasSignedSinceHead || !hasSignatureGate)
+        if hasGrown { hasSignedSinceHead = false }
         clock.observe(
-            head: isGuarded ? new.headTime : nil, isNewBlock: production == .resumed && hasGrown && isGuarded,
+            head: isGuarded ? new.headTime : nil, isNewBlock: mayHaveMadeHead && hasGrown && isGuarded,
             wallClock: wallClock, at: now)
         self.wallClock = wallClock
         knownBy = id

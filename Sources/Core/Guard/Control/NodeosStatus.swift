@@ -74,6 +74,7 @@ public struct NodeosStatus: Hashable, Sendable {
     /// Nothing listens on nodeos's HTTP port, so the process has ended.
     public var isPortClosed = false
     public var irreversible: BlockID?
+    public var earliestBlock: UInt32?
     public var chainID: Checksum256?
     public var version: String?
     /// The group's head minus nodeos's, in blocks; negative when nodeos is ahead.

@@ -12,7 +12,7 @@ extension NodeosAttachment: P2PGateOwner {
 
     var isNodeosReady: Bool { nodeosGuard.takesBlocksFromOutside }
 
-    var nodeosHeight: UInt32? { status.head?.blockNumber }
+    var nodeosHead: BlockID? { status.head }
 
     func endOfDeferral() -> EventLoopFuture<Void>? {
         guard nodeosGuard.defersIncomingBlocks, !nodeosGuard.hasStopped else { return nil }

@@ -44,6 +44,7 @@ extension PeerSnapshot {
         evidence.authorities = probes.files.authorities
         evidence.files = probes.files.files
         evidence.snapshots = probes.files.snapshots
+        evidence.snapshots?.earliestBlockNumInLog = replica.blocks.firstHeight(from: 0)
         evidence.automaticReboot = probes.files.automaticReboot
         evidence.unreadable = probes.files.unreadable == .init() ? nil : probes.files.unreadable
         evidence.chain = nodeos?.evidence
@@ -80,6 +81,7 @@ extension NodeosAttachment {
         chain.irreversibleAgeMS = readiness.progress.irreversibleAge(at: now).map { Milliseconds($0) }
         chain.amongOthers = isAmongOthers
         chain.turns = lastTurns
+        chain.earliestBlockNum = status.earliestBlock
         chain.signerTest = probe?.signerTest(of: readiness.keys.map(\.publicKey))
         if nodeosGuard.isSignerFailing(at: now), chain.signerTest?.problem == nil {
             chain.signerTest = .init(problem: "nodeos's last requests got no signature")
@@ -98,6 +100,7 @@ extension NodeosAttachment {
         chain.linkedAddresses = Array(p2p.linkEvidence.working.prefix(StatusDocument.LinkedNode.limit))
         chain.peersOfOtherChains = p2p.linkEvidence.peersOfOtherChains
         chain.forkedNodes = p2p.linkEvidence.forkedNodes.isEmpty ? nil : p2p.linkEvidence.forkedNodes
+        chain.rejectedBlockNum = p2p.linkEvidence.rejectedHeight
         chain.unreachedNode = p2p.linkEvidence.reachesNodeos ? nil : gate.node?.description
         chain.expectsLinks = !gate.peers.isEmpty || !gate.listeners.isEmpty
         // nodeos passes a vote on only over the links from which it did not come.

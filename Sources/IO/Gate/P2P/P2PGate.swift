@@ -72,6 +72,7 @@ final class P2PGate {
     /// Keeps announced heads long enough for the owner to read them, even if their links end at once.
     var announced = RecentMaximum<AnnouncedHead>(over: .seconds(3))
     var forkedNodes = P2PForkedNodes()
+    var rejectedBlock = P2PRejectedBlock()
     var counters = StatusDocument.P2P()
     private(set) var turnedAway: UInt64 = 0
     /// Why hosts were refused since the last sweep or the end of a link. A flood then costs only the system's calls.
@@ -254,12 +255,22 @@ final class P2PGate {
         refusals = [:]
         if wasUp {
             logger.info("p2p link \(link.number) (\(link.direction.rawValue)) to \(address) ended: \(reason)")
-            if cause == .local { lostNodeosOnALink() }
+            if cause == .local {
+                noteIfBlockWasRejected(on: link)
+                lostNodeosOnALink()
+            }
         } else if link.direction == .dialedIn, !isDuplicate(link) {
             turnedAway += 1
             warn(kind: "before", "p2p: no link with \(address): \(reason)")
         }
         peerLost(link, reason: reason)
+    }
+
+    private func noteIfBlockWasRejected(on link: P2PLink) {
+        guard let child = link.lastChildOfHead, let node = link.peer, !link.isForked, !isDuplicate(link),
+            .now() - child.at < TimeAmount(P2PRejectedBlock.longestReaction)
+        else { return }
+        rejectedBlock.noteClosedLink(to: node.description, afterChildOf: child.parent)
     }
 
     /// Tells the owner if that was the last link. One that nodeos has closed may still wait for verdicts.
@@ -323,7 +334,7 @@ final class P2PGate {
         callOwner { [report, latest = votes.latest] calls, _ in calls.take(report, latestVotes: latest) }
         refreshFacts {
             self.isReporting = false
-            if let height = self.facts.nodeosHeight { self.votes.nodeosReported(head: height, at: self.now()) }
+            if let head = self.facts.nodeosHead { self.votes.nodeosReported(head: head.blockNumber, at: self.now()) }
             self.dialPeers()
         }
     }

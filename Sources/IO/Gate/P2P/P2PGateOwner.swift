@@ -25,8 +25,8 @@ package protocol P2PGateOwner: AnyObject {
     /// it would ask for the blocks that it lacks, and some of them would be dropped.
     var isNodeosReady: Bool { get }
 
-    /// The height of the head that the local nodeos has reported last.
-    var nodeosHeight: UInt32? { get }
+    /// The head that the local nodeos has reported last.
+    var nodeosHead: BlockID? { get }
     /// Returns one verdict for each block of a run that the local nodeos sent over one link, in its order. nodeos sends
     /// a copy over every link. A link has one run in flight, and its later messages wait. A failure ends the link.
     func outgoing(blocks: [SignedBlockView]) -> EventLoopFuture<[P2POutgoingVerdict]>

@@ -50,6 +50,8 @@ final class P2PLink {
     var isOfAnotherChain = false
     /// Likewise (go_away, `forked`).
     var isForked = false
+    /// When nodeos last got a block over this link that follows its head.
+    var lastChildOfHead: (parent: BlockID, at: NIODeadline)?
     /// From the other node's first handshake.
     var outsideNodeID: P2PNodeID?
     /// Nil unless the gate has dialled the node. One that dials in may be an unlisted node at a listed node's address.

@@ -36,7 +36,11 @@ extension P2PLink {
         case .block(let block, let frame) where side == .local: carryOut(ruling, onOutgoing: block, frame)
         case .frames(let frame), .block(_, let frame), .transaction(_, let frame):
             if case .drop(let reason) = ruling { gate.counters.dropped[reason.rawValue, default: 0] += 1 }
-            if ruling == .pass { forward(frame, from: side) }
+            guard ruling == .pass else { break }
+            if case .block(let block, _) = item, block.header.previous == gate.facts.nodeosHead {
+                lastChildOfHead = (block.header.previous, .now())
+            }
+            forward(frame, from: side)
         case .handshake(let frame):
             forward(frame, from: side)
             sentLocalHandshake = true

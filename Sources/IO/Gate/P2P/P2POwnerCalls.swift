@@ -12,7 +12,7 @@ final class P2POwnerCalls {
     struct Facts {
         var chainID: Checksum256?
         var isNodeosReady = false
-        var nodeosHeight: UInt32?
+        var nodeosHead: BlockID?
     }
 
     /// Runs on the gate's loop.
@@ -39,7 +39,7 @@ final class P2POwnerCalls {
     func stop() { owner = nil }
 
     var facts: Facts {
-        Facts(chainID: owner?.chainID, isNodeosReady: owner?.isNodeosReady ?? false, nodeosHeight: owner?.nodeosHeight)
+        Facts(chainID: owner?.chainID, isNodeosReady: owner?.isNodeosReady ?? false, nodeosHead: owner?.nodeosHead)
     }
 
     /// Answers travel in one queue with the handle's commands, so the gate sees both in the order in which they arose.

@@ -31,6 +31,8 @@ public struct P2PLinkEvidence: Hashable, Sendable {
     /// When the links to an entry of `nodeos.p2p.peers` have ended with a fork.
     public var forkPeriods: [String: ClosedRange<Instant>] = [:]
     public var reachesNodeos = true
+    /// See `P2PRejectedBlock`.
+    public var rejectedHeight: UInt32?
 }
 
 extension P2PGate {
@@ -53,7 +55,9 @@ extension P2PGate {
                 },
                 peersOfOtherChains: peers.filter(\.isOfAnotherChain).map(\.address.description),
                 forkedNodes: forkedNodes.names(at: now(), besides: Set(lasting.map(\.nodeName))),
-                forkPeriods: forkedNodes.periods(at: now()), reachesNodeos: nodeos.isFirstWait || nodeos.wait.isPortOpen
+                forkPeriods: forkedNodes.periods(at: now()),
+                reachesNodeos: nodeos.isFirstWait || nodeos.wait.isPortOpen,
+                rejectedHeight: rejectedBlock.height(whileHeadIs: facts.nodeosHead)
             ),
             finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),
             announcedHead: heads.compactMap(\.self).max(),

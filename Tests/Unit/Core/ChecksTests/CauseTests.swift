@@ -187,6 +187,19 @@ import Vocabulary
         #expect(group.findings.first { $0.check == .production }?.cause?.check == "peers_answer")
     }
 
+    @Test func aNodeosThatRejectsTheChainsBlocksIsNoFaultOfTheNetwork() {
+        var group = Group {
+            $0.chain.rejectedBlockNum = 412_345_679
+            $0.chain.lagBlocks = 30
+            $0.chain.linkedNodes = []
+            $0.unlink(1, from: "seed:9876")
+            $0.unlink(2, from: "10.0.0.1:9876")
+        }
+        #expect(group.findings.complaints.map(\.label) == ["rejects blocks"], "\(group.status)")
+        group.peers[0].evidence?.clockOffsetMS = -9000
+        #expect(group.findings.complaints.map(\.check.name) == ["clock"], "\(group.status)")
+    }
+
     @Test func aLockedKeosdIsLookedForWhereItRuns() {
         var group = Group { $0.chain.signerTest = .init(problem: "locked") }
         group.peers[0].evidence?.services = [.init(.keosd, at: "10.0.0.9:8900")]

@@ -33,6 +33,29 @@ import Testing
         #expect(note.remedy.hasPrefix(day == 0 ? "none" : "prodha snapshot makes one"))
     }
 
+    /// The snapshot is of block 500.
+    @Test(
+        arguments: [(502, 502, false), (501, 900, true), (900, 501, true), (nil, 900, true)]
+            as [(UInt32?, UInt32, Bool)])
+    func aSnapshotCountsOnlyWhileTheNextBlockExists(inNodeos: UInt32?, inLog: UInt32, counts: Bool) throws {
+        var snapshots = StatusDocument.Snapshots(count: 1, newest: Group.inDays(0))
+        (snapshots.newestBlockNum, snapshots.earliestBlockNumInLog) = (500, 900)
+        var group = Group { [snapshots] in
+            $0.everywhere {
+                $0.evidence?.snapshots = snapshots
+                $0.evidence?.chain?.earliestBlockNum = 900
+            }
+        }
+        group.chain.earliestBlockNum = inNodeos
+        group.peers[2].evidence?.snapshots?.earliestBlockNumInLog = inLog
+        func isCounted() throws -> Bool {
+            try #require(group.findings.first { $0.check.name == "snapshots" }).remedy.hasPrefix("none")
+        }
+        #expect(try isCounted(), "other producers have the blocks")
+        group.everywhere { $0.evidence?.chain?.amongOthers = false }
+        #expect(try isCounted() == counts)
+    }
+
     @Test func refusalsCountOnlyIfTheyLastAndNoOtherMachineMakesSnapshots() {
         func fails(_ group: Group) -> Bool { group.findings.contains { $0.check.name == "snapshot_runs" } }
         #expect(!fails(Group { $0.failSnapshots(forHours: 8, refused: true) }))

@@ -70,6 +70,21 @@ import Testing
         return watch.offset
     }
 
+    @Test(arguments: [false, true]) func oldBlocksShowALateClockOnlyIfTheGateHasSignedThem(areSigned: Bool) {
+        var (now, slot) = (Instant(nanoseconds: 0), UInt32(1000))
+        var control = NodeosControl(hasSignatureGate: true, at: now)
+        control.production = .resumed
+        for number in UInt32(5)...9 {
+            (now, slot) = (now + .milliseconds(500), slot + 1)
+            let head = BlockID(number: number, digest: .zero)
+            if areSigned { control.sawSigning(.signed, now) }
+            control.infoReceived(
+                NodeosInfo(chainID: .zero, head: head, headTime: BlockTimestamp(slot: slot), irreversible: head),
+                UInt64(number), now, BlockTimestamp(slot: slot).unixMilliseconds + 19_000, now)
+        }
+        #expect(control.clock.offset == (areSigned ? -19_000 : nil))
+    }
+
     @Test func aWholeTurnMadeAtOnceIsNoWrongClock() {
         #expect(offset(ofHeadAhead: 12) == nil)
         #expect(offset(ofHeadAhead: 13) == nil)

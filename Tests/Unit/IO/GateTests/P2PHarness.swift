@@ -258,7 +258,7 @@ final class FakeOwner: P2PGateOwner, Sendable {
     }
 
     var chainID: Checksum256? { state.withLockedValue(\.chainID) }
-    var nodeosHeight: UInt32? { nil }
+    var nodeosHead: BlockID? { nil }
     var isNodeosReady: Bool { state.withLockedValue(\.isNodeosReady) }
     func outgoing(blocks: [SignedBlockView]) -> EventLoopFuture<[P2POutgoingVerdict]> {
         loop.preconditionInEventLoop()
