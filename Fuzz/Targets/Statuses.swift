@@ -49,7 +49,9 @@ private func show(_ reports: [StatusReply], _ choice: UInt8) {
         let width = choice == 0 ? 20 : 80
         for line in StatusScreen(width: width).lines(view) {
             checkNoControls(line)
-            check(line.count <= width, "\(line.count) characters in \(width): \(line)")
+            check(
+                line.count <= width || hasLongerWord(line, than: width), "\(line.count) characters in \(width): \(line)"
+            )
         }
     case 2:
         checkNoControls(view.tsv, except: "\t\n")
@@ -63,6 +65,13 @@ private func show(_ reports: [StatusReply], _ choice: UInt8) {
             check(scalar == "\n" || scalar.properties.generalCategory != .control, "U+\(scalar.value) in YAML")
         }
     }
+}
+
+/// Such a word stays whole, because the operator may copy it. So does a quoted one, and the backslash that continues a command.
+private func hasLongerWord(_ line: String, than width: Int) -> Bool {
+    let continuation = line.hasSuffix(" \\") ? 2 : 0
+    let room = width - continuation
+    return wrapped(String(line.dropLast(continuation)), width: room).contains { $0.count > room }
 }
 
 private struct Anything: Document {
