@@ -183,7 +183,19 @@ void le_begin(const char *name, le_handlers given, int most_lines) {
     bind_where_free(rl_get_keymap_by_name("vi-command"), "\033[200~", rl_bracketed_paste_begin, take_paste);
 }
 
+// readline leaves bracketed paste off if the inputrc says so, or if the machine has no terminfo entry for the terminal, as is
+// usual for kitty and Ghostty. A pasted "yes" would then be an answer, so a question turns it on.
+static void ask_terminal_to_mark_pastes(bool is_question) {
+    static bool is_overridden;
+    const char *terminal = getenv("TERM"), *value = rl_variable_value("enable-bracketed-paste");
+    bool is_on = value && strcmp(value, "on") == 0;
+    bool overrides = is_question && (is_overridden || !is_on) && terminal && *terminal && strcmp(terminal, "dumb") != 0;
+    if (overrides != is_overridden) rl_variable_bind("enable-bracketed-paste", overrides ? "on" : "off");
+    is_overridden = overrides;
+}
+
 void le_prompt(const char *prompt, bool is_question) {
+    ask_terminal_to_mark_pastes(is_question);
     is_asking = is_question;
     was_pasted = false;
     is_installed = true;

@@ -108,6 +108,25 @@ extension Acceptance {
             }
         }
 
+        @Test(arguments: [("xterm-of-another-laptop", ""), ("xterm", "set enable-bracketed-paste off\n")])
+        func aPastedAnswerIsRefusedAlsoWhereReadlineLeavesPastesUnmarked(terminal: String, inputrc: String) async throws
+        {
+            try await withEast { cluster, leader, _ in
+                let file = cluster.directory.appending(path: "inputrc")
+                try Data(inputrc.utf8).write(to: file)
+                let session = try await ConsoleSession.start(
+                    cluster, environment: ["TERM": terminal, "INPUTRC": file.path])
+                try await session.run("enable")
+                let row = try await session.run("pause", asking: "[y/N]")
+                #expect(session.terminal.screen.bracketsPastes)
+                try await session.terminal.paste("yes")
+                try await session.terminal.press(.enter)
+                try await session.terminal.shows("what a paste is") { ConsoleSession.refusesPaste($0, from: row) }
+                try await session.prompt()
+                #expect(try await !isPaused(leader) && !session.terminal.screen.bracketsPastes)
+            }
+        }
+
         /// Neither text typed before the question nor pasted text counts as an answer.
         private func onlyInputTypedAtTheQuestionAnswersIt() async throws {
             try await withEast { cluster, leader, chain in
