@@ -13,7 +13,7 @@ extension StatusColumn where Row == (peer: PeerView, region: RegionView) {
     private static let identity: [Self] = [
         .init("region") { $0.region.name },
         .init("id", title: "id", isNumber: true, cell: { $0.peer.id?.description ?? "?" }, value: { $0.peer.id }),
-        .init("api", title: "api", dropOrder: 9, cell: { $0.peer.apiText }, value: { $0.peer.api }),
+        .init("api", title: "api", dropOrder: 11, cell: { $0.peer.apiText }, value: { $0.peer.api }),
         .init("answered") { $0.peer.status != nil },
         .init("leader") { $0.peer.isLeader },
         .init("role", title: "role", cell: { $0.peer.roleText }, value: { $0.peer.status?.raft.role }),
@@ -21,7 +21,7 @@ extension StatusColumn where Row == (peer: PeerView, region: RegionView) {
 
     /// Keyed by the column of `StatusDocument` that they follow.
     private static let derived: [String: [Self]] = [
-        "applied_index": [.init("lag", title: "lag", isNumber: true) { $0.peer.lag }],
+        "applied_index": [.init("lag", title: "lag", isNumber: true, dropOrder: 10) { $0.peer.lag }],
         "head_block_id": [
             .init(
                 "links_up", title: "links", isNumber: true, dropOrder: 3,
@@ -44,11 +44,11 @@ extension StatusColumn where Row == (peer: PeerView, region: RegionView) {
             .init("witness") { $0.peer.isWitness },
             .init("joining") { $0.peer.isJoining },
             .init(
-                "nodeos_head_age_ms", title: "age", isNumber: true, dropOrder: 10,
+                "nodeos_head_age_ms", title: "age", isNumber: true, dropOrder: 9,
                 cell: { $0.peer.status?.liveChain?.headAgeMS.map { span($0.value) } ?? "" },
                 value: { $0.peer.status?.liveChain?.headAgeMS }),
             .init(
-                "nodeos_version", title: "release", dropOrder: 11,
+                "nodeos_version", title: "release", dropOrder: 8,
                 cell: { printable($0.peer.status?.liveChain?.version ?? "", limit: 20) },
                 value: { $0.peer.status?.liveChain?.version }),
             .init(

@@ -223,6 +223,16 @@ import Vocabulary
         }
     }
 
+    @Test(arguments: faulty.indices) func aMainNetworksHostsAndHeightsFit80Columns(_ index: Int) {
+        var group = Self.faulty[index].group
+        group.hasLongNames = true
+        let lines = group.status.split(separator: "\n")
+        #expect(lines.allSatisfy { $0.count <= 80 }, "\(group.status)")
+        #expect(
+            lines.contains { $0.contains(" \(Group.longName(of: 2)):9988 ") && $0.contains(" 412345678 ") },
+            "\(group.status)")
+    }
+
     @Test(arguments: [
         ("v4.1.0-dev", nil), ("v5.0.3wax02", nil), ("v1.0.5", nil), ("v1.2.2", nil), ("v2.0.0-dev1", nil),
         ("v5.1.0", "only up to Leap 5.0.3"), ("v1.2.3", "only up to Spring 1.2.2"),

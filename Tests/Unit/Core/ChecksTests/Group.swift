@@ -16,6 +16,10 @@ struct Group: Sendable {
     var peers: [StatusDocument] = [PeerFixture.follower(1), .leader(), .follower(3)].map(Self.healthy)
     var silent: Set<Int> = []
     var silence = PeerFailure.refused
+    /// The peers are known by host names of 30 characters.
+    var hasLongNames = false
+
+    static func longName(of peer: Int) -> String { "bp\(peer).frankfurt.producer.example" }
 
     init(_ change: (inout Group) -> Void = { _ in }) { change(&self) }
 
@@ -138,6 +142,9 @@ struct Group: Sendable {
             peers.map { status in
                 var report = missing(status.peer.id)
                 report.outcome = .failure(silence)
+                if hasLongNames {
+                    report.target.api?.endpoint = HostPort(host: Self.longName(of: status.peer.id), port: 9988)
+                }
                 guard !silent.contains(status.peer.id) else { return report }
                 report.outcome = .success(PeerAnswer(status: status, at: Self.inDays(0), roundTrip: 1))
                 return report
