@@ -269,7 +269,7 @@ _prodha_history() {
     repeating_flags=()
     non_repeating_flags=(--no-color --loss --version -h --help)
     repeating_options=(--peer)
-    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region -n --limit --since)
     __prodha_offer_flags_options 0
 
     # Offer option value completions
@@ -303,6 +303,12 @@ _prodha_history() {
         ;;
     '--region')
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion history -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '-n'|'--limit')
+        return
+        ;;
+    '--since')
         return
         ;;
     esac

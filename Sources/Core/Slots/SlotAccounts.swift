@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Antelope
 import Raft
 
@@ -26,7 +27,7 @@ struct SlotGap: Hashable {
 package struct SlotAccounts: Sendable {
     /// About an hour among 21 producers. Blocks of older turns are not found to be dropped.
     static let keptTurns = 32
-    static let keptGaps = 100
+    static let keptGaps = HistoryDocument.kept
     /// A minute. Skipped slots that are further ahead count at once.
     private static let furthestSkip: UInt32 = 120
 

@@ -34,6 +34,9 @@ public struct EventDocument: Document {
 
 /// The answer of `events?once=true`: the buffered events, instead of a stream.
 public struct EventsDocument: Document {
+    /// A peer keeps this many commits of blocks, and as many other events, so that the commits do not evict rare events.
+    public static let kept = 1024
+
     public var schemaVersion = SchemaVersion.current
     /// The id of the newest event, to be sent with the next request.
     public var lastID: String

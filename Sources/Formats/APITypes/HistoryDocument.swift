@@ -4,6 +4,9 @@ import Vocabulary
 
 /// The answer of `history`: the most recent operator actions and leaders, oldest first.
 public struct HistoryDocument: Document {
+    /// Every version keeps this many leaders, other entries, and gaps.
+    public static let kept = 100
+
     public var schemaVersion = SchemaVersion.current
     public var region: String
     public var entries: [HistoryEntry]

@@ -263,7 +263,8 @@ struct HistoryCommand: ClientCommand, SessionCommand {
             this record until `prodha discard-loss`.
 
             Examples:
-              prodha history
+              prodha history -n 20
+              prodha history --since 2d
               prodha history --loss
 
             Exit codes: 0 shown; 1 the result could not be written; 64 usage; 69 no peer of a region returned its \
@@ -278,6 +279,19 @@ struct HistoryCommand: ClientCommand, SessionCommand {
     @Flag(help: "Show the blocks that only the old region has after a forced switch.")
     var loss = false
 
+    @Option(
+        name: [.customShort("n"), .long],
+        help: ArgumentHelp("Show only so many of the newest entries of each region.", valueName: "number"))
+    var limit: Int?
+
+    @Option(help: ArgumentHelp("The start: 10m, 03:10, \"2026-12-22 03:10\" or with a zone.", valueName: "time"))
+    var since: Span?
+
+    func validate() throws {
+        if let limit, limit < 1 { throw ValidationError("--limit \(limit) shows nothing") }
+        if loss, limit != nil || since != nil { throw ValidationError("--loss goes with neither --limit nor --since") }
+    }
+
     func execute() throws {
         let inspector = try target.inspector()
         if loss {
@@ -287,7 +301,8 @@ struct HistoryCommand: ClientCommand, SessionCommand {
             if losses.contains(where: { !$0.isComplete }) { throw ExitCode.unreachable }
             return
         }
-        let histories = try inspector.histories(region: region)
+        let histories = try inspector.histories(
+            region: region, HistorySelection(lastSeconds: since?.seconds, limit: limit))
         try target.print(target.report(of: RegionHistory.self).text(histories))
         if histories.contains(where: \.isDenied) { throw ExitCode.denied }
         if histories.contains(where: { $0.peerID == nil }) { throw ExitCode.unreachable }

@@ -239,6 +239,26 @@ extension Acceptance {
             }
         }
 
+        @Test func theTimelineKeepsAnActionThatThousandsOfBlocksHaveFollowed() async throws {
+            try await withEast { cluster, leader, chain in
+                for call in ["pause", "resume"] { try await change(leader, call) }
+                try await cluster.commit(try chain.next(3700))
+                let timeline = try await run(cluster, ["--incident", "--since", "2h"])
+                #expect(
+                    timeline.output.contains("pause (epoch 2)") && !timeline.output.contains("complete"), "\(timeline)")
+                let file = cluster.peers[0].configurationFile.path
+                for (options, events) in [
+                    (["-n", "2"], ["pause", "resume"]), (["--since", "2h", "-n", "1"], ["resume"]),
+                ] {
+                    let history = try await Program.run(
+                        ["history", "--config", file, "-o", "json"] + options, in: cluster.directory)
+                    let entries = try JSON(parsing: Array(history.output.utf8))["regions"]?.array?.first?["entries"]?
+                        .array
+                    #expect(entries?.map { $0["event"]?.string } == events, "\(history)")
+                }
+            }
+        }
+
         @Test func invalidUsageIsReported() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()

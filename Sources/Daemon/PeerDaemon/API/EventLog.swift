@@ -7,8 +7,7 @@ import Vocabulary
 
 /// The latest events of this process, so that a reader can catch up after it reconnects.
 struct EventLog {
-    /// The capacity of each list. Commits of blocks have their own, so that they do not evict rare events.
-    static let kept = 1024
+    static let kept = EventsDocument.kept
 
     private typealias Item = (number: UInt64, event: EventDocument)
 

@@ -147,14 +147,13 @@ public struct BundleCollector: Sendable {
             let events = region.collectEvents(notes: &notes) {
                 try EventsDocument(json: answers[$0]?.body(.events) ?? []).scrubbed(scrubber)
             }
-            let log = region.respondents.compactMap { answers[$0.report.target]?.log.entries }.first { !$0.isEmpty }
-            let gaps = region.respondents.compactMap {
+            let known = region.history {
                 try? HistoryDocument(json: answers[$0.report.target]?.body(.history) ?? []).scrubbed(scrubber)
-                    .missedSlots
             }
-            let incident = Incident(region: region.name, events: events, log: log ?? [], gaps: gaps.first, notes: notes)
+            let incident = Incident(region: region.name, events: events, history: known?.history, notes: notes)
+            let extent = incident.completeSince.map { ", complete from \($0) on" } ?? ""
             bundle.add(
-                "\(folder)/incident.txt", "\(region.label): the timeline of log --incident",
+                "\(folder)/incident.txt", "\(region.label): the timeline of log --incident\(extent)",
                 text: Report<Incident>(format: .table, width: Terminal.unlimited).text(incident))
         }
         for peer in region.peers {

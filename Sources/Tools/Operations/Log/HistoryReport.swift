@@ -23,23 +23,45 @@ extension Inspector {
     }
 
     /// - Parameter regionName: nil selects all regions.
-    public func histories(region regionName: String?) throws(CommandError) -> [RegionHistory] {
+    public func histories(region regionName: String?, _ selection: HistorySelection = HistorySelection())
+        throws(CommandError) -> [RegionHistory]
+    {
         let view = clusterView()
         return try view.regions(named: regionName).map { region in
-            for peer in region.respondents {
-                guard var history = history(of: peer) else { continue }
-                // A witness among other producers lists no missed slots.
-                for other in region.respondents where history.missedSlots == nil && other.status?.nodeos != nil {
-                    history.missedSlots = self.history(of: other)?.missedSlots
-                }
-                let note =
-                    peer.isLeader
-                    ? nil : "as \(peer.name) has it, which does not lead: what is newest may be missing"
-                return RegionHistory(region: region.name, peerID: peer.id, entries: history.all, note: note)
+            guard let (known, peer) = region.history(fetch: history(of:)) else {
+                return RegionHistory(
+                    region: region.name, peerID: nil, entries: [], note: region.synopsis, isDenied: view.isDenied)
             }
+            let doubt =
+                peer.isLeader ? [] : ["as \(peer.name) has it, which does not lead: what is newest may be missing"]
+            let notes = doubt + selection.notes(about: known)
             return RegionHistory(
-                region: region.name, peerID: nil, entries: [], note: region.synopsis, isDenied: view.isDenied)
+                region: region.name, peerID: peer.id, entries: selection.entries(of: known),
+                note: notes.isEmpty ? nil : notes.joined(separator: "; "))
         }
+    }
+}
+
+/// `--since` and `--limit` of `prodha history`.
+public struct HistorySelection: Sendable {
+    var since: UTCInstant?
+    var limit: Int?
+
+    public init(lastSeconds: Int64? = nil, limit: Int? = nil) {
+        since = lastSeconds.map { UTCInstant(unixMilliseconds: UTCInstant.now.unixMilliseconds - $0 * 1000) }
+        self.limit = limit
+    }
+
+    func entries(of history: KnownHistory) -> [HistoryEntry] {
+        let recent = history.document.all.filter { entry in
+            since.map { since in entry.at.map { $0 >= since } ?? false } ?? true
+        }
+        return recent.suffix(limit ?? .max)
+    }
+
+    /// What is missing of the time that was asked for.
+    func notes(about history: KnownHistory) -> [String] {
+        history.horizons.filter { horizon in since.map { $0 < horizon.start } ?? false }.map(\.text)
     }
 }
 

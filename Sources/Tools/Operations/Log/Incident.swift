@@ -3,7 +3,7 @@ import APITypes
 import CommandKit
 import Vocabulary
 
-/// `prodha log --incident`: one timeline of a region, merged from every peer's events and the replicated log.
+/// `prodha log --incident`: one timeline of a region, merged from every peer's events and the group's history.
 ///
 /// The clocks of different machines are unreliable, so items are ordered by term first. Within a term, log entries keep
 /// their order, and events are placed by their time, corrected by the peer's current clock offset.
@@ -12,7 +12,7 @@ public struct Incident: Hashable, Sendable {
         /// Nil for an entry without a time. `since` excludes such entries.
         public var at: UTCInstant?
         public var term: UInt64
-        /// Nil for an event.
+        /// Nil for an event, and for the failure of a transfer.
         public var index: UInt64?
         /// Nil for a log entry.
         public var peer: Int?
@@ -34,7 +34,21 @@ public struct Incident: Hashable, Sendable {
         var term: UInt64
         var clock: ClockOffset?
         var events: [EventDocument]
-        var missed: Bool
+        /// When the peer started, by its own clock.
+        var start: UTCInstant
+
+        /// Nil if the peer has all its events since the group began.
+        func horizon(inGroupThatBegan beginning: UTCInstant?) -> Horizon? {
+            let (subject, offset) = ("the events of peer \(peer)", clock?.offset ?? 0)
+            let rare = events.filter { !$0.isCommitOfBlock }
+            if rare.count >= EventsDocument.kept {
+                return Horizon(
+                    subject, from: corrected(rare[0].at, offset),
+                    because: "it keeps only the latest \(EventsDocument.kept)")
+            }
+            guard beginning.map({ $0 < start }) ?? true else { return nil }
+            return Horizon(subject, from: corrected(start, offset), because: "it started then")
+        }
     }
 
     /// The length of a time slot, in milliseconds.
@@ -45,69 +59,64 @@ public struct Incident: Hashable, Sendable {
     public var clocks: [ClockOffset]
     /// Describes the gaps in the timeline.
     public var notes: [String]
+    /// From when on nothing is missing that an answering peer has seen. Nil if that holds since the group began, or for all
+    /// the time that was asked for.
+    public var completeSince: UTCInstant?
 
     /// - Parameters:
-    ///   - log: committed entries, oldest first.
-    ///   - gaps: the missed slots in a peer's history; nil if no peer reports them.
+    ///   - history: nil if no peer has returned it.
     ///   - since: older items are omitted.
     init(
-        region: String?, events: [PeerEvents], log: [LogEntryDocument], gaps: [HistoryEntry]? = [],
-        since: UTCInstant? = nil, notes: [String] = []
+        region: String?, events: [PeerEvents], history: KnownHistory?, since: UTCInstant? = nil, notes: [String] = []
     ) {
         self.region = region
         self.notes = notes
         clocks = events.compactMap(\.clock)
         let offsets = Dictionary(clocks.map { ($0.peer, $0.offset) }) { first, _ in first }
-        var items = Self.items(ofGaps: gaps ?? log.gaps, in: log, offsets) + Self.items(of: log, offsets)
-        for source in events {
-            items += Self.items(of: source, offsets[source.peer] ?? 0)
-            if source.missed {
-                self.notes.append(
-                    "peer \(source.peer) keeps no events from before its latest ones or its last start")
-            }
-        }
+        var items = history.map { Self.items(of: $0.document, offsets) } ?? []
+        for source in events { items += Self.items(of: source, offsets[source.peer] ?? 0) }
         if let since { items.removeAll { $0.at.map { $0 < since } ?? true } }
         self.items = Self.ordered(items)
-    }
 
-    // MARK: - Log entries
-
-    private static func items(of log: [LogEntryDocument], _ offsets: [Int: Double]) -> [Item] {
-        log.filter { $0.block == nil && ($0.region != nil || $0.operation != nil) }.map { entry in
-            let offset = offsetOfLeader(at: entry.index, in: log, offsets)
-            return Item(
-                at: (entry.operation?.at ?? entry.region?.act?.at).map { corrected($0, offset) }, term: entry.term,
-                index: entry.index, peer: nil, kind: entry.operation?.event.rawValue ?? "region",
-                text: entry.text(isDated: false))
+        if history == nil {
+            self.notes.append("no peer has returned the history, so actions, leaders and missed slots are missing")
+        } else if history?.document.missedSlots == nil {
+            self.notes.append("no peer that answers counts missed slots")
         }
-    }
-
-    /// One item for each index. A gap can have several causes, and the history lists each.
-    private static func items(ofGaps gaps: [HistoryEntry], in log: [LogEntryDocument], _ offsets: [Int: Double])
-        -> [Item]
-    {
-        Dictionary(grouping: gaps.filter { $0.index >= log.first?.index ?? 0 }, by: \.index).map { index, parts in
-            let offset = offsetOfLeader(at: index, in: log, offsets)
-            return Item(
-                at: parts[0].at.map { corrected($0, offset) }, term: parts[0].term, index: index, peer: nil,
-                kind: "gap",
-                text: parts.map {
-                    "\($0.what)\(place(of: $0, in: log))" + ($0.outcome == nil ? "" : ": \($0.resultText)")
-                }.joined(separator: "; "))
+        let ofEvents = events.compactMap { $0.horizon(inGroupThatBegan: history?.beginning) }
+        let horizons = ((history?.horizons ?? []) + ofEvents).filter { horizon in
+            since.map { $0 < horizon.start } ?? true
         }
+        self.notes += horizons.map(\.text)
+        completeSince = horizons.map(\.start).max()
     }
 
-    private static func place(of gap: HistoryEntry, in log: [LogEntryDocument]) -> String {
-        guard let end = log.firstIndex(where: gap.ends), let after = log[end].block,
-            let before = log[..<end].last(where: { $0.block != nil })?.block
-        else { return "" }
-        return ", between block \(before.number) and block \(after.number)"
-    }
+    // MARK: - The history
 
-    private static func offsetOfLeader(at index: UInt64, in log: [LogEntryDocument], _ offsets: [Int: Double]) -> Double
-    {
-        let leader = log.last { $0.index <= index && $0.operation?.event == .leads }?.operation?.peer
-        return leader.flatMap { offsets[$0] } ?? 0
+    private static func items(of history: HistoryDocument, _ offsets: [Int: Double]) -> [Item] {
+        func item(_ entry: HistoryEntry, kind: String, _ text: String) -> Item {
+            // The leader has stamped the entry.
+            let leader = history.entries.last { $0.index <= entry.index && $0.event == .leads }?.peer
+            let offset = leader.flatMap { offsets[$0] } ?? 0
+            return Item(
+                at: entry.at.map { corrected($0, offset) }, term: entry.term, index: entry.index, peer: nil, kind: kind,
+                text: text)
+        }
+        // A gap can have several causes, and the history lists each.
+        let gaps = Dictionary(grouping: history.missedSlots ?? [], by: \.index).values.map { parts in
+            item(parts[0], kind: "gap", parts.map(\.textOfGap).joined(separator: "; "))
+        }
+        return gaps
+            + history.entries.flatMap { entry -> [Item] in
+                let begun = item(entry, kind: entry.kindInTimeline, entry.textInTimeline)
+                guard entry.event == .transfer, entry.result == .failed else { return [begun] }
+                // The history has no entry for the failure, only its time.
+                var failure = begun
+                (failure.kind, failure.index) = (HistoryEvent.transferFailed.rawValue, nil)
+                failure.text = "transfer " + entry.resultText
+                failure.at = begun.at.map { corrected($0, -(entry.durationMS?.value ?? 0)) }
+                return [begun, failure]
+            }
     }
 
     // MARK: - Events
@@ -122,8 +131,8 @@ public struct Incident: Hashable, Sendable {
         return source.events.compactMap { event in
             currentTerm = max(currentTerm, term(event) ?? 0)
             switch event.type {
-            // These events duplicate log entries.
-            case .commit where event.details["block_num"] != nil: return nil
+            case _ where event.isCommitOfBlock: return nil
+            // These events duplicate entries of the history.
             case .region, .maintenance: return nil
             case .transfer where event.details["operation"] != nil: return nil
             default: break
@@ -158,6 +167,28 @@ public struct Incident: Hashable, Sendable {
     }
 }
 
+extension EventDocument {
+    fileprivate var isCommitOfBlock: Bool { type == .commit && details["block_num"] != nil }
+}
+
+extension HistoryEntry {
+    private var changesRegion: Bool { [.pause, .resume, .active, .standby, .activating].contains(event) }
+
+    fileprivate var kindInTimeline: String { changesRegion ? "region" : printable(event.rawValue, limit: 40) }
+
+    fileprivate var textInTimeline: String {
+        let request =
+            what + (changesRegion ? " (epoch \(epoch))" : "") + (act.map { " " + $0.attribution(isDated: false) } ?? "")
+        if let givenUp { return "\(request); \(givenUp.text)" }
+        if event == .failover { return "\(request): \(resultText)" }
+        return request + (event == .leads ? outcome.map { " (\(printable($0, limit: 400)))" } ?? "" : "")
+    }
+
+    fileprivate var textOfGap: String {
+        what + (base.map { ", at block \($0)" } ?? "") + (outcome == nil ? "" : ": \(resultText)")
+    }
+}
+
 extension RegionView {
     /// Gets each peer's events with `fetch`, and adds a note for each peer that returns none.
     func collectEvents(notes: inout [String], fetch: (PeerTarget) throws -> EventsDocument) -> [Incident.PeerEvents] {
@@ -174,7 +205,7 @@ extension RegionView {
             let clock = answer.clockOffset.map {
                 Incident.ClockOffset(peer: id, offset: $0, uncertainty: answer.roundTrip.value / 2)
             }
-            return .init(peer: id, term: answer.term, clock: clock, events: page.events, missed: page.missed)
+            return .init(peer: id, term: answer.term, clock: clock, events: page.events, start: answer.start)
         }
     }
 }
@@ -191,23 +222,10 @@ extension Inspector {
             progress("asking \(target.name) for its events")
             return try document(Endpoints.events, query: "once=true", of: target)
         }
-        progress("reading the log")
-        var log: [LogEntryDocument] = []
-        do {
-            try readLog(
-                LogRange(limit: Self.incidentEntries), region: name, peer: nil, follows: false,
-                note: { notes.append($0) },
-                body: { log += $0 })
-        } catch {
-            notes.append("the log is not known: \(error)")
-        }
-        var gaps: [HistoryEntry]?
-        for peer in region.respondents where gaps == nil { gaps = history(of: peer)?.missedSlots }
-        return Incident(region: region.name, events: events, log: log, gaps: gaps, since: since, notes: notes)
+        progress("reading the history")
+        let known = region.history(fetch: history(of:))
+        return Incident(region: region.name, events: events, history: known?.history, since: since, notes: notes)
     }
-
-    /// The number of log entries to read: half an hour of blocks.
-    private static let incidentEntries: UInt64 = 3600
 }
 
 extension Report<Incident> {
@@ -227,6 +245,7 @@ extension Report<Incident> {
         }
         return [
             "schema_version": 1, "region": incident.region, "clocks": clocks, "notes": incident.notes, "items": items,
+            "complete_since": incident.completeSince,
         ]
     }
 

@@ -12,7 +12,7 @@ public struct LogReport: Sendable {
 
     public mutating func text(_ entries: [LogEntryDocument]) -> String {
         var text = ""
-        if needsHeader, report.format == .table { text = report.style.dim("   index   term  what") + "\n" }
+        if needsHeader, report.format == .table { text = report.style.dim("    index  term  what") + "\n" }
         if needsHeader, report.format == .tsv { text = tsvRow(Self.tsvNames + GivenUpRegion.tsvNames) }
         needsHeader = false
         for entry in entries {
@@ -24,7 +24,7 @@ public struct LogReport: Sendable {
 
     private func line(_ entry: LogEntryDocument) -> String {
         func padded(_ number: UInt64, _ width: Int) -> String { spaces(width - String(number).count) + String(number) }
-        let head = padded(entry.index, 8) + padded(entry.term, 7) + "  "
+        let head = padded(entry.index, 9) + " " + padded(entry.term, 5) + "  "
         let room = report.width - head.count
         let wraps = room > 10 && report.width != Terminal.unlimited
         guard wraps else { return [head + entry.text()].printedLines }
@@ -40,31 +40,30 @@ public struct LogReport: Sendable {
 }
 
 extension LogEntryDocument {
-    /// For a narrow terminal: a block without its date, and then also without its size.
+    /// For a narrow terminal: a block without the first half of its id, which repeats the height, and then also without its size.
     fileprivate var shortTexts: [String] {
         guard let block else { return [] }
-        let text = "\(Self.name(of: block)) \("\(block.timestamp)".split(separator: "T").last ?? "")"
+        let text = "\(Self.name(of: block, digits: 8)) \(block.timestamp)"
         return ["\(text) \(size) B", text]
     }
 
-    private static func name(of block: Block) -> String {
-        "block \(block.number) \(printable(String(block.id.prefix(16)), limit: 16)) \(printable(block.producer, limit: 13))"
+    private static func name(of block: Block, digits: Int = 16) -> String {
+        "block \(block.number) \(printable(String(block.id.prefix(16).suffix(digits)), limit: 16)) \(printable(block.producer, limit: 13))"
     }
 
     /// Describes the entry in one line.
-    /// - Parameter isDated: includes the time of the request.
-    func text(isDated: Bool = true) -> String {
+    func text() -> String {
         if let block { return "\(Self.name(of: block)) \(block.timestamp) \(size) B" }
         if let region {
             let base = region.base.map { ", from block \($0)" } ?? ""
             let state = printable(region.state.rawValue, limit: 20) + (region.paused ? ", paused" : "")
-            let act = region.act.map { " " + $0.attribution(isDated: isDated) } ?? ""
+            let act = region.act.map { " " + $0.attribution() } ?? ""
             let givenUp = region.givenUp.map { "; " + $0.text } ?? ""
             return "region \(state) (epoch \(region.epoch))\(base)\(act)\(givenUp)"
         }
         if let operation {
             let act =
-                operation.act.map { " " + $0.attribution(isDated: isDated) } ?? (isDated ? " at \(operation.at)" : "")
+                operation.act.map { " " + $0.attribution() } ?? " at \(operation.at)"
             let outcome = operation.outcome.map { ": " + printable($0) } ?? ""
             let entry = HistoryEntry(
                 index: index, term: term, epoch: 0, at: nil, event: operation.event, peer: operation.peer)

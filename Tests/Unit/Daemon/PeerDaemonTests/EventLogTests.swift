@@ -2,6 +2,7 @@
 
 import APITypes
 import Raft
+import ReplicatedState
 import Testing
 
 @testable import PeerDaemon
@@ -24,6 +25,9 @@ import Testing
         }
         #expect(log.since("25-999") == ([], false))
     }
+
+    /// The commands tell by this number from when a timeline is complete.
+    @Test func theCommandsKnowHowLongTheHistoryIs() { #expect(HistoryDocument.kept == History.kept) }
 
     /// Blocks come twice a second: a pause of last week must still be there.
     @Test func commitEventsDoNotEvictRareEvents() {

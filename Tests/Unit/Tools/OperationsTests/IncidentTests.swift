@@ -27,6 +27,14 @@ import Vocabulary
         return entry
     }
 
+    private func led(by peer: Int, _ at: Int64, index: UInt64, term: UInt64) -> HistoryEntry {
+        HistoryEntry(index: index, term: term, epoch: 1, at: time(at), event: .leads, peer: peer)
+    }
+
+    private func history(_ entries: [HistoryEntry], gaps: [HistoryEntry]? = []) -> KnownHistory {
+        KnownHistory(document: HistoryDocument(region: "east", entries: entries, missedSlots: gaps))
+    }
+
     private func block(_ number: UInt32, slot: Int64, index: UInt64, term: UInt64) -> LogEntryDocument {
         LogEntryDocument(
             index: index, term: term, kind: .block, size: 200,
@@ -50,14 +58,14 @@ import Vocabulary
                             event(1, ahead, .role, "peer 1 leads", term: 7),
                             event(1, ahead + 10, .peer, "the link to peer 2 is down"),
                             event(1, ahead + 900, .role, "peer 1 leads no more", term: 7),
-                        ], missed: false),
+                        ], start: time(0)),
                     .init(
                         peer: 2, term: 8, clock: clock(2, 0),
                         events: [
                             event(2, 500, .role, "peer 2 leads", term: 8), event(2, 600, .lease, "lease", term: 8),
                         ],
-                        missed: false),
-                ], log: [leads(1, ahead + 1, index: 20, term: 7), leads(2, 510, index: 21, term: 8)])
+                        start: time(0)),
+                ], history: history([led(by: 1, ahead + 1, index: 20, term: 7), led(by: 2, 510, index: 21, term: 8)]))
             let words = incident.items.map(\.text)
             #expect(
                 words == [
@@ -75,22 +83,20 @@ import Vocabulary
             about: "\(count) time slots", slots: count, outcome: why)
     }
 
-    /// The empty slots before block 200 are another producer's, which the log does not show.
     @Test func gapsAreThoseOfTheHistory() {
-        let log = [
-            block(101, slot: 1, index: 12, term: 1), leads(2, 2000, index: 13, term: 2),
-            block(102, slot: 7, index: 14, term: 2), block(200, slot: 252, index: 15, term: 2),
-        ]
         let gaps = [
-            gap(9, index: 3, base: 92, "older than the log"), gap(3, index: 14, base: 102, "lost"),
+            gap(9, index: 3, base: 92, "long ago"), gap(3, index: 14, base: 102, "lost"),
             gap(2, index: 14, base: 102, "slow"), gap(4, index: 16, base: nil, "it continues"),
         ]
-        let items = Incident(region: nil, events: [], log: log, gaps: gaps).items.filter { $0.kind == "gap" }
-        let place = "without a block, between block 101 and block 102"
         #expect(
-            items.map(\.text) == [
-                "3 time slots \(place): lost; 2 time slots \(place): slow",
+            Incident(region: nil, events: [], history: history([], gaps: gaps)).items.map(\.text) == [
+                "9 time slots without a block, at block 92: long ago",
+                "3 time slots without a block, at block 102: lost; 2 time slots without a block, at block 102: slow",
                 "4 time slots without a block: it continues",
+            ])
+        #expect(
+            Incident(region: nil, events: [], history: history([], gaps: nil)).notes == [
+                "no peer that answers counts missed slots"
             ])
     }
 
@@ -99,8 +105,6 @@ import Vocabulary
             block(101, slot: 1, index: 12, term: 1), leads(2, 2000, index: 13, term: 2),
             block(102, slot: 7, index: 14, term: 2), block(115, slot: 20, index: 15, term: 2),
         ]
-        let items = Incident(region: nil, events: [], log: log, gaps: nil).items.filter { $0.kind == "gap" }
-        #expect(items.map(\.text) == ["5 time slots without a block, between block 101 and block 102"])
         var history = HistoryDocument(region: "east", entries: [])
         #expect([0, 2, 3].map { log.missedSlots(before: log[$0], history: history) } == [nil, 5, 0])
         history.missedSlots = []
@@ -123,34 +127,91 @@ import Vocabulary
 
     /// Every peer reports the same change.
     @Test func aChangeInTheLogIsListedOnce() {
-        var pause = LogEntryDocument(index: 9, term: 3, kind: .region, size: 90)
-        pause.region = .init(
-            epoch: 4, expects: 3, state: "active", paused: true,
-            act: .init(operation: "p", who: "alice", from: "x", reason: "why", at: time(50).unixMilliseconds))
+        let act = OperatorAct(operation: "p", who: "alice", from: "x", reason: "why", at: time(50).unixMilliseconds)
+        let pause = history([HistoryEntry(index: 9, term: 3, epoch: 4, at: time(50), event: .pause, act: act)])
         let events = (1...3).map { peer in
             Incident.PeerEvents(
                 peer: peer, term: 3, clock: nil,
                 events: [
                     event(peer, 60, .region, "region east is active, paused"), event(peer, 70, .commit, "block"),
                     event(peer, 80, .nodeos, "nodeos is paused"),
-                ], missed: peer == 2)
+                ], start: time(0))
         }
-        let incident = Incident(region: "east", events: events, log: [pause])
-        #expect(incident.items.count { $0.text.contains("paused (epoch 4) by alice (why)") } == 1)
-        #expect(incident.items.count { $0.kind == "region" } == 1)
+        let incident = Incident(region: "east", events: events, history: pause)
+        #expect(incident.items.filter { $0.kind == "region" }.map(\.text) == ["pause (epoch 4) by alice (why)"])
         #expect(incident.items.count { $0.kind == "nodeos" } == 3)
-        #expect(incident.notes == ["peer 2 keeps no events from before its latest ones or its last start"])
+        #expect(incident.notes.isEmpty && incident.completeSince == nil)
         #expect(
-            Incident(region: nil, events: events, log: [pause], since: time(55)).items.map(\.kind).contains(
-                "region") == false)
+            !Incident(region: nil, events: events, history: pause, since: time(55)).items.contains {
+                $0.kind == "region"
+            })
+    }
+
+    @Test func aFailedTransferIsShownAtItsRequestAndAtItsEnd() {
+        let transfer = HistoryEntry(
+            index: 9, term: 3, epoch: 1, at: time(50), event: .transfer, peer: 2, result: .failed, outcome: "too slow",
+            durationMS: 700)
+        let items = Incident(region: nil, events: [], history: history([transfer])).items
+        #expect(items.map(\.kind) == ["transfer", "transfer_failed"] && items.map(\.at) == [time(50), time(750)])
+        #expect(items.last?.text == "transfer failed: too slow")
+    }
+
+    private let day: Int64 = 86_400_000
+
+    /// A year with a change of leader and an action on every third day.
+    private var year: KnownHistory {
+        let entries = (22..<122).flatMap { (step: Int64) in
+            [
+                led(by: 1, 3 * step * day, index: UInt64(2 * step), term: UInt64(step)),
+                HistoryEntry(
+                    index: UInt64(2 * step + 1), term: UInt64(step), epoch: 1, at: time((3 * step + 1) * day),
+                    event: .maintenanceOn, peer: 2),
+            ]
+        }
+        var known = history(entries)
+        known.counter = (1, time(300 * day))
+        return known
+    }
+
+    @Test(arguments: [(0, 5), (66, 4), (67, 3), (300, 2), (350, 1), (360, 0)] as [(Int64, Int)])
+    func theTimelineSaysFromWhenEachSourceIsComplete(since: Int64, notes: Int) {
+        var commit = event(1, 364 * day, .commit, "block")
+        commit.details = ["block_num": .integer(512_000_000)]
+        let events: [Incident.PeerEvents] = [
+            // Commits of blocks evict no other events.
+            .init(
+                peer: 1, term: 121, events: Array(repeating: commit, count: EventsDocument.kept), start: time(350 * day)
+            ),
+            .init(
+                peer: 2, term: 121,
+                events: Array(repeating: event(2, 360 * day, .peer, "down"), count: EventsDocument.kept),
+                start: time(0)),
+        ]
+        let incident = Incident(region: nil, events: events, history: year, since: time(since * day))
+        let expected = [
+            ("actions", 67), ("leaders", 66), ("missed slots", 300), ("the events of peer 1", 350),
+            ("the events of peer 2", 360),
+        ]
+        .filter { Int64($0.1) > since }.map { "\($0.0) are complete from \(time(Int64($0.1) * day)) on" }
+        #expect(incident.notes.map { String($0.prefix { $0 != "," }) } == expected && expected.count == notes)
+        #expect(incident.completeSince == (notes == 0 ? nil : time(360 * day)))
+    }
+
+    @Test func aPartOfAYearsHistoryCanBeChosen() {
+        var selection = HistorySelection(limit: 3)
+        #expect(selection.entries(of: year).map(\.index) == [241, 242, 243] && selection.notes(about: year).isEmpty)
+        (selection.since, selection.limit) = (time(363 * day), nil)
+        #expect(selection.entries(of: year).map(\.index) == [242, 243] && selection.notes(about: year).isEmpty)
+        selection.since = time(0)
+        #expect(selection.entries(of: year).count == 200 && selection.notes(about: year).count == 3)
     }
 
     @Test func hostileEventTextFitsTheScreen() {
         let hostile = event(1, 0, "\u{1b}[2J", String(repeating: "wide \u{1b}[31m ", count: 100), term: .max)
         let incident = Incident(
             region: "east",
-            events: [.init(peer: 1, term: .max, clock: clock(1, 1e300), events: [hostile], missed: true)],
-            log: [])
+            events: [.init(peer: 1, term: .max, clock: clock(1, 1e300), events: [hostile], start: time(0))],
+            history: nil)
         for width in [20, 60, 200] {
             let text = Report<Incident>(format: .table, width: width).text(incident)
             #expect(!text.contains("\u{1b}"))

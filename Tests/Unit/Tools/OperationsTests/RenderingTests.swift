@@ -412,26 +412,30 @@ private enum Scene: String, CaseIterable {
                     events: [
                         event(2, 5, .peer, "the link to peer 1 is down: no answer within 1500 ms", 1),
                         event(2, 6, .role, "peer 2 leads", 12),
-                    ], missed: true)
-            ], log: entries,
-            gaps: [
-                HistoryEntry(
-                    index: 5, term: 12, epoch: 1, at: time(9), event: .missedSlots, base: 412_345_679,
-                    about: "1 time slot", slots: 1, outcome: "the leader made no block")
-            ], notes: ["peer 1 does not answer: connection refused; last heard 5.2 s ago"])
+                    ], start: time(4))
+            ],
+            history: KnownHistory(
+                document: HistoryDocument(
+                    region: "east", entries: histories[0].entries,
+                    missedSlots: [
+                        HistoryEntry(
+                            index: 135, term: 12, epoch: 1, at: time(79), event: .missedSlots, base: 412_345_679,
+                            about: "1 time slot", slots: 1, outcome: "the leader made no block")
+                    ])), notes: ["peer 1 does not answer: connection refused; last heard 5.2 s ago"])
     }
 
     @Test func aBlockOfALargeChainTakesOneLineOf80Columns() throws {
         var entry = try #require(entries.last { $0.block != nil })
-        (entry.index, entry.size) = (123_456_789, 1_048_576)
+        (entry.index, entry.term, entry.size) = (123_456_789, 2345, 1_048_576)
         entry.block?.producer = "eosnationftw"
         var log = LogReport(Report(format: .table, width: 80))
         let lines = log.text([entry]).split(separator: "\n")
         #expect(
-            lines.count == 2 && lines[1].count <= 80 && lines[1].hasSuffix("eosnationftw 14:13:29.000Z"), "\(lines)")
+            lines.count == 2 && lines[1].count <= 80
+                && lines[1].hasSuffix("412345679 5ca1ab1e eosnationftw 2026-09-21T14:13:29.000Z"), "\(lines)")
     }
 
-    @Test(arguments: [60, 100])
+    @Test(arguments: [60, 80, 100])
     func theTablesMatchTheirSnapshots(_ width: Int) throws {
         var log = LogReport(Report(format: .table, width: width))
         for (name, text) in [
