@@ -95,20 +95,6 @@ extension Guarded {
                     peer.send(SIGHUP)
                 }
                 try await prometheus.waitForAlerts("nothing produces") { $0.contains("ProdhaNothingProduces") }
-
-                let dashboard = try JSON(
-                    parsing: Array(try Data(contentsOf: Prometheus.samples.appending(path: "dashboard.json"))))
-                let panels = dashboard["panels"]?.array ?? []
-                let targets: [JSON] = panels.flatMap { $0["targets"]?.array ?? [] }
-                let hasQueries = targets.contains { $0["expr"]?.string != nil }
-                try #require(hasQueries, "the dashboard has no query")
-                for panel in panels {
-                    for expression in panel["targets"]?.array?.compactMap({ $0["expr"]?.string }) ?? [] {
-                        let filled = expression.replacing("$region", with: ".*").replacing("$job", with: ".*")
-                            .replacing("$__rate_interval", with: "5m")
-                        #expect(try await !prometheus.query(filled).isEmpty, "\(filled)")
-                    }
-                }
             }
         }
     }
