@@ -40,7 +40,7 @@ OPTIMIZED = ["--only-cryptography", "-c", "release", "-Xswiftc", "-gline-tables-
 QUICK_SECONDS = 0.2
 # Layers that the tests of other layers cover, too.
 TESTED_IN = {"Raft": ["Raft", "ReplicatedState"], "Guard": ["Guard", "Gate", "PeerDaemon", "ReplicatedState", "RegionRules"],
-             "ReplicatedState": ["ReplicatedState", "RegionRules", "Leadership"],
+             "ReplicatedState": ["ReplicatedState", "RegionRules", "Leadership", "Guard"], "Leadership": ["Leadership", "Guard"],
              "RegionRules": ["RegionRules", "ReplicatedState", "PeerDaemon"],
              "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks"],
              "Vocabulary": ["CommandKit", "Operations", "SwitchEngine"], "ChainFiles": ["Restore"],
@@ -344,7 +344,7 @@ def test(mutations, tree, options, findings):
         """The choices of tests, in the order in which they are tried. Only a search needs the times of all tests."""
         own_targets = [f"{name}Tests" for name in TESTED_IN.get(mutation.layer, [mutation.layer])]
         names = f"^({'|'.join(own_targets)})[.]"
-        for function in findings.of(mutation.name):
+        for function in findings.of(mutation.name, is_unit_test=True):
             yield (f"{names}(.*/)?{re.escape(function)}",)
         seconds = {}
         for target in own_targets:

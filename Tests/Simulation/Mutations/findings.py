@@ -20,8 +20,10 @@ class Findings:
             elif line and not line.startswith("#"):
                 sys.exit(f"{file}:{number}: not a mutation with its seed, scenario, moment or test; delete the line")
 
-    def of(self, name: str) -> list[str]:
-        return [self.trials[name]] if name in self.trials else []
+    def of(self, name: str, is_unit_test: bool = False) -> list[str]:
+        """A mutation that has moved to another list has a finding of the other kind, which is ignored."""
+        trial = self.trials.get(name)
+        return [trial] if trial and trial.endswith(")") == is_unit_test else []
 
     def note(self, name: str, trial: str) -> None:
         self.changed += self.trials.get(name) != trial
