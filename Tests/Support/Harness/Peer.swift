@@ -7,19 +7,18 @@ import Testing
 /// The program under test.
 enum Program {
     /// `PRODHA`, else `prodha` beside the running test bundle.
-    static func path() throws -> String { try path("PRODHA", "prodha") }
+    static func path() throws -> String { try path("prodha", given: ProcessInfo.processInfo.environment["PRODHA"]) }
 
-    /// `PRODHA_NEXT_BINARY`, else `prodha-next`: a daemon that claims the next version and store format. With
+    /// `prodha-next`: a daemon that claims the next version and store format. With
     /// `PRODHA_CLAIM=alone` it speaks only a later wire format, and with `PRODHA_CLAIM=before` the previous one.
-    static func nextVersion() throws -> String { try path("PRODHA_NEXT_BINARY", "prodha-next") }
+    static func nextVersion() throws -> String { try path("prodha-next", given: nil) }
 
-    private static func path(_ variable: String, _ name: String) throws -> String {
-        let given = ProcessInfo.processInfo.environment[variable]
+    private static func path(_ name: String, given: String?) throws -> String {
         let beside = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath()
             .deletingLastPathComponent().appending(path: name).path
         let path = given ?? beside
         guard access(path, X_OK) == 0 else {
-            throw CannotStart(description: "no program at \(path): build the product \(name), or set \(variable)")
+            throw CannotStart(description: "no program at \(path): build the product \(name)")
         }
         return path
     }
