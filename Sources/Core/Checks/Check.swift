@@ -160,5 +160,7 @@ extension [CheckResult] {
     public var obstacle: Finding? { findings.first { $0.severity >= .fault } }
 
     /// The reason why the peer neither keeps nor gets the lead beside a ready one.
-    public var obstacleToLeading: Finding? { filter(\.bearsOnLead).obstacle }
+    public var obstacleToLeading: Finding? {
+        filter(\.bearsOnLead).findings.first { $0.severity >= .fault && !$0.symptom.comesWithLead }
+    }
 }

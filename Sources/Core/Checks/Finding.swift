@@ -40,6 +40,8 @@ public struct Symptom: Hashable, Sendable {
     var sources: Set<String> = []
     var relation: Relation
     var isExpected: Bool
+    /// Only a leader can have it, so the other peers are no readier for not having it.
+    var comesWithLead = false
 
     public init(
         _ grammar: Grammar, _ text: String, plural: String? = nil, remedy: String? = nil, label: String? = nil,

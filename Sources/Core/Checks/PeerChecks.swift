@@ -294,7 +294,9 @@ extension Check {
                 if let symptom = facts.foreignFinalizerKey { return .failed(symptom) }
                 if chain.finalizerRegistered == false { return .its("finalizer key is not registered") }
                 if activation.state == .failed {
-                    return .its("finalizer key was not activated: \(activation.problem ?? "")")
+                    var symptom = Symptom(.its, "finalizer key was not activated: \(activation.problem ?? "")")
+                    symptom.comesWithLead = true
+                    return .failed(symptom)
                 }
                 return chain.finalizerRegistered == nil ? .skipped("the chain has no table finkeys") : .passed
             }

@@ -87,7 +87,9 @@ public struct HandOverPolicy: Sendable {
         /// What an operator's transfer asks of its target.
         public var need: SuccessionNeed { nodeos?.makesNoBlocks == true ? .anyChance : usualNeed }
         /// What a leader asks of its successor while it still makes blocks.
-        public var usualNeed: SuccessionNeed { nodeos?.failedCheck == nil ? .readiness : .health }
+        public var usualNeed: SuccessionNeed {
+            nodeos?.failedCheck == nil && nodeos?.fault == nil && nodeos?.shortfall == nil ? .readiness : .health
+        }
     }
 
     private struct Attempt {
@@ -112,12 +114,16 @@ public struct HandOverPolicy: Sendable {
     private var lastResort = LastResort()
     private var drops = HeldSince()
     private var retryAfterDrops = firstRetryAfterDrops
+    /// The peers that have been known to lose some blocks since this leader began to fail a check. Their records end after a few
+    /// good turns of this peer, which say nothing about them.
+    private var passedOver: Set<PeerID> = []
 
     public init(preferredSite: PreferredSite? = nil) { self.preferredSite = preferredSite }
 
     /// Call this after anything that may have changed the replica or the facts, and carry out the decision.
     /// - Returns: nil if there is no reason to hand over, or a hand-over is in progress.
     public mutating func decide(_ replica: Replica, _ facts: Facts, at now: Instant) -> Decision? {
+        if replica.raft.role != .leader { passedOver = [] }
         guard replica.raft.role == .leader, !replica.isShuttingDown else { return nil }
         if let nodeos = facts.nodeos { observe(nodeos, replica, wallClock: facts.wallClock, at: now) }
         guard !facts.isHandingOver, replica.raft.transfer == nil else { return nil }
@@ -143,6 +149,10 @@ public struct HandOverPolicy: Sendable {
         }
         drops.observe(losesBlocks, in: term, at: now)
         if nodeos.haveDropsCeased { retryAfterDrops.reset() }
+        let losing = replica.raft.progress.keys.filter {
+            replica.expectedLoss(of: $0) > 0 && !replica.makesNoBlocks($0)
+        }
+        passedOver = nodeos.failedCheck == nil ? [] : passedOver.union(losing)
     }
 
     // MARK: - The reasons
@@ -207,7 +217,8 @@ public struct HandOverPolicy: Sendable {
     }
 
     /// Say peer 1's keosd is restarted after a turn, so that its wallet is locked, and peer 2 is ready. If peer 1 waited for a
-    /// failed signature, the next turn would lose three blocks.
+    /// failed signature, the next turn would lose three blocks. But if the chain drops half of peer 2's blocks, that loss is
+    /// certain, and many a failed check costs none.
     ///
     /// A leader that stays needs no explanation, because the check's own finding has the remedy.
     private func choice(forFailedCheckOf nodeos: Diagnosis, _ replica: Replica, _ facts: Facts, at now: Instant)
@@ -220,8 +231,8 @@ public struct HandOverPolicy: Sendable {
         // While its blocks come, a hand-over could only cost one. Between two turns it costs none.
         let isMakingTurn = facts.isInTurn && nodeos.isOwnSlot && replica.state.head?.term == replica.raft.term
         guard !isMakingTurn else { return nil }
-        let ready = replica.possibleSuccessors(hasNodeos: true).filter { !replica.makesNoBlocks($0) }
-        return replica.bestSuccessor(among: ready, at: now).map(Choice.successor)
+        return replica.bestSuccessor(among: replica.flawlessSuccessors.subtracting(passedOver), at: now)
+            .map(Choice.successor)
     }
 
     // MARK: - Spacing

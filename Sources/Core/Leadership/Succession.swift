@@ -8,8 +8,8 @@ import Vocabulary
 public enum SuccessionNeed: Hashable, Sendable {
     /// It takes over at once, so that no block is lost.
     case readiness
-    /// The leader fails a check itself. So may its successor, unless another peer is ready: a fault that all peers share, such as
-    /// a dead relay, must not keep the operator from moving leadership.
+    /// The leader fails a check itself, or loses blocks. Its successor may fail a check, unless another peer has neither flaw: a
+    /// fault that all peers share, such as a dead relay, must not keep leadership where it is.
     case health
     /// The leader makes no blocks. Only a peer that cannot lead, may not produce, or has no nodeos that answers is left out.
     case anyChance
@@ -66,7 +66,7 @@ extension Replica {
         if need == .anyChance { return fitness(of: peer) == .unusable ? .silentNodeos : nil }
         guard fitness(of: peer) == .healthy else { return .unhealthyNodeos }
         guard leadingRecords[peer]?.failsCheck == true else { return nil }
-        return need == .health && possibleSuccessors(hasNodeos: true).isEmpty ? nil : .failedCheck
+        return need == .health && flawlessSuccessors.isEmpty ? nil : .failedCheck
     }
 
     public func possibleSuccessors(hasNodeos: Bool, need: SuccessionNeed = .readiness) -> Set<PeerID> {
@@ -75,6 +75,9 @@ extension Replica {
                 $0 != raft.id && obstacleToLeading($0, hasNodeos: hasNodeos, need: need) == nil
             })
     }
+
+    /// They are ready, and are not known to lose blocks.
+    var flawlessSuccessors: Set<PeerID> { possibleSuccessors(hasNodeos: true).filter { expectedLoss(of: $0) == 0 } }
 
     func expectedLoss(of peer: PeerID) -> Int { Int(leadingRecords[peer]?.expectedLoss ?? 0) }
 

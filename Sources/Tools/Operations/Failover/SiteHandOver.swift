@@ -19,11 +19,11 @@ extension RegionView {
     func obstacleToLeading(_ peer: PeerView) -> String? {
         if peer.isWitness == true { return "it is a witness" }
         guard peer.status != nil else { return "it gives no status" }
-        // If no peer is ready, the leader also accepts one that has a fault.
+        // If no peer is ready, the leader also accepts one that only reports a failed check.
         let isAnyReady = peers.contains {
             $0.status != nil && $0.isWitness != true && results(of: $0).obstacleToLeading == nil
         }
-        return isAnyReady ? results(of: peer).obstacleToLeading?.text : nil
+        return results(of: peer).filter { isAnyReady || $0.check.bearing == .observed }.obstacleToLeading?.text
     }
 }
 

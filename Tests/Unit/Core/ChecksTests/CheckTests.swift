@@ -294,6 +294,24 @@ import Vocabulary
         #expect(facts.peerResults.obstacle?.check == .p2pLinks && facts.reportedFault == nil)
     }
 
+    /// If each leader's actfinkey is refused, leadership would circle, and no alert would last.
+    @Test func aFailedActivationOfAFinalizerKeyDoesNotMoveLeadership() {
+        let group = Group { $0.peers[0].nodeos?.finalizerActivation?.state = .failed }
+        let facts = Facts(group.peers[0], others: Array(group.peers[1...]), now: Group.inDays(0))
+        #expect(facts.peerResults.obstacle?.check.name == "finalizer_key" && facts.reportedFault == nil)
+    }
+
+    @Test func aFaultOfAllPeersBarsNoSiteButADeadNodeosStillDoes() {
+        var group = Group { $0.everywhere { $0.evidence?.chain?.signerTest = .init(problem: "locked") } }
+        func obstacle() -> String? {
+            let region = group.view.regions[0]
+            return region.obstacleToLeading(region.peers[0])
+        }
+        #expect(obstacle() == nil)
+        group.peers[0].nodeos?.reachable = false
+        #expect(obstacle()?.contains("does not answer") == true)
+    }
+
     @Test func everyCheckIsDeclaredOnceAndTried() {
         #expect(Set(Check.all.map(\.name)).count == Check.all.count)
         // These need a file or two regions, and have tests of their own.

@@ -129,6 +129,38 @@ import Vocabulary
         #expect(leader.possibleSuccessors(hasNodeos: true, need: facts.need) == [one, two])
     }
 
+    private func hear(_ record: LeadingRecord, of peer: PeerID) {
+        var report = faulty.value.report(votingKeys: [], faulty.facts)
+        report.record = record
+        trio.replicas[0].keep(report, of: peer, at: trio.now)
+    }
+
+    @Test func aLeaderThatLosesBlocksHandsOverToAPeerThatOnlyFailsACheck() {
+        hear(LeadingRecord(failedInTerm: 1, expectedLoss: 6), of: one)
+        hear(LeadingRecord(failsCheck: true), of: two)
+        var facts = HandOverPolicy.Facts(wallClock: 0)
+        facts.nodeos = Diagnosis()
+        facts.nodeos?.shortfall = .droppedBlocks(6)
+        facts.nodeos?.failedInTerm = leader.raft.term
+        #expect(leader.obstacleToLeading(two, hasNodeos: true, need: facts.need) == nil, "by a transfer")
+        #expect(decide(facts) == two)
+    }
+
+    @Test func aFailedCheckDoesNotReturnTheLeadToAPeerThatHasLostBlocks() {
+        hear(LeadingRecord(failedInTerm: 1, expectedLoss: 6), of: one)
+        hear(LeadingRecord(failsCheck: true), of: two)
+        var facts = HandOverPolicy.Facts(wallClock: 0)
+        facts.nodeos = Diagnosis()
+        facts.nodeos?.failedCheck = "producer_key"
+        #expect(decide(facts) == nil)
+        hear(LeadingRecord(), of: one)
+        #expect(decide(facts) == nil, "after this leader's good turns have ended its record")
+        facts.nodeos?.failedCheck = nil
+        #expect(decide(facts) == nil)
+        facts.nodeos?.failedCheck = "signer"
+        #expect(decide(facts) == one, "for a new fault")
+    }
+
     @Test func aPeerThatFailsACheckStillTakesOverAtOnceFromADeadNodeos() {
         report("finalizer_key")
         for peer in [one, two] { hear(faulty, as: peer) }
