@@ -93,9 +93,11 @@ extension ConfigurationRules {
     /// Another path may be that of a proxy, or of a signer that only behaves like keosd.
     private func checkKeosd(_ url: ServiceURL, at key: String) {
         let remedy = "write \("http://\(url.endpoint)".quoted)"
+        let segments = url.path.split(separator: "/")
+        let isOfKeosd = segments == ["v1"] || segments.starts(with: ["v1", "wallet"])
         if url.scheme != .http {
             findings.error(key, "prodha reaches a keosd by http:// only", "\(remedy), with keosd's http-server-address")
-        } else if url.path.split(separator: "/").first == "v1", !url.path.hasPrefix(SigningSecret.route) {
+        } else if isOfKeosd, !url.path.hasPrefix(SigningSecret.route) {
             findings.error(key, "keosd signs at \(SigningSecret.route), and not at \(url.path.quoted)", remedy)
         }
     }

@@ -103,6 +103,11 @@ struct Case: CustomTestStringConvertible, Sendable {
             #""nodeos": {"signer": {"key_file": "/k", "keosd_url": "http://a:1"}}"#, "nodeos.signer.keosd_url", "both"),
         Case(#""nodeos": {"signer": {"keosd_url": "https://a:1"}}"#, "nodeos.signer.keosd_url", "http:// only"),
         Case(#""nodeos": {"signer": {"keosd_url": "http://a:1/v1/wallet"}}"#, "nodeos.signer.keosd_url", "signs at"),
+        Case(
+            """
+            "nodeos": {"http": "http://127.0.0.1:8888",
+                       "signer": {"public_key": "\(Samples.publicKey)", "keosd_url": "http://a:1/v1/eos/sign"}}
+            """, "nodeos.signer.keosd_url"),
         Case(#""nodeos": {"signer": {"listen": "0.0.0.0:9000"}}"#, "nodeos.signer.listen", "not loopback"),
         Case(#""nodeos": {"signer": {"listen": "127.0.0.1:9988"}}"#, "nodeos.signer.listen", "in the way of the API"),
         Case(
