@@ -151,7 +151,8 @@ public struct BundleCollector: Sendable {
                 try? HistoryDocument(json: answers[$0.report.target]?.body(.history) ?? []).scrubbed(scrubber)
             }
             let incident = Incident(region: region.name, events: events, history: known?.history, notes: notes)
-            let extent = incident.completeSince.map { ", complete from \($0) on" } ?? ""
+            let extent =
+                incident.completeSince.map { ", complete from \($0) on" } ?? (incident.isComplete ? "" : ", incomplete")
             bundle.add(
                 "\(folder)/incident.txt", "\(region.label): the timeline of log --incident\(extent)",
                 text: Report<Incident>(format: .table, width: Terminal.unlimited).text(incident))

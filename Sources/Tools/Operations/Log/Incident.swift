@@ -59,11 +59,14 @@ public struct Incident: Hashable, Sendable {
     public var clocks: [ClockOffset]
     /// Describes the gaps in the timeline.
     public var notes: [String]
-    /// From when on nothing is missing that an answering peer has seen. Nil if that holds since the group began, or for all
-    /// the time that was asked for.
+    /// From when on nothing is missing. Nil if nothing is missing at all, or if a source has not answered.
     public var completeSince: UTCInstant?
 
+    /// Nothing is missing of the time that was asked for.
+    public var isComplete: Bool { notes.isEmpty }
+
     /// - Parameters:
+    ///   - notes: about the sources that have not answered.
     ///   - history: nil if no peer has returned it.
     ///   - since: older items are omitted.
     init(
@@ -87,8 +90,8 @@ public struct Incident: Hashable, Sendable {
         let horizons = ((history?.horizons ?? []) + ofEvents).filter { horizon in
             since.map { $0 < horizon.start } ?? true
         }
+        completeSince = self.notes.isEmpty ? horizons.map(\.start).max() : nil
         self.notes += horizons.map(\.text)
-        completeSince = horizons.map(\.start).max()
     }
 
     // MARK: - The history
@@ -245,7 +248,7 @@ extension Report<Incident> {
         }
         return [
             "schema_version": 1, "region": incident.region, "clocks": clocks, "notes": incident.notes, "items": items,
-            "complete_since": incident.completeSince,
+            "complete": incident.isComplete, "complete_since": incident.completeSince,
         ]
     }
 

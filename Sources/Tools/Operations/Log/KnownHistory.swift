@@ -26,8 +26,28 @@ struct Horizon: Hashable, Sendable {
 /// A region's history, as `history`, `log --incident` and `bundle` get it from the peers.
 struct KnownHistory: Sendable {
     var document: HistoryDocument
-    /// Who has counted the missed slots, and when it started, by its own clock.
-    var counter: (peer: Int, start: UTCInstant)?
+    /// Who has counted the oldest missed slots, and when it started, by its own clock.
+    private var counter: (peer: Int, start: UTCInstant)?
+    /// Nil unless that peer's list is full.
+    private var horizonOfGaps: Horizon?
+
+    init(document: HistoryDocument) { self.document = document }
+
+    /// Takes a peer's missed slots for the time before all that were taken so far. A peer that was cut off lacks real gaps and
+    /// lists false ones, so it is not believed for a time that a more up-to-date one knows.
+    mutating func add(_ gaps: [HistoryEntry], countedBy peer: Int, since start: UTCInstant) {
+        let horizon = Horizon(of: "missed slots", in: gaps)
+        if let known = counter.map({ max($0.start, horizonOfGaps?.start ?? $0.start) }) {
+            guard max(start, horizon?.start ?? start) < known else { return }
+            let later = document.missedSlots ?? []
+            let indices = Set(later.map(\.index))
+            document.missedSlots = gaps.filter { ($0.at ?? known) < known && !indices.contains($0.index) } + later
+            document.missedSlots?.sort { $0.index < $1.index }
+        } else {
+            document.missedSlots = gaps
+        }
+        (counter, horizonOfGaps) = ((peer, start), horizon)
+    }
 
     /// The time of the group's first entry. Nil if that is no longer known.
     var beginning: UTCInstant? { horizonsOfEntries.isEmpty ? document.entries.compactMap(\.at).first : nil }
@@ -41,7 +61,7 @@ struct KnownHistory: Sendable {
 
     /// Empty if nothing is missing since the group began.
     var horizons: [Horizon] {
-        var ofGaps = Horizon(of: "missed slots", in: document.missedSlots ?? [])
+        var ofGaps = horizonOfGaps
         if let (peer, start) = counter, start > ofGaps?.start ?? beginning ?? UTCInstant(unixMilliseconds: 0) {
             ofGaps = Horizon(
                 "missed slots", from: start,
@@ -52,18 +72,20 @@ struct KnownHistory: Sendable {
 }
 
 extension RegionView {
-    /// The entries of the most up-to-date peer that returns any. The missed slots are those of the peer that has run longest.
+    /// The entries of the most up-to-date peer that returns any. Peers that have run longer add earlier missed slots.
     func history(fetch: (PeerView) -> HistoryDocument?) -> (history: KnownHistory, source: PeerView)? {
         for source in respondents {
             guard let document = fetch(source) else { continue }
             var known = KnownHistory(document: document)
             // A witness among other producers lists no missed slots.
             let counters = respondents.filter { $0.id == source.id || $0.status?.nodeos != nil || !hasNodeos }
-            for counter in counters.sorted(by: { $0.uptime > $1.uptime }) {
-                guard let gaps = (counter.id == source.id ? document : fetch(counter))?.missedSlots else { continue }
-                known.document.missedSlots = gaps
-                if let id = counter.id, let start = counter.report.answer?.start { known.counter = (id, start) }
-                break
+            var longest = -1.0
+            for counter in counters where counter.uptime > longest {
+                guard let id = counter.id, let start = counter.report.answer?.start,
+                    let gaps = (id == source.id ? document : fetch(counter))?.missedSlots
+                else { continue }
+                known.add(gaps, countedBy: id, since: start)
+                longest = counter.uptime
             }
             return (known, source)
         }
@@ -72,7 +94,7 @@ extension RegionView {
 }
 
 extension PeerView {
-    /// In minutes, so that the leader counts first among peers that were started together.
+    /// In minutes, so that only the first is asked of peers that were started together.
     fileprivate var uptime: Double { ((status?.peer.uptimeMS.value ?? 0) / 60_000).rounded(.down) }
 }
 

@@ -169,7 +169,7 @@ import Vocabulary
             ]
         }
         var known = history(entries)
-        known.counter = (1, time(300 * day))
+        known.add([], countedBy: 1, since: time(300 * day))
         return known
     }
 
@@ -195,6 +195,28 @@ import Vocabulary
         .filter { Int64($0.1) > since }.map { "\($0.0) are complete from \(time(Int64($0.1) * day)) on" }
         #expect(incident.notes.map { String($0.prefix { $0 != "," }) } == expected && expected.count == notes)
         #expect(incident.completeSince == (notes == 0 ? nil : time(360 * day)))
+    }
+
+    @Test func aTimelineThatLacksASourceIsCompleteFromNoTime() {
+        let events = [Incident.PeerEvents(peer: 1, term: 1, events: [], start: time(day))]
+        for incident in [
+            Incident(region: nil, events: events, history: nil),
+            Incident(region: nil, events: events, history: year, notes: ["peer 2 returned no events"]),
+        ] {
+            #expect(!incident.isComplete && incident.completeSince == nil)
+        }
+    }
+
+    /// Peer 2 has run longer than the leader, and has been cut off since the fourth day.
+    @Test func anOlderPeerOnlyAddsTheMissedSlotsBeforeTheLeadersStart() {
+        func gap(_ index: UInt64, day number: Int64) -> HistoryEntry {
+            HistoryEntry(index: index, term: 1, epoch: 1, at: time(number * day), event: .missedSlots)
+        }
+        var known = history([led(by: 1, 0, index: 1, term: 1)])
+        known.add([gap(20, day: 2), gap(40, day: 5)], countedBy: 1, since: time(3 * day))
+        known.add([gap(10, day: 1), gap(20, day: 2), gap(30, day: 4)], countedBy: 2, since: time(day))
+        #expect(known.document.missedSlots?.map(\.index) == [10, 20, 40])
+        #expect(known.horizons.map(\.start) == [time(day)])
     }
 
     @Test func aPartOfAYearsHistoryCanBeChosen() {

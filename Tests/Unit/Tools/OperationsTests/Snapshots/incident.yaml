@@ -62,4 +62,5 @@ items:
     peer: null
     kind: gap
     what: "1 time slot without a block, at block 412345679: the leader made no block"
-complete_since: "2026-09-21T14:13:24.013Z"
+complete: false
+complete_since: null
