@@ -128,8 +128,10 @@ extension Guarded {
                         try await machine.restart(.prodha)
                     } else {
                         let words = act == "transfer" ? ["transfer"] : ["maintenance", "on", "\(machine.peer.id)"]
+                        // On a busy machine the command misses the gap between two turns, and waits up to three rounds.
                         let done = try await Program.run(
-                            words + ["--config", machine.peer.configurationFile.path], in: chain.cluster.directory)
+                            words + ["--config", machine.peer.configurationFile.path], in: chain.cluster.directory,
+                            within: .seconds(3 * 12) + Bound.outcome)
                         try #require(done.ending == .exit(0), "\(done)")
                         #expect(act != "transfer" || done.output.contains("no time slot was missed"), "\(done)")
                     }
