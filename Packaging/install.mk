@@ -22,8 +22,8 @@ WEBHOOK := Packaging/notify-webhook
 SYSTEM := $(UNITS) Config/prodha.sysusers Config/prodha.tmpfiles Config/prodha.needrestart
 
 PAGES := README.md CHANGELOG.md $(wildcard Documentation/*/*.md)
-# The pages directly in Documentation only lead on from paths that released programs print. One is installed if no page has its name.
-PAGES += $(filter-out $(addprefix Documentation/,$(notdir $(PAGES))),$(wildcard Documentation/*.md))
+# Released programs name pages that the manual no longer has. Each line has such a name, and the text that is installed under it.
+FORWARDING := Packaging/forwarding-pages.txt
 INDEX := index.md
 # The pages are installed side by side, with Config as examples. A link to anything else in the sources becomes plain text.
 RELINK := -e 's,\]\(Documentation/README\.md,]($(INDEX),g' -e 's,\]\((\.\./\.\./)?Config/,](examples/,g' \
@@ -56,6 +56,10 @@ install: $(PROGRAM)
 	    echo "$(DESTDIR)$${pair##*:}"; \
 	    install -D -m $$mode "$${pair%%:*}" "$(DESTDIR)$${pair##*:}"; \
 	done
+	@set -e; while read -r name text; do \
+	    page="$(DESTDIR)$(DOCDIR)/$$name"; \
+	    echo "$$page"; echo "$$text" > "$$page"; chmod 644 "$$page"; \
+	done < $(FORWARDING)
 	@sed -i 's|^\(Exec[A-Z][a-z]*\)=/usr/bin/|\1=$(PREFIX)/bin/|' $(foreach file,$(UNITS),"$(DESTDIR)$(UNITDIR)/$(notdir $(file))")
 	@cd "$(DESTDIR)$(DOCDIR)" && sed -i -E $(RELINK) $(notdir $(PAGES)) $(INDEX)
 	@sed -i -E 's,Documentation/(guides|reference|internals)/,$(DOCDIR)/,g' \
@@ -63,6 +67,7 @@ install: $(PROGRAM)
 
 uninstall:
 	rm -f $(foreach pair,$(INSTALLED),"$(DESTDIR)$(lastword $(subst :, ,$(pair)))")
+	@while read -r name text; do rm -f "$(DESTDIR)$(DOCDIR)/$$name" || exit; done < $(FORWARDING)
 	@for directory in "$(DESTDIR)$(DOCDIR)/examples" "$(DESTDIR)$(DOCDIR)" "$(DESTDIR)$(PREFIX)/share/prodha"; do \
 	    [ ! -d "$$directory" ] || rmdir --ignore-fail-on-non-empty "$$directory"; \
 	done

@@ -26,8 +26,8 @@ REFERENCE = re.compile(r"""(?:['"]([A-Z][\w ]+)\\?['"] in )?((?:Documentation/[\
 
 
 @functools.cache
-def references():
-    """Those of the releases, and those of this version."""
+def present():
+    """Those of this version."""
     files = [*PROJECT.glob('Config/*'), *PROJECT.glob('Man/Templates/*'), *PROJECT.glob('Sources/**/*.swift'), PROJECT / 'Packaging/install']
     found = {(path, heading or None) for file in files if file.is_file() for heading, path in REFERENCE.findall(file.read_text())}
-    return sorted(found | set(RELEASED), key=str)
+    return sorted(found, key=str)

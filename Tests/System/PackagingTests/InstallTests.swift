@@ -61,10 +61,12 @@ struct InstallTests {
                 #expect(!names.isEmpty, "is \(folder) read?")
                 // The sources of the manual pages are not installed.
                 let made = folder == "Man" ? names.filter { !$0.contains("/") && $0 != "generate" } : names
-                // Nor is a page that only leads from a former path to a page of the same name.
-                sources += made.filter { name in !made.contains { $0.hasSuffix("/\(name)") } }.map {
-                    "\(folder)/\($0)"
-                }
+                sources += made.map { "\(folder)/\($0)" }
+            }
+            let forwarding = project.appending(path: "Packaging/forwarding-pages.txt")
+            for line in try String(contentsOf: forwarding, encoding: .utf8).split(separator: "\n") {
+                let name = line.prefix { $0 != " " }
+                wanted.insert("usr/share/doc/prodha/\(name)")
             }
             for source in sources {
                 let target = try place(of: source)
