@@ -2,7 +2,7 @@
 """The blocks of the manual that show a real output, and how they are compared with a run.
 
 Such a block follows a line `<!-- output: NAME -->`. Its lines that begin with `$ ` are commands, and the others their output.
-A line `...` stands for lines that are left out.
+A line `...` stands for lines that are left out. In a `Shell`, what follows a prompt of the console is typed there.
 """
 import pathlib
 import re
@@ -11,6 +11,7 @@ PROJECT = pathlib.Path(__file__).resolve().parents[3]
 INDEX = PROJECT / 'Documentation/README.md'
 PAGES = [PROJECT / 'README.md', *sorted(PROJECT.glob('Documentation/*/*.md'))]
 BLOCK = re.compile(r'^<!-- output: ([\w-]+) -->\n```\w+\n(.*?)^```$', re.M | re.S)
+ANSWER = re.compile(r'^\w+/\d+ [^>\n]*> (.+)', re.M)
 # The pages leave it out, because the commit of a recording need not stay in the history.
 COMMIT = r'((?<=\d\+)|(?<=\(commit ))([0-9a-f]{7}\b|unknown|\.\.\.)'
 # What differs from run to run, and is removed in this order: commits, versions of nodeos, ids, times, numbers, plurals, what
@@ -18,7 +19,7 @@ COMMIT = r'((?<=\d\+)|(?<=\(commit ))([0-9a-f]{7}\b|unknown|\.\.\.)'
 VARYING = [
     # The estimate of a switch is the gap that the last drill has measured.
     r'No time slot should(?= go)|About \d+ time slots? will(?= go)',
-    COMMIT, r'\bv\d+\.\d+\.\d+\S*', r'\b[0-9a-f]{16,}\b', r'\b\d[\d.]* (ms|s|min|h|d)\b',
+    COMMIT, r'\bv\d+\.\d+\.\d+\S*', r'\b[0-9a-f]{16,}\b|\b[0-9a-f]{8}(?= prodhademo)', r'\b\d[\d.]* (ms|s|min|h|d)\b',
     r'\d+([.,:]\d+)*', r'(?<!\S)[-?](?!\S)', r'((?<=slot)|(?<=block)|(?<=transaction))s\b',
     r' by way of( peer)?|\b(result|who|reason):|;',
     r'\b(lease|commit|links|uptime)\b(?=( (commit|lag|head|links|version|uptime|nodeos|age|release))* state\b)',

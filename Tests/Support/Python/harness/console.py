@@ -24,6 +24,8 @@ COLUMNS = 80
 
 
 class Console:
+    program: tuple[str, ...] = ('prodha', 'console')
+
     def __init__(self, machine: Machine, *arguments: str, rows: int = 200, **variables: str) -> None:
         self.keyboard, device = os.openpty()
         fcntl.ioctl(device, termios.TIOCSWINSZ, struct.pack('4H', rows, COLUMNS, 0, 0))
@@ -31,7 +33,7 @@ class Console:
         variables = {'TERM': 'xterm', 'INPUTRC': os.devnull, 'XDG_STATE_HOME': str(self.state), 'PAGER': 'less', 'LESS': 'FRX'} | variables
         # The terminal must be the controlling one, for ^C and for a pager.
         self.process = machine.spawn(
-            'setsid', '--ctty', '--wait', 'prodha', 'console', *arguments, variables=variables, stdin=device, stdout=device)
+            'setsid', '--ctty', '--wait', *self.program, *arguments, variables=variables, stdin=device, stdout=device)
         os.close(device)
         self.received = b''
         threading.Thread(target=self.receive, daemon=True).start()
