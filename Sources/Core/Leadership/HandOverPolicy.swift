@@ -114,16 +114,15 @@ public struct HandOverPolicy: Sendable {
     private var lastResort = LastResort()
     private var drops = HeldSince()
     private var retryAfterDrops = firstRetryAfterDrops
-    /// The peers that have been known to lose some blocks since this leader began to fail a check. Their records end after a few
+    /// The peers that have been known to lose some blocks since this leader began to fail a check in this term. Their records end after a few
     /// good turns of this peer, which say nothing about them.
-    private var passedOver: Set<PeerID> = []
+    private var passedOver: (term: Term, peers: Set<PeerID>) = (0, [])
 
     public init(preferredSite: PreferredSite? = nil) { self.preferredSite = preferredSite }
 
     /// Call this after anything that may have changed the replica or the facts, and carry out the decision.
     /// - Returns: nil if there is no reason to hand over, or a hand-over is in progress.
     public mutating func decide(_ replica: Replica, _ facts: Facts, at now: Instant) -> Decision? {
-        if replica.raft.role != .leader { passedOver = [] }
         guard replica.raft.role == .leader, !replica.isShuttingDown else { return nil }
         if let nodeos = facts.nodeos { observe(nodeos, replica, wallClock: facts.wallClock, at: now) }
         guard !facts.isHandingOver, replica.raft.transfer == nil else { return nil }
@@ -152,7 +151,8 @@ public struct HandOverPolicy: Sendable {
         let losing = replica.raft.progress.keys.filter {
             replica.expectedLoss(of: $0) > 0 && !replica.makesNoBlocks($0)
         }
-        passedOver = nodeos.failedCheck == nil ? [] : passedOver.union(losing)
+        let earlier = passedOver.term == term ? passedOver.peers : []
+        passedOver = (term, nodeos.failedCheck == nil ? [] : earlier.union(losing))
     }
 
     // MARK: - The reasons
@@ -231,7 +231,7 @@ public struct HandOverPolicy: Sendable {
         // While its blocks come, a hand-over could only cost one. Between two turns it costs none.
         let isMakingTurn = facts.isInTurn && nodeos.isOwnSlot && replica.state.head?.term == replica.raft.term
         guard !isMakingTurn else { return nil }
-        return replica.bestSuccessor(among: replica.flawlessSuccessors.subtracting(passedOver), at: now)
+        return replica.bestSuccessor(among: replica.flawlessSuccessors.subtracting(passedOver.peers), at: now)
             .map(Choice.successor)
     }
 

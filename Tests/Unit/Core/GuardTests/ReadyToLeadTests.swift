@@ -161,6 +161,19 @@ import Vocabulary
         #expect(decide(facts) == one, "for a new fault")
     }
 
+    @Test func aLeaderOfALaterTermTriesAPeerThatItHadPassedOver() {
+        var facts = HandOverPolicy.Facts(wallClock: 0)
+        facts.nodeos = Diagnosis()
+        facts.nodeos?.failedCheck = "producer_key"
+        hear(LeadingRecord(failedInTerm: 1, expectedLoss: 6), of: one)
+        hear(LeadingRecord(failsCheck: true), of: two)
+        #expect(decide(facts) == nil)
+        trio.step(0, .renewTerm)
+        trio.deliver()
+        hear(LeadingRecord(), of: one)
+        #expect(decide(facts) == one)
+    }
+
     @Test func aPeerThatFailsACheckStillTakesOverAtOnceFromADeadNodeos() {
         report("finalizer_key")
         for peer in [one, two] { hear(faulty, as: peer) }
