@@ -351,7 +351,8 @@ let simulation = [
             "Vocabulary",
         ], in: "Tests/Simulation/Chain"),
     tests(
-        "SimulationTests", uses: ["ChainSimulation", "LongProofs", "Simulation"], in: "Tests/Simulation/SimulationTests"
+        "SimulationTests", uses: ["Antelope", "ChainSimulation", "LongProofs", "Raft", "Simulation"],
+        in: "Tests/Simulation/SimulationTests"
     ),
     program(
         "soak", uses: ["ChainSimulation", "Scenarios", "Simulation", "ArgumentParser"], in: "Tests/Simulation/Soak"),

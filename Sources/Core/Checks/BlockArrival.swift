@@ -18,8 +18,6 @@ public enum BlockArrival: Hashable, Sendable {
     /// No blocks arrive, or no nodeos can tell. This region may be the one that is cut off.
     case noSign
 
-    /// A block's slot can be this much later than its signature, and a running producer leaves no longer gap.
-    private static let leadMS = 1000.0
     /// A region can have lived for so long after the last poll that it answered: until the next one has reached it.
     private static let pollMS = 1500.0
 
@@ -34,17 +32,17 @@ public enum BlockArrival: Hashable, Sendable {
             self = .noSign
             return
         }
-        let silentMS = max(unheard.value - Self.pollMS, unreachableMS) - Self.leadMS
+        let silentMS = max(unheard.value - Self.pollMS, unreachableMS) - ArrivedBlock.leadMS
         let turn = watchers.compactMap(\.liveChain?.nextTurnInMS).min()
-        let tellsIn = turn.map { Milliseconds($0.value + Double(StatusDocument.Arrivals.emptySlots) * slotMS) }
-        let recent = all.compactMap(\.last).filter { min($0.slotAgeMS, $0.acceptedAgeMS) <= due }
-        // A block that nodeos has only just fetched may be old, and a slot may lie ahead.
-        func ageMS(_ block: StatusDocument.Arrivals.Block) -> Double { max(block.slotAgeMS, block.acceptedAgeMS).value }
-        if let block = recent.filter({ ageMS($0) < silentMS }).map(\.blockNum).max() {
+        let tellsIn = turn.map { Milliseconds($0.value + Double(ArrivedBlock.emptySlots) * slotMS) }
+        func arrived(withinMS time: Double) -> [UInt32] {
+            all.compactMap(\.last).filter { $0.showsProduction(dueAgeMS: due, stoppedForMS: time) }.map(\.blockNum)
+        }
+        if let block = arrived(withinMS: silentMS).max() {
             self = .continues(block: block, endShowsIn: turn == 0 ? nil : tellsIn)
-        } else if recent.contains(where: { ageMS($0) < Self.leadMS }) {
+        } else if !arrived(withinMS: ArrivedBlock.leadMS).isEmpty {
             self = .unsettled
-        } else if let tellsIn, !recent.isEmpty || unheard < due {
+        } else if let tellsIn, !arrived(withinMS: .infinity).isEmpty || unheard < due {
             self = .notDue(tellsIn: tellsIn)
         } else {
             self = .noSign
@@ -61,5 +59,21 @@ public enum BlockArrival: Hashable, Sendable {
                 "repair the network to the APIs of \(region); a planned switch works then. If \(region) must stop before that, "
                 + "on one of its machines: " + shell("prodha deactivate --region \(region)")
                 + "; then look again. \(end ?? "The chain shows that within seconds")", severity: severity)
+    }
+}
+
+extension [StatusDocument] {
+    /// Nil unless a peer would refuse to let its region begin for that reason. No remedy may then advise a start.
+    public var arrivingBlocksText: String? {
+        compactMap(\.nodeos?.arrivingBlockNum).max().map {
+            "the producer's blocks arrive from elsewhere, most recently \($0)"
+        }
+    }
+
+    /// The remedy for a standby region meanwhile.
+    public func takeOver(with activate: String) -> String? {
+        arrivingBlocksText.map {
+            "\($0); to take over from their signer, give its p2p address: \(activate) --take-over HOST:PORT"
+        }
     }
 }

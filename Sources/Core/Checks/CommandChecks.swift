@@ -24,7 +24,8 @@ extension Check {
     public static let reachable = Check(
         "reachable", .fault, "the region that a forced switch gives up has no working leader")
     public static let blocksArrive = Check(
-        "blocks_arrive", .fault, "no new blocks arrive from the region that a forced switch gives up")
+        "blocks_arrive", .fault,
+        "no new blocks arrive from the region that a forced switch gives up, or from another nodeos")
     public static let noBlockDue = Check(
         "no_block_due", .warning, "the producer has had a turn since contact with that region ended")
     public static let noOwnBranch = Check(

@@ -68,7 +68,7 @@ public struct Facts: Sendable {
             && (status.regions ?? []).allSatisfy { $0.report?.activatedEpoch ?? .unset == 0 }
     }
 
-    var isAmongOthers: Bool { all.contains { $0.evidence?.chain?.amongOthers == true } }
+    var isAmongOthers: Bool { all.isAmongOthers }
 
     func isInMaintenance(_ peer: Int) -> Bool { status.maintenance?.contains { $0.peer == peer } == true }
 
@@ -98,12 +98,29 @@ extension StatusDocument {
     public var liveChain: Chain? { nodeos?.reachable == true ? evidence?.chain : nil }
 }
 
+extension [StatusDocument] {
+    /// Whether the chain has shown other producers. If not, the rules of a sole producer apply.
+    ///
+    /// A nodeos that is far behind has an old schedule, so only the furthest ones count. If none answers, the peers' logs do.
+    public var isAmongOthers: Bool {
+        let highest = compactMap(\.nodeos?.usableHead?.blockNum).max()
+        return contains { status in
+            let lag = highest.map { Int64($0) - Int64(status.nodeos?.usableHead?.blockNum ?? 0) } ?? 0
+            // A peer of 0.1.0 has no evidence.
+            return lag <= Margin.schedule
+                && (status.evidence?.chain?.amongOthers ?? (status.nodeos?.scheduled == false))
+        }
+    }
+}
+
 /// The margins of the checks.
 public enum Margin {
     /// Entries that a peer may be behind: ten seconds of blocks. Peers do not answer at the same instant.
     public static let entries: UInt64 = 20
     /// Blocks that a nodeos may lack of the group's, even for a moment.
     static let blocks: Int64 = 6
+    /// Blocks that a nodeos may lack of the others', for its schedule to count: a round of 21 producers.
+    static let schedule: Int64 = 252
     /// nodeos stamps its blocks, and a slot lasts 500 ms.
     public static let clock = Milliseconds(clockTolerance)
     /// nodeos's time arrives with a delay, so a small difference means nothing, and a late clock even less.

@@ -99,11 +99,14 @@ extension Check {
             "start the missing peers; if their machines are certainly off, and not only cut off: prodha survive{region}",
         alert: nil, explainedBy: [.split, .oneInvolved("peers_answer")]
     ) { facts in
-        if let survey = facts.survey { return Outcome(survey.quorum) }
-        return facts.lacksQuorum
-            ? .failed(
-                Symptom("fewer than the quorum of \(facts.status.raft.quorumSize) answer", involving: facts.members))
-            : .passed
+        let own = Symptom("fewer than the quorum of \(facts.status.raft.quorumSize) answer", involving: facts.members)
+        var symptoms = facts.survey?.quorum ?? (facts.lacksQuorum ? [own] : [])
+        if let arriving = facts.all.arrivingBlocksText {
+            for index in symptoms.indices {
+                symptoms[index].remedy = "\(arriving), so the missing peers may run: reach them"
+            }
+        }
+        return Outcome(symptoms)
     }
 
     public static let localPeer = Check(
@@ -158,12 +161,14 @@ extension Check {
             guard production.epoch.isSet else { return .skipped("the group has not begun yet") }
             if production.reason == .groupSuperseded { return .skipped("a survivor continues the group") }
             let others = facts.status.regions ?? []
+            let takeOver = facts.all.takeOver(with: "prodha activate{region}")
             if let reason = evidence.standbyReason, others.allSatisfy({ $0.report?.state != .active }) {
-                return .failed("prodha has made the region standby, so nothing produces: \(reason)")
+                return .failed(
+                    Symptom("prodha has made the region standby, so nothing produces: \(reason)", remedy: takeOver))
             }
             if let choice = facts.choiceOfBranch { return .failed(choice) }
             if facts.survey?.hasOtherRegions == true { return .skipped("other regions were asked") }
-            let start = facts.isNew ? firstActivation("prodha activate") : nil
+            let start = takeOver ?? (facts.isNew ? firstActivation("prodha activate") : nil)
             if others.isEmpty {
                 return .failed(
                     Symptom(

@@ -86,7 +86,9 @@ extension Facts {
             $0.production.reason == .groupSuperseded || $0.evidence?.peersOfOtherGroups?.isEmpty == false
         }
         var remedy = remedy(forSilent: peer)
-        if lacksQuorum, !isContinuedElsewhere {
+        if lacksQuorum, let arriving = all.arrivingBlocksText {
+            remedy += "; \(arriving), so the missing peers may run"
+        } else if lacksQuorum, !isContinuedElsewhere {
             let condition =
                 if case .stopped = peer.kind {
                     "peers cannot be started, and certainly do not run, on \(host(of: status.peer.address))"

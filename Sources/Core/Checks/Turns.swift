@@ -56,10 +56,9 @@ extension Facts {
         withTurns { last, turns in
             let isEachShort = turns.count { $0.lost > 0 && $0.surviving > 0 } == 3
             // Where all turns are the group's, one outage can shorten two.
-            let isAmongOthers = all.contains { $0.evidence?.chain?.amongOthers == true }
             // An outage that has ended in the last turn is no repetition either.
             let hasResumed = turns.dropLast().last?.surviving == 0
-            let areTwoMuchShorter = isAmongOthers && last.lost > 1 && turns.count { $0.lost > 1 } > 1
+            let areTwoMuchShorter = all.isAmongOthers && last.lost > 1 && turns.count { $0.lost > 1 } > 1
             guard last.surviving > 0, isEachShort || areTwoMuchShorter && !hasResumed else { return nil }
             return "the last turns lost \(enumeration(turns.map { "\($0.lost)" })) of their blocks"
         }

@@ -13,6 +13,7 @@ extension NodeosGuard {
         case control(NodeosControl.CallID)
         case proof
         case base
+        case lastTurn
     }
 
     package enum Action {
@@ -82,7 +83,6 @@ extension NodeosGuard {
         case startsAt(height: UInt32)
         /// A forced switch, or a group that has returned, could not get the blocks up to this one.
         case startsWithoutBlocks(AnnouncedHead)
-        case cannotStartAt(height: UInt32, NodeosFailure)
         case finalizerIsActive
         case finalizerWasNotActivated(reason: String)
     }
@@ -96,6 +96,7 @@ package enum ReplicaWork {
     case admitOtherProducers
     /// See `ReturnCheck.listened`.
     case listenedToChain
+    case listenToChainAgain
 
     package func apply(to replica: inout Replica, at now: Instant) -> [Action] {
         switch self {
@@ -105,6 +106,9 @@ package enum ReplicaWork {
         case .admitOtherProducers: return replica.admitOtherProducers(at: now)
         case .listenedToChain:
             replica.returnCheck.listened()
+            return []
+        case .listenToChainAgain:
+            replica.returnCheck.listenAgain()
             return []
         }
     }

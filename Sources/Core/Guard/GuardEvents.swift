@@ -110,7 +110,7 @@ extension NodeosGuard {
             reviewLeadership(facts)
             searchForBase(facts)
         case .reportSent: noteReportToAll(facts)
-        case .survived: requestLostBlocks(facts)
+        case .survived: noteSurvival(facts)
         case .turnSettled(let start, let dropped): turnWasSettled(beginningAt: start, dropped: dropped, facts)
         case .foundInChain(let block): lastSharedBlock = block
         }
@@ -125,6 +125,7 @@ extension NodeosGuard {
             proofAnswered(result, facts)
             followGroup(facts)
         case .answered(.base, let result): baseWasFetched(result, facts)
+        case .answered(.lastTurn, let result): lastTurnSearchWasAnswered(result, facts)
         case .schedule(let schedule):
             guard scheduleWasRead(schedule, at: facts.now) else { break }
             forgiveEarlierSlots(facts)

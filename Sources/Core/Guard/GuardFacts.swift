@@ -34,6 +34,7 @@ extension NodeosGuard {
         ) {
             (self.links, self.latestVotes, self.now, self.wallClock) = (links, latestVotes, now, wallClock)
             groupObstacle = replica.obstacle(at: now)
+            replica.showAssumedHead()
             self.replica = replica
         }
 
@@ -49,5 +50,6 @@ extension NodeosGuard {
         /// This group makes the guarded blocks. One that has handed over does not: say east has, after block 13, and the switch
         /// stays open while west makes 14 to 47. If east's gates dropped those, a forced switch back would start at 13.
         var isActive: Bool { state.head != nil && state.region.activity == .active }
+        package var followsOtherRegion: Bool { !isActive && !replica.regions.others.isEmpty }
     }
 }

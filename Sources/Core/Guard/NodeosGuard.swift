@@ -95,8 +95,8 @@ package struct NodeosGuard {
     var announcedToLostPeers = RecentMaximum<AnnouncedHead>(over: AnnouncedHead.lifetime)
     /// The heads of their nodeos.
     var headsOfLostPeers = RecentMaximum<AnnouncedHead>(over: AnnouncedHead.lifetime)
-    package internal(set) var signedElsewhere = SignedElsewhereWatch()
-    var latestOfOtherRegion: OtherRegionsBlock?
+    package internal(set) var elsewhere = BlocksFromElsewhere()
+    var lastTurnSearch = LastTurnSearch.due
     package internal(set) var turns = OwnTurns()
     package internal(set) var finalizer: FinalizerActivation?
 
@@ -147,7 +147,7 @@ package struct NodeosGuard {
     private var earliestTask: Instant? {
         var wake = earlier(min(control.nextWake, routineDue), leaseEndsAt)
         wake = earlier(wake, earlier(signer?.nextWake, drain.nextWake))
-        wake = earlier(wake, earlier(proofs.nextWake, survivorSearch.secondRequestAt))
+        wake = earlier(wake, earlier(proofs.nextWake, survivorSearch.lostBlocks.nextWake))
         wake = earlier(wake, earlier(baseSearch.activation?.deadline, baseSearch.resumesAt))
         wake = earlier(wake, earlier(deferralEndsAt, headInquiry.nextWake))
         switch phase {
@@ -170,7 +170,7 @@ package struct NodeosGuard {
         }
         endDeferralIfDue(facts)
         if followHeadInquiry(facts) { searchForBase(facts) }
-        endReturnCheckIfClear(facts)
+        followReturnCheck(facts)
         if case .stopping(let until) = phase, isKnownPaused || !status.isReachable || facts.now >= until {
             endActivation(.refused(.notLeader))
             phase = .stopped
@@ -193,8 +193,8 @@ package struct NodeosGuard {
         if isDue(drain.nextWake) { advanceDrain(facts) }
         if isDue(control.nextWake) { driveControl(.tick, facts) }
         if isDue(proofs.nextWake) { advanceProofs(facts) }
-        if isDue(survivorSearch.secondRequestAt) { repeatRequestForLostBlocks(facts) }
-        if isDue(baseSearch.activation?.deadline) { endActivation(.refused(.busy)) }
+        if isDue(survivorSearch.lostBlocks.nextWake) { requestLostBlocks(facts) }
+        if isDue(baseSearch.activation?.deadline) { giveUpActivation() }
         if isDue(baseSearch.resumesAt) { searchForBase(facts) }
         watchOwnSlots(facts)
         reportChangeOfStalls(at: facts.now)

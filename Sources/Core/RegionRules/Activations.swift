@@ -23,10 +23,10 @@ extension RegionRules {
         var change = change
         if let hex = body.base {
             let (bytes, header) = try parseBase(hex)
-            try require(BaseCandidate(header.id, previous: header.previous), for: .namedBase)
+            try require(BaseCandidate(header.id, previous: header.previous), for: .namedBase, body.otherSigner)
             change.base = bytes
         } else if chain.nodeos != nil {
-            return .search(change, hasProducerEnded: body.producerEnded == true)
+            return .search(change, body.otherSigner)
         } else {
             do { change.base = try baseWithoutNodeos() } catch {
                 throw .objection(.baseRefused, "\(error)")
@@ -41,6 +41,7 @@ extension RegionRules {
         change.givenUp = try givenUp(body.givenUp)
         if body.ownBranch == true {
             guard body.base == nil else { throw .malformed("base and own_branch exclude each other") }
+            try requireContinuation(.ownBranch, body.otherSigner)
             // An active region only needs the higher epoch, and may have made another block by then.
             if region.activity != .active { change.base = replica.state.lastBlock?.bytes }
             return .change(change)
@@ -48,7 +49,7 @@ extension RegionRules {
         // A forced switch names a base if it has seen no nodeos. One may have come since.
         if body.base == nil || body.switch != nil {
             if let (kind, why) = objectionToChoosingBase { throw .objection(kind, why) }
-            if chain.nodeos != nil { return .search(change, hasProducerEnded: body.producerEnded == true) }
+            if chain.nodeos != nil { return .search(change, body.otherSigner) }
         }
         if let hex = body.base {
             change.base = try parseBase(hex).bytes
@@ -75,6 +76,39 @@ extension RegionRules {
         }
         return .change(change)
     }
+
+    // MARK: - Starts from the log's own head
+
+    func confirm(_ body: RegionRequest, _ act: OperatorAct) throws(Refusal) -> Decision {
+        // Nothing begins by the confirmation of a standby, or of a region that produces already.
+        if replica.isRegionUnconfirmed || replica.isReturningByItself {
+            try requireContinuation(.confirmation, body.otherSigner)
+        }
+        return .record(.confirm(expects: body.expects ?? region.epoch, act))
+    }
+
+    /// What the chain says against this peer's continuing alone. `Replica.refusalOfSurvival` has what the group says.
+    package func checkSurvival(_ body: OwnPeerRequest) throws(Refusal) {
+        try requireContinuation(.survival, body.producerStopped == true ? .stopped : .unknown)
+    }
+
+    private func requireContinuation(_ mode: StartMode, _ otherSigner: OtherSigner) throws(Refusal) {
+        let head = replica.state.head?.block.id ?? .zero
+        switch replica.objection(toContinuing: mode, otherSigner: otherSigner, chain: chain.nodeos) {
+        case nil: break
+        case .nodeosLacksBase:
+            throw .objection(
+                .memberRefused,
+                "the nodeos of peer \(replica.raft.id) must run and have block \(head.blockNumber) first. If it stays on another "
+                    + "block of that height, run on that machine: prodha reinit; nothing was done")
+        case .blocksArrive(let height):
+            throw .objection(.blocksArrive, BaseObjection.blocksArrive(height: height).text(ofChainEnd: head))
+        // nodeos may only need a moment to catch up.
+        case let objection?: throw .objection(.busy, objection.text(ofChainEnd: head))
+        }
+    }
+
+    // MARK: - The other regions
 
     /// Why this region must not be activated, except by a switch or by force.
     package var objectionToActivation: (kind: ErrorKind, why: String)? {
@@ -135,15 +169,18 @@ extension RegionRules {
                 + "try again in a second, or name it as base")
     }
 
-    private func require(_ base: BaseCandidate, for mode: StartMode) throws(Refusal) {
-        guard let objection = objection(to: base, for: mode) else { return }
+    private func require(_ base: BaseCandidate, for mode: StartMode, _ otherSigner: OtherSigner = .unknown)
+        throws(Refusal)
+    {
+        guard let objection = objection(to: base, for: mode, otherSigner) else { return }
         throw .objection(.baseRefused, objection.text(ofGivenBase: base.id, leader: replica.raft.id))
     }
 
     /// None of these bases is chosen by the time of day.
-    private func objection(to base: BaseCandidate, for mode: StartMode) -> BaseObjection? {
-        let verdict = replica.verdict(on: base, for: mode, chain: chain.nodeos, wallClock: .max)
-        return if case .refused(let objection) = verdict { objection } else { nil }
+    private func objection(to base: BaseCandidate, for mode: StartMode, _ otherSigner: OtherSigner = .unknown)
+        -> BaseObjection?
+    {
+        replica.verdict(on: base, for: mode, otherSigner: otherSigner, chain: chain.nodeos, wallClock: .max).objection
     }
 
     /// The region that a forced activation gives up, with what the caller and this peer know about it.
@@ -162,6 +199,13 @@ extension RegionRules {
             return regions.givenUp(nil, at: now)
         }
         return reported.merged(with: regions.givenUp(reported.region, at: now))
+    }
+}
+
+extension RegionRequest {
+    fileprivate var otherSigner: OtherSigner {
+        producerEnded == true
+            ? .ended(agoMS: producerEndedAgeMS?.value ?? 0) : producerStopped == true ? .stopped : .unknown
     }
 }
 

@@ -15,7 +15,7 @@ package struct RegionRules {
         case change(RegionChange)
         case record(Record)
         /// The guard must find this activation's base first.
-        case search(RegionChange, hasProducerEnded: Bool)
+        case search(RegionChange, OtherSigner)
     }
 
     package enum Refusal: Error {
@@ -51,7 +51,7 @@ package struct RegionRules {
             case .deactivate: try deactivate(body, act)
             case .activate: try activate(body, act)
             case .rebase: try rebase(body, act)
-            case .confirm: .record(.confirm(expects: body.expects ?? region.epoch, act))
+            case .confirm: try confirm(body, act)
             }
         }
     }

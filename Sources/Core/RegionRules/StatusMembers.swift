@@ -42,18 +42,13 @@ extension StatusDocument.Production {
     }
 }
 
-extension StatusDocument.Arrivals {
-    package init?(at nodeosGuard: NodeosGuard, _ facts: NodeosGuard.Facts) {
-        guard let (last, due) = nodeosGuard.arrivals(inLast: Self.emptySlots, facts) else { return nil }
-        func age(_ slot: BlockTimestamp) -> Milliseconds {
-            Milliseconds(Double(facts.wallClock - slot.unixMilliseconds))
-        }
-        self.init(
-            last: last.map {
-                Block(
-                    blockNum: $0.height, slotAgeMS: age($0.slot), acceptedAgeMS: Milliseconds(facts.now - $0.acceptedAt)
-                )
-            }, dueAgeMS: age(due))
+extension StatusDocument.Nodeos {
+    /// Fills in the members about the producer's blocks from elsewhere.
+    package mutating func describeBlocksFromElsewhere(at nodeosGuard: NodeosGuard, _ facts: NodeosGuard.Facts) {
+        signedElsewhere = nodeosGuard.elsewhere.finding(at: facts.now).map { BlockReference($0) }
+        arrivingBlockNum = nodeosGuard.arrivingBlock(from: .unknown, facts)
+        guard facts.followsOtherRegion, let (last, due) = nodeosGuard.arrivals(facts) else { return }
+        arrivals = .init(last: last, dueAgeMS: due)
     }
 }
 

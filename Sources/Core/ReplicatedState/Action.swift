@@ -96,4 +96,6 @@ public enum ChangeRefusal: Hashable, Sendable {
     case busy
     case doesNotFit(Refusal)
     case member(MemberRefusal)
+    /// The search for the base of an activation has ended at this obstacle, which is given with its remedy.
+    case noBase(String)
 }

@@ -21,6 +21,11 @@ public struct BlockRef: Hashable, Sendable {
         slot = header.timestamp
         producer = header.producer
     }
+
+    /// Of a block whose header nobody has.
+    init(id: BlockID, slot: BlockTimestamp) {
+        (number, self.id, previous, self.slot, producer) = (id.blockNumber, id, .zero, slot, Name(rawValue: 0))
+    }
 }
 
 /// The last committed block, with its bytes.

@@ -191,11 +191,33 @@ extension Replica {
         public var chainID: Checksum256
         /// The packed block that becomes the head, if the region starts active.
         public var base: [UInt8]?
+        /// In place of `base`.
+        public var assumedHead: AssumedHead?
 
         public init(chainID: Checksum256, base: [UInt8]?) {
             self.chainID = chainID
             self.base = base
         }
+    }
+
+    /// The block from which a group without any block continues, if no nodeos can give its bytes. It is in no log. The group's
+    /// first block names it as its parent, and until that one is committed, each new leader searches for the chain's end again.
+    public struct AssumedHead: Hashable, Sendable {
+        public let id: BlockID
+        let slot: BlockTimestamp
+
+        public init(id: BlockID, slot: BlockTimestamp) { (self.id, self.slot) = (id, slot) }
+    }
+
+    /// Only for the copy on which the guard decides, so that it keeps nodeos at that block as at any other head.
+    public mutating func showAssumedHead() {
+        guard let assumedHead, state.lastBlock == nil, state.region.activity == .active,
+            state.region.activatedEpoch == assumedHead.activation
+        else {
+            return
+        }
+        let block = BlockRef(id: assumedHead.block.id, slot: assumedHead.block.slot)
+        state.head = Head(block: block, bytes: [], index: state.region.activatedAt, term: state.term)
     }
 
     /// What the leader of a new group must learn from nodeos before it can bootstrap the group.
@@ -210,17 +232,20 @@ extension Replica {
     public var need: Need? {
         guard options.awaitsBootstrap, pendingBootstrap == nil, let proposed else { return nil }
         if proposed.groupID == nil || proposed.region.epoch == .unset { return options.startsActive ? .base : .chain }
-        return proposed.region.activity == .active && proposed.head == nil ? .base : nil
+        let hasHead = proposed.head != nil || assumedHead?.activation == proposed.region.activatedEpoch
+        return proposed.region.activity == .active && !hasHead ? .base : nil
     }
 
     /// Begins a new group, or gives an active region without any block its first one, if this peer still leads and
     /// needs it.
     public mutating func bootstrap(_ bootstrap: Bootstrap, at now: Instant) -> [Action] {
-        guard let need, bootstrap.base != nil || need == .chain else { return [] }
+        guard let need, bootstrap.base != nil || bootstrap.assumedHead != nil || need == .chain else { return [] }
         pendingBootstrap = bootstrap
         bootstrapIfNew(at: now)
-        // The group may have begun without a block.
-        if let region = proposed?.region, region.activity == .active, proposed?.head == nil {
+        if let block = bootstrap.assumedHead, let region = proposed?.region {
+            assumedHead = (block, region.activatedEpoch)
+        } else if let region = proposed?.region, region.activity == .active, proposed?.head == nil {
+            // The group has begun without a block.
             let change = RegionChange(
                 expects: region.epoch, epoch: region.epoch.next, activity: .active, isPaused: region.isPaused,
                 base: bootstrap.base)
@@ -233,7 +258,8 @@ extension Replica {
     /// block. Otherwise one that was active before, if only for a drill, would supersede it.
     private func firstEpoch(at now: Instant) -> Epoch {
         let reports = regions.heard.values.map(\.report)
-        let base = pendingBootstrap?.base.flatMap { try? BlockHeader(parsingPrefixOf: $0).number } ?? .max
+        let given = pendingBootstrap?.base.flatMap { try? BlockHeader(parsingPrefixOf: $0).number }
+        let base = given ?? pendingBootstrap?.assumedHead?.id.blockNumber ?? .max
         let wouldBeSuperseded = options.startsActive && reports.contains { $0.activatedEpoch.isSet }
         // A higher epoch wins, so it must not be taken while another region produces, or has blocks that this one lacks.
         let othersStandBy =

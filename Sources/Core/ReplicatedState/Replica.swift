@@ -81,6 +81,8 @@ public struct Replica: Sendable {
     /// The time of the first step.
     private var startedAt: Instant?
     var pendingBootstrap: Bootstrap?
+    /// It holds for one activation, and only while this peer leads.
+    var assumedHead: (block: AssumedHead, activation: Epoch)?
     /// Blocks that fit and are proposed at the end of this call.
     var gathered: [Entry] = []
     var gatheredBytes = 0
@@ -429,7 +431,7 @@ public struct Replica: Sendable {
 
     private mutating func stopProposing() {
         proposed = nil
-        pendingBootstrap = nil
+        (pendingBootstrap, assumedHead) = (nil, nil)
         for (_, callers) in waiting.sorted(by: { $0.key < $1.key }) {
             for caller in callers { actions.append(.answer { caller(nil) }) }
         }

@@ -25,14 +25,14 @@ public struct ReturnCheck: Sendable {
 
     public private(set) var latest: Return?
     /// The region's `activatedEpoch`. Nil without a return, and once somebody has vouched that nobody else produces.
-    private var activation: Epoch?
+    fileprivate var activation: Epoch?
     /// The peers that have not been heard since the return.
     private var unheard: Set<PeerID> = []
     /// Those of them that no attempt has failed to reach yet.
     public private(set) var unasked: Set<PeerID> = []
     private var hasListened = false
     /// Where this peer's log ended at the return.
-    private var logEnd: LogIndex = 0
+    fileprivate var logEnd: LogIndex = 0
     /// When this peer first applied a block after the return.
     private var firstBlockAt: Instant?
     /// A block was certainly made after the return.
@@ -81,6 +81,9 @@ public struct ReturnCheck: Sendable {
 
     /// The local nodeos has had the time to get a survivor's blocks, and has none.
     public mutating func listened() { hasListened = true }
+
+    /// It has got such blocks after all.
+    public mutating func listenAgain() { hasListened = false }
 
     /// A peer that is removed meanwhile counts until the group has made a block.
     fileprivate func absent(among peers: @autoclosure () -> [PeerID]) -> [PeerID] {
@@ -151,6 +154,13 @@ extension Replica {
     /// This peer has returned, and does not know yet that nobody has continued the chain without the group.
     public var mustCheckChain: Bool {
         options.listensToChain && returnCheck.mustListen && state.region.activity == .active && !hasProducedSinceReturn
+    }
+
+    /// Since its return, this active region has made no block, and no operator has activated or confirmed it.
+    public var isReturningByItself: Bool {
+        options.listensToChain && returnCheck.activation != nil && state.region.activity == .active
+            && !hasProducedSinceReturn
+            && state.region.confirmedAt <= returnCheck.logEnd
     }
 
     /// Absent members, if any, cannot be reached. Only the chain can still show that somebody has continued it.

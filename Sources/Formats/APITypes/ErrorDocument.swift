@@ -58,6 +58,8 @@ extension ErrorKind {
         "other_region_active", 409, "Another region is active; nothing was done; use failover.")
     public static let otherRegionSilent = Self(
         "other_region_silent", 409, "Another region does not answer; nothing was done; reach it, or force the switch.")
+    public static let blocksArrive = Self(
+        "blocks_arrive", 409, "The producer's blocks arrive from elsewhere; nothing was done; stop their signer.")
     public static let baseRefused = Self(
         "base_refused", 409, "The region cannot continue from that block; nothing was done.")
     public static let transferRefused = Self("transfer_refused", 409, "That peer cannot take over; nothing was done.")
@@ -94,7 +96,8 @@ extension ErrorKind {
             malformedRequest, malformedBlock, unauthorized, forbidden, misdirected, notFound, blockNotFound,
             methodNotAllowed, requestTimeout, waitTimeout, transactionUnknown, bodyTooLarge, headersTooLarge, notLeader,
             noQuorum, epochChanged, busy, switchRunning, noSuchSwitch, otherRegionActive, otherRegionSilent,
-            baseRefused, transferRefused, maintenanceRefused, memberRefused, snapshotRefused, transferFailed,
+            blocksArrive, baseRefused, transferRefused, maintenanceRefused, memberRefused, snapshotRefused,
+            transferFailed,
             unknownPeer,
             outcomeUnknown, internalError, overloaded, tooManyConnections, noActiveRegion, unhealthy, peerUnreachable,
             peerSilent,

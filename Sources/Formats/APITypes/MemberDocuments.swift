@@ -52,6 +52,8 @@ public struct MemberSetRequest: Codable, Hashable, Sendable {
 public struct OwnPeerRequest: Codable, Hashable, Sendable {
     /// The id of the peer that is called. Another one refuses.
     public var id: Int
+    /// For `survive`: see `RegionRequest.producerStopped`.
+    public var producerStopped: Bool?
 
     public init(id: Int) { self.id = id }
 }

@@ -41,6 +41,9 @@ extension StatusDocument {
         @Nullable public var announcedHead: AnnouncedBlock?
         /// Only present while the producer is scheduled and this region is not active, and not up to version 0.4.0.
         public var arrivals: Arrivals?
+        /// Only present while blocks of the producer arrive that this peer's log lacks, and not up to version 0.5.0. The peer
+        /// would then refuse to let its region begin.
+        public var arrivingBlockNum: UInt32?
 
         public init(http: String, reachable: Bool, condition: NodeosCondition = .well, production: String = "unknown") {
             self.http = http
@@ -52,28 +55,12 @@ extension StatusDocument {
 
     /// What the chain shows of the region that makes the producer's blocks.
     public struct Arrivals: Codable, Hashable, Sendable {
-        public struct Block: Codable, Hashable, Sendable {
-            public var blockNum: UInt32
-            /// Negative until its time slot has come.
-            public var slotAgeMS: Milliseconds
-            /// The time since it became nodeos's head.
-            public var acceptedAgeMS: Milliseconds
-
-            public init(blockNum: UInt32, slotAgeMS: Milliseconds, acceptedAgeMS: Milliseconds) {
-                (self.blockNum, self.slotAgeMS, self.acceptedAgeMS) = (blockNum, slotAgeMS, acceptedAgeMS)
-            }
-        }
-
-        /// Blocks have stopped when so many of the producer's slots have stayed empty. A change of leader costs fewer, and so do
-        /// the blocks that the chain drops at the end of a turn.
-        public static let emptySlots = 6
-
         /// The latest block of the producer that nodeos has accepted and this region has not made.
-        @Nullable public var last: Block?
-        /// How far the producer's last `emptySlots` slots reach into the past.
+        @Nullable public var last: ArrivedBlock?
+        /// How far the producer's last `ArrivedBlock.emptySlots` slots reach into the past.
         public var dueAgeMS: Milliseconds
 
-        public init(last: Block?, dueAgeMS: Milliseconds) {
+        public init(last: ArrivedBlock?, dueAgeMS: Milliseconds) {
             self.last = last
             self.dueAgeMS = dueAgeMS
         }

@@ -117,6 +117,10 @@ public struct RegionRequest: Codable, Hashable, Sendable {
     @Nullable public var givenUp: GivenUpRegion?
     /// For `activate`: the caller has seen the former producer end, so the chain's head need not stand still for long.
     public var producerEnded: Bool?
+    /// With `producerEnded`: how long ago. Blocks that have been signed since count against the activation.
+    public var producerEndedAgeMS: Milliseconds?
+    /// For `activate` and `confirm`: the nodeos whose blocks have arrived in the producer's last turn has stopped since.
+    public var producerStopped: Bool?
     /// For a forced `activate`: the region continues from its own last block, even if another region has left that out.
     public var ownBranch: Bool?
 

@@ -28,13 +28,17 @@ public struct NodeosHeader: Hashable, Sendable {
     public var producer: Name
     /// Nil if it was not read, or has a form that prodha does not know. It then matches no other.
     public var signature: Signature?
+    /// Nil if it was not read.
+    public var slot: BlockTimestamp?
 
-    public init(id: BlockID, previous: BlockID, producer: Name, signature: Signature?) {
-        (self.id, self.previous, self.producer, self.signature) = (id, previous, producer, signature)
+    public init(id: BlockID, previous: BlockID, producer: Name, signature: Signature?, slot: BlockTimestamp? = nil) {
+        (self.id, self.previous, self.producer, self.signature, self.slot) = (id, previous, producer, signature, slot)
     }
 
     public init(_ header: BlockHeader, signature: Signature?) {
-        self.init(id: header.id, previous: header.previous, producer: header.producer, signature: signature)
+        self.init(
+            id: header.id, previous: header.previous, producer: header.producer, signature: signature,
+            slot: header.timestamp)
     }
 }
 

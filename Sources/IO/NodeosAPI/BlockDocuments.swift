@@ -29,6 +29,7 @@ extension NodeosDocuments {
         var (id, previous): (BlockID?, BlockID?)
         var producer: Name?
         var signature: Signature?
+        var slot: BlockTimestamp?
         try scanner.object { scanner, member throws(InvalidJSON) in
             switch member {
             case "id": id = BlockID(try scanner.checksum())
@@ -37,6 +38,7 @@ extension NodeosDocuments {
                     switch member {
                     case "previous": previous = BlockID(try scanner.checksum())
                     case "producer": producer = try? Name(try scanner.string())
+                    case "timestamp": slot = BlockTimestamp(try scanner.string())
                     case "producer_signature": signature = try? Signature(text: try scanner.string())
                     default: try scanner.skip()
                     }
@@ -46,7 +48,7 @@ extension NodeosDocuments {
         }
         try scanner.end()
         guard let id, let previous, let producer else { throw scanner.invalid("a member of get_block_header") }
-        return NodeosHeader(id: id, previous: previous, producer: producer, signature: signature)
+        return NodeosHeader(id: id, previous: previous, producer: producer, signature: signature, slot: slot)
     }
 
     /// A receipt in the answer of `get_block` has either the whole transaction or only its id.

@@ -75,7 +75,7 @@ struct GroupSight {
         let statuses = view.regions.flatMap(\.peers).compactMap(\.status)
         let isPaused =
             statuses.contains { $0.production.regionActive && $0.production.paused }
-            && !statuses.contains { $0.evidence?.chain?.amongOthers == true }
+            && !statuses.isAmongOthers
         self.view = view
         members = view.regions.flatMap { region in
             region.peers.compactMap { peer in
@@ -140,11 +140,7 @@ struct GroupSight {
         return Dictionary(zip(suspects, answers).map { ($0.peer, OrphanedHeights(try? $1.get().records)) }) { $1 }
     }
 
-    /// Whether the schedule has other producers. Nil if no nodeos can tell.
-    var hasOtherProducers: Bool? {
-        if members.contains(where: { $0.status.evidence?.chain?.amongOthers == true }) { return true }
-        return members.contains { $0.nodeosFault == nil && $0.isLive } ? false : nil
-    }
+    var isAmongOthers: Bool { members.map(\.status).isAmongOthers }
 
     /// The active region answers, so its log says where a sole producer's chain ends.
     var hasActiveRegion: Bool { view.regions.contains { $0.isActive == true } }

@@ -96,7 +96,6 @@ public struct Reinit {
 
     var processes: [NodeosProcess] { (try? NodeosProcess.all(reading: files.nodeos.name)) ?? [] }
     var answers: Bool { files.configuration.nodeos.http.flatMap { try? RunningNodeos.info(at: $0) } != nil }
-    var isAmongOthers: Bool { files.configuration.nodeos.producers != .all }
     func sight() throws(CommandError) -> GroupSight { try GroupSight(inspector, files.configuration) }
 
     /// - Parameter confirm: gets the lines of the plan, and throws unless it may be carried out. Nil for a dry run.
@@ -223,8 +222,7 @@ public struct Reinit {
         var known: [UInt32: [RestoreFacts.Testimony]] = [:]
         return RestoreFacts(
             nodeos: nodeos, risk: own.region.risk(ofRestartingNodeosOf: own.id),
-            hasLastBlocks: !isAmongOthers && sight.hasLastBlocks && !hasEnded, isAmongOthers: isAmongOthers,
-            hasOtherProducers: sight.hasOtherProducers,
+            hasLastBlocks: !sight.isAmongOthers && sight.hasLastBlocks && !hasEnded, isAmongOthers: sight.isAmongOthers,
             isAlone: !sight.hasActiveRegion && sight.irreversibleHeight == 0 && outside == nil,
             isSuspect: own.isOffTheChain || own.region.superseded != nil && !orphanedHeights.ranges.isEmpty,
             isBranchUndecided: own.region.superseded != nil && !sight.hasActiveRegion, orphanedHeights: orphanedHeights,

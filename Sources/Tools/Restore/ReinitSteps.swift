@@ -154,7 +154,7 @@ extension Reinit {
         defer { waiting.end() }
         let (first, begun, isVisible) = (try sight(), ContinuousClock.now, !processes.isEmpty)
         var catchUp = CatchUp(
-            target: first.chainHeight, isTargetHead: !isAmongOthers && first.hasActiveRegion,
+            target: first.chainHeight, isTargetHead: !first.isAmongOthers && first.hasActiveRegion,
             patience: options.wait ?? Self.usualPatience)
         while true {
             let own = try? sight().own

@@ -86,10 +86,8 @@ struct RestoreFacts {
     var risk: String?
     /// The region is standby, nobody produces, and this running nodeos has later blocks than any other.
     var hasLastBlocks = false
-    /// The file has `nodeos.producers`.
+    /// The chain has shown other producers. The file's `nodeos.producers` only allows them.
     var isAmongOthers = false
-    /// What the chain's schedule shows. Nil if no nodeos can tell.
-    var hasOtherProducers: Bool?
     /// Neither an active region, nor another healthy nodeos, nor a node outside answers.
     var isAlone = false
     /// The peer has seen that this nodeos is not on the chain, or its region has been superseded since it last was active.

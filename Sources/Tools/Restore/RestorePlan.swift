@@ -36,7 +36,7 @@ struct RestorePlan: Equatable {
     var history: Fate
     var traces: Fate
     var state = RestoreRoom.StateFate.movedAside
-    /// The replaced block log may be the only one with its blocks, or has needed consent. Its deletion is never suggested.
+    /// The replaced block log has needed consent, because it may be the only one with its blocks. Its deletion is never suggested.
     var retainsLog = false
     var warnings: [String] = []
 
@@ -51,10 +51,7 @@ struct RestorePlan: Equatable {
         }
         var chosen = try choose(facts, consent)
         try chosen.requireOtherCopies(facts, consent)
-        if case .replaced = chosen.blockLog {
-            chosen.retainsLog =
-                consent.replacesBlockLog || facts.hasOtherProducers != true && !facts.hasCopyOfOldestBlock
-        }
+        if case .replaced = chosen.blockLog { chosen.retainsLog = consent.replacesBlockLog }
         return chosen
     }
 
@@ -181,11 +178,9 @@ struct RestorePlan: Equatable {
         }
     }
 
-    /// A sole producer's blocks may exist nowhere else, also if its file has `nodeos.producers`.
+    /// A sole producer's blocks may exist nowhere else.
     private func requireOtherCopies(_ facts: RestoreFacts, _ consent: Consent) throws(CommandError) {
-        guard case .replaced(let reason) = blockLog, !facts.isAmongOthers || facts.hasOtherProducers == false else {
-            return
-        }
+        guard case .replaced(let reason) = blockLog, !facts.isAmongOthers else { return }
         func refusal(_ what: String, _ remedy: String) -> CommandError {
             .refused("the block log cannot stay (\(reason)), and it may be the only copy of \(what). \(remedy)")
         }

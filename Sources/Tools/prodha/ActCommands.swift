@@ -164,7 +164,8 @@ struct ConfirmCommand: ActCommand {
         discussion: """
             After a time without a leader, an active region asks the others before it produces, and waits while one of them does \
             not answer (region_unconfirmed). This command replaces that answer. Use it with care: two regions that \
-            produce fork the chain. Refused while another region says that it is active.
+            produce fork the chain. Refused while another region is known to be active, or while the producer's blocks arrive \
+            from elsewhere.
 
             Example:
               prodha confirm --region east --reason "west has no power"
@@ -172,9 +173,10 @@ struct ConfirmCommand: ActCommand {
             \(ActOptions.exitCodes)
             """)
 
+    @OptionGroup var old: OldProducerOption
     @OptionGroup var options: ActOptions
 
-    var act: any Act { ConfirmAct() }
+    var act: any Act { ConfirmAct(hasOldProducerStopped: old.oldProducerStopped) }
 }
 
 struct TransferCommand: ActCommand {

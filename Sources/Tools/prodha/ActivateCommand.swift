@@ -7,13 +7,19 @@ import Console
 import Operations
 import Setup
 
+/// For the commands that let a region begin to produce.
+struct OldProducerOption: ParsableArguments {
+    @Flag(help: "Between turns: you have seen the nodeos stop whose blocks have arrived in the producer's last turn.")
+    var oldProducerStopped = false
+}
+
 struct ActivateCommand: ActCommand {
     static let configuration = CommandConfiguration(
         commandName: "activate",
         abstract: "Let a standby region produce.",
         discussion: """
             Run it once, on any machine. It first makes the checks of `prodha doctor`, and is refused while another \
-            region is active or silent. The region starts at the chain's head. The state is in the replicated log, so \
+            region is active or silent, or while the producer's blocks arrive from elsewhere. The region starts at the chain's head. The state is in the replicated log, so \
             no file needs an edit.
 
             Examples:
@@ -32,13 +38,14 @@ struct ActivateCommand: ActCommand {
     @Flag(help: "Activate even if the checks find faults.")
     var force = false
 
+    @OptionGroup var old: OldProducerOption
     @OptionGroup var options: ActOptions
 
     func validate() throws { _ = try act }
 
     var act: any Act {
         get throws {
-            guard let takeOver else { return ActivateAct() }
+            guard let takeOver else { return ActivateAct(hasOldProducerStopped: old.oldProducerStopped) }
             do throws(CommandError) {
                 return ActivateAct(takeOver: try GroupPlan.address(takeOver, usualPort: 9876))
             } catch {
@@ -92,6 +99,7 @@ struct SurviveCommand: ClientCommand, SessionCommand {
     @Flag(help: "Continue although another peer has done so before, because that one is lost, too.")
     var force = false
 
+    @OptionGroup var old: OldProducerOption
     @OptionGroup var options: ActOptions
 
     var target: TargetOptions { options.target }
@@ -105,7 +113,8 @@ struct SurviveCommand: ClientCommand, SessionCommand {
                 name: "not_confirmed", exitCode: 3)
         }
         try options.conclude("survive", skipsChecks: force) { runner, metadata, _ in
-            runner.survive(region: options.region, metadata, confirmation: confirm)
+            runner.survive(
+                region: options.region, metadata, confirmation: confirm, hasOldProducerStopped: old.oldProducerStopped)
         }
     }
 }

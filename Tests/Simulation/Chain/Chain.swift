@@ -37,7 +37,7 @@ final class Chain {
         random = SplitMix64(seed: plan.seed ^ 0x6A09_E667_F3BC_C908)
         let builder = BlockBuilder(
             previous: BlockID(number: 999, digest: .zero), timestamp: BlockTimestamp(at: 0),
-            producer: plan.expectsAllBlocks ? ChainPlan.ownProducer : plan.otherProducers[0])
+            producer: plan.isSole || plan.expectsAllBlocks ? ChainPlan.ownProducer : plan.otherProducers[0])
         // The first block is irreversible from the start. Only the second can be shown without a block log.
         first = Block(serial: 0, builder, parent: nil, transactions: [], finality: .init())
         (blocks, blocksByID) = ([first], [first.id: first])

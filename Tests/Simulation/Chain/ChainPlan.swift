@@ -62,6 +62,8 @@ public struct ChainPlan: Sendable {
     var keyChange: Turn?
     /// The group has no `nodeos.producers`, and is alone in the schedule until this turn.
     var othersAreVotedIn: Turn?
+    /// A sole producer's files have `nodeos.producers`, as setup writes them by default.
+    var namesSoleProducer = false
     /// The other producers have the same key, so only their blocks show that they are others.
     var othersShareKey = false
     /// `nodeos.finalizer.delay`. Nil: only one nodeos has a finalizer key.
@@ -148,7 +150,7 @@ public struct ChainPlan: Sendable {
     static func names(ofOthers count: UInt64) -> [Name] { (0..<count).map { Name(rawValue: ($0 + 7) << 59) } }
 
     var isSole: Bool { otherProducers.isEmpty }
-    var expectsAllBlocks: Bool { isSole || othersAreVotedIn != nil }
+    var expectsAllBlocks: Bool { isSole && !namesSoleProducer || othersAreVotedIn != nil }
     var guarded: GuardedProducers { expectsAllBlocks ? .all : .only([Self.ownProducer]) }
 
     func schedule(in turn: Turn) -> [Name] { (schedules.last { $0.from <= turn } ?? schedules[0]).producers }

@@ -6,6 +6,7 @@ import Leadership
 import Raft
 import ReplicatedState
 import Simulation
+import Vocabulary
 
 // Injects the faults that hit only the group.
 
@@ -87,8 +88,24 @@ extension GuardedRun {
                 group.kill(host)
                 group.start(host, after: turn.end - timeline.time + chain.random.milliseconds(500...3000))
             }
-            timeline.after(turn.end - timeline.time) { [self] in spare?.stop() }
+            timeline.after(turn.end - timeline.time) { [self] in
+                spare?.stop()
+                confirmStopOfSpare(until: turn.end + Turn.length * Time(plan.otherProducers.count + 1))
+            }
         }
+    }
+
+    /// The operator follows the status of a group that has returned, and gives `prodha confirm --old-producer-stopped`.
+    private func confirmStopOfSpare(until end: Time) {
+        guard timeline.time < end else { return }
+        timeline.after(milliseconds(500)) { [self] in confirmStopOfSpare(until: end) }
+        guard let peer = group.leader.flatMap({ machines[$0]?.peer }), !peer.process.isStopped,
+            peer.nodeosGuard.objectionToReturn(peer.facts) != nil
+        else { return }
+        let act = OperatorAct(
+            operation: "confirm-\(timeline.time)", who: "simulator", from: "here", reason: "",
+            at: timeline.time.unixMilliseconds)
+        group.propose(.record(.confirm(expects: peer.machine.replica.state.region.epoch, act)), on: peer.host)
     }
 
     func restart(_ nodeos: Nodeos, _ start: Nodeos.Start, after delay: Time) {

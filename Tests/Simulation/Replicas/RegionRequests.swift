@@ -32,7 +32,7 @@ package enum RegionReply {
         case .refused(.doesNotFit(.epochChanged)): self = .refused("epoch_changed")
         case .refused(.doesNotFit(.switchRunning)): self = .refused("switch_running")
         case .refused(.doesNotFit(.noSuchSwitch)): self = .refused("no_such_switch")
-        case .refused(.doesNotFit), .refused(.busy), .refused(.member): self = .refused("busy")
+        case .refused(.doesNotFit), .refused(.busy), .refused(.member), .refused(.noBase): self = .refused("busy")
         case .refused(.notLeader): self = .refused("not_leader")
         case .refused(.termNotApplied): self = .refused("term_not_applied")
         case .leadershipLost: self = .unknown

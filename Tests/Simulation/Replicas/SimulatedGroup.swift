@@ -4,6 +4,7 @@ import Raft
 import ReplicatedState
 import SimulatedDisk
 import SwitchEngine
+import Vocabulary
 
 /// What runs in a peer's process around its replica. The methods must not call the group at once, only from the
 /// `Timeline`.
@@ -122,6 +123,12 @@ package final class SimulatedGroup {
         // The answer may come before `hand` returns.
         callers[world.tickets + 1] = done
         world.hand(change, to: host, at: now(on: host))
+    }
+
+    /// The peer continues alone. `Replica.refusalOfSurvival` must be nil.
+    package func survive(on host: Int, _ act: OperatorAct) {
+        world.closeLinks(of: host)
+        perform(on: host) { $0.survive(act, at: $1) }
     }
 
     /// What a switch reads of the region, without the state of its nodeos; nil unless a leader holds the lease.

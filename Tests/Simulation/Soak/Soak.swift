@@ -126,23 +126,32 @@ struct Play: ParsableCommand {
 }
 
 struct Moments: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Run the written plans on a chain, until one fails.")
+    static let configuration = CommandConfiguration(
+        abstract: "Run the written plans on a chain and the table of starts, until one fails.")
 
-    @Argument(help: "Only these.") var names: [String] = []
+    @Argument(help: "Only those whose names begin so.") var names: [String] = []
     @Flag(help: "Continue after a moment has failed.") var keepGoing = false
 
+    /// Each with the function that runs it, and returns its failure.
+    private static var all: [(name: String, run: (_ isPrinted: Bool) -> String?)] {
+        Moment.all.map { moment in (moment.name, { moment.run(isPrinted: $0).map { "\($0)" } }) }
+            + StartCell.all.map { cell in (cell.description, cell.run) }
+    }
+
     func validate() throws {
-        let known = Moment.all.map(\.name)
-        guard let unknown = names.first(where: { !known.contains($0) }) else { return }
-        throw ValidationError("there is no moment \(unknown), only \(known.joined(separator: ", "))")
+        guard let unknown = names.first(where: { name in !Self.all.contains { $0.name.hasPrefix(name) } }) else {
+            return
+        }
+        let known = Moment.all.map(\.name).joined(separator: ", ")
+        throw ValidationError("there is no moment \(unknown), only \(known), and cells such as \(StartCell.sample[0])")
     }
 
     func run() throws {
         let isPrinted = ProcessInfo.processInfo.environment["PRODHA_TRACE"] == "1"
         var hasFailed = false
-        for moment in Moment.all where names.isEmpty || names.contains(moment.name) {
-            guard let failure = moment.run(isPrinted: isPrinted) else { continue }
-            print("moment \(moment): \(failure)")
+        for moment in Self.all where names.isEmpty || names.contains(where: moment.name.hasPrefix) {
+            guard let failure = moment.run(isPrinted) else { continue }
+            print("moment \(moment.name): \(failure)")
             hasFailed = true
             guard keepGoing else { break }
         }

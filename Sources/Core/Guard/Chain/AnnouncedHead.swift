@@ -38,7 +38,7 @@ extension NodeosGuard {
 
     /// Whether the blocks up to an announced head are missing. Among other producers, the latest ones are always on their way.
     package func isAhead(_ head: AnnouncedHead, of height: UInt32) -> Bool {
-        Int64(head.height) - Int64(height) > (producers == .all ? 0 : HeadLag.toleratedSlots)
+        Int64(head.height) - Int64(height) > (isAmongOthers ? HeadLag.toleratedSlots : 0)
     }
 
     /// Rule "follower's announcement": the leader hears of a follower's announcement with the next report. Reports are
@@ -51,7 +51,7 @@ extension NodeosGuard {
     mutating func noteAnnouncement(_ head: AnnouncedHead, _ facts: Facts) {
         let known = max(announced.value(at: facts.now)?.height ?? 0, status.head?.blockNumber ?? 0)
         announced.note(head, at: facts.now)
-        let isAwaited = headInquiry.occasion != nil || producers == .all && !facts.isActive
+        let isAwaited = headInquiry.occasion != nil || !isAmongOthers && !facts.isActive
         guard isAwaited, head.height > known, let leader = facts.replica.raft.leader, leader != facts.id else { return }
         actions.append(.sendReport(to: leader))
     }

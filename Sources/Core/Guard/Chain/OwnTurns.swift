@@ -2,6 +2,7 @@
 
 import Antelope
 import Raft
+import ReplicatedState
 
 /// When the guarded producers make blocks, on a chain with several producers. Planned hand-overs happen between their
 /// turns.
@@ -36,8 +37,26 @@ extension NodeosGuard {
         producers == .all ? nil : turns.schedule?.producers.contains(where: producers.contains)
     }
 
-    /// Other producers build the chain, too, or are about to. A group with `nodeos.producers` may also be alone.
+    /// Other producers build the chain, too, or are about to.
+    ///
+    /// Rule "the chain says": the schedule decides this, and `nodeos.producers` only allows it. While the schedule is unknown,
+    /// the rules of a sole producer apply. Say setup has written that key for a chain's only producer, which is at block 500. If
+    /// the key decided, the group would start beside that producer, and both would make their own block 501 irreversible.
     package var isAmongOthers: Bool { turns.active?.keys.keys.contains { !producers.contains($0) } ?? false }
+
+    /// The same, also while no nodeos gives a schedule, as after a power failure. The log then shows the latest blocks of other
+    /// producers: as its head, or as heights that it has skipped just before the last turn.
+    package func showsOtherProducers(_ facts: Facts) -> Bool {
+        guard turns.active == nil, case .only(let names) = producers, let head = facts.state.head?.block else {
+            return isAmongOthers
+        }
+        guard producers.contains(head.producer) else { return head.producer != Name(rawValue: 0) }
+        let blocks = facts.replica.blocks
+        let known = max(blocks.firstHeight(from: 0) ?? head.number, facts.state.region.base?.blockNumber ?? 0)
+        let recent = (min(known, head.number)..<head.number).dropFirst().suffix(
+            names.count * Int(ProducerSchedule.turn))
+        return recent.contains { blocks.index(ofHeight: $0) == nil }
+    }
 
     /// In milliseconds, until the first moment that is outside the guarded producers' turns and their margin.
     private func timeUntilGap(_ facts: Facts) -> Int64? {

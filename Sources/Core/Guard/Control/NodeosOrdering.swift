@@ -107,7 +107,7 @@ extension NodeosGuard {
         let status = status
         publicBlocks.follow(facts.state, nodeos: status, ids: committedIDs)
         let isOthers = status.hasHead(ofOtherThan: producers)
-        signedElsewhere.suspect(publicBlocks.followHead(of: status, isOfOtherProducer: isOthers, ids: committedIDs))
-        noteBlockOfOtherRegion(facts)
+        let ancestors = publicBlocks.followHead(of: status, isOfOtherProducer: isOthers, ids: committedIDs)
+        noteBlocksFromElsewhere(ancestors, facts)
     }
 }

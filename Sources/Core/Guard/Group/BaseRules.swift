@@ -1,15 +1,17 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Raft
 import ReplicatedState
+import Vocabulary
 
-// May a region start at this block, its base? Every activation asks `Replica.verdict(on:)`. A base that is too low makes the
-// region sign published heights again.
+// May a region begin to produce, and from which block, its base? Every way to begin asks `Replica.verdict(on:)`. A base that is
+// too low makes the region sign published heights again, and a start beside another signer makes both sign the same slots.
 //
-// `StartMode.rules` says which rules apply to which kind of start.
+// The ways differ only in what the operator vouches for: `StartMode.rules` leaves out the rules that this replaces.
 
-/// How a region comes to start.
-package enum StartMode: Hashable {
+/// How a region comes to produce. The chain simulator's `StartTable` has the outcome of each.
+package enum StartMode: Hashable, CaseIterable, Sendable {
     /// From the last block of the region that the switch has stopped.
     case plannedSwitch
     /// From its own last block, after a switch has stopped it.
@@ -18,21 +20,58 @@ package enum StartMode: Hashable {
     case namedBase
     /// From the end of the chain as its nodeos or the logs show it: `prodha activate`, edited files, or a new group.
     case byHand
-    /// The same, but the operator orphans the blocks of other regions.
+    /// The same, but the operator orphans the blocks of other regions. The command has judged those that arrive, by the time
+    /// since which it cannot reach their region (`BlockArrival`).
     case forced
+    /// From its own last block, and the operator orphans all that another region has made since.
+    case ownBranch
+    /// An active region was absent, and the operator answers in place of the other regions.
+    case confirmation
+    /// One peer continues without a quorum. An activation follows.
+    case survival
+    /// An active group has its quorum again, and no operator is involved.
+    case groupReturn
 
     fileprivate var rules: [BaseRule] {
         switch self {
-        case .plannedSwitch: [.ownBlocks, .provisionalBlock, .localNodeos, .lateBlock]
-        case .rollback: [.laterBlocks]
-        case .namedBase: [.ownBlocks, .provisionalBlock, .localNodeos, .otherRegions, .laterBlocks]
-        case .byHand: [.ownBlocks, .otherRegions, .laterBlocks]
+        case .plannedSwitch: [.ownBlocks, .provisionalBlock, .localNodeos, .lateBlock, .blocksFromElsewhere]
+        case .rollback: [.laterBlocks, .blocksFromElsewhere]
+        case .namedBase:
+            [
+                .ownBlocks, .provisionalBlock, .localNodeos, .otherRegions, .laterBlocks, .blocksFromElsewhere,
+                .chainIsSeen,
+            ]
+        case .byHand: [.ownBlocks, .otherRegions, .laterBlocks, .blocksFromElsewhere, .chainIsSeen]
         case .forced: [.ownBlocks]
+        case .ownBranch: []
+        case .confirmation: [.blocksFromElsewhere, .chainIsSeen]
+        case .survival: [.lastBlockIsKept, .blocksFromElsewhere, .chainIsSeen]
+        case .groupReturn: [.blocksFromElsewhere]
         }
     }
 
     /// The region finds its base itself, so it can take its provisional block instead of refusing.
     var choosesBase: Bool { self == .byHand || self == .forced }
+}
+
+/// What the operator says about a nodeos outside the group that has the producer's key.
+package enum OtherSigner: Hashable, Sendable {
+    case unknown
+    /// It has stopped since its last blocks arrived.
+    case stopped
+    /// The command has seen its process end, so many milliseconds ago.
+    case ended(agoMS: Double)
+
+    var hasEnded: Bool { if case .ended = self { true } else { false } }
+
+    /// An older block does not count. Somebody may have started an ended nodeos again while the command waited.
+    var stoppedForMS: Double {
+        switch self {
+        case .unknown: .infinity
+        case .stopped: ArrivedBlock.leadMS
+        case .ended(let agoMS): max(ArrivedBlock.leadMS, agoMS - 2 * ArrivedBlock.leadMS)
+        }
+    }
 }
 
 private enum BaseRule {
@@ -48,6 +87,12 @@ private enum BaseRule {
     case otherRegions
     /// No node is known to have later blocks of a sole producer.
     case laterBlocks
+    /// No blocks of the producer arrive from elsewhere.
+    case blocksFromElsewhere
+    /// nodeos follows the chain of the other producers, and so would have got such blocks.
+    case chainIsSeen
+    /// nodeos has the base or a later block, because a survivor's log keeps no earlier one to give it.
+    case lastBlockIsKept
 }
 
 /// A block from which a region might continue.
@@ -74,6 +119,11 @@ package struct ChainEvidence {
     package var isAmongOthers: Bool
     /// A sign that a sole producer's chain has continued above a height.
     package var laterBlocks: (_ above: UInt32) -> BaseObjection?
+    /// See `NodeosGuard.arrivingBlock`.
+    package var arrivingBlock: (OtherSigner) -> UInt32? = { _ in nil }
+    /// Why nodeos might not have got the last blocks of a chain with other producers.
+    package var blindness: () -> BaseObjection? = { nil }
+    package var doesNodeosAnswer = true
 
     package init(
         head: BlockID?, recentBlocks: [BlockID], isAmongOthers: Bool,
@@ -91,6 +141,8 @@ package enum BaseVerdict: Hashable {
     /// Ask again later.
     case notYet
     case refused(BaseObjection)
+
+    package var objection: BaseObjection? { if case .refused(let objection) = self { objection } else { nil } }
 }
 
 package enum BaseObjection: Hashable {
@@ -108,15 +160,19 @@ package enum BaseObjection: Hashable {
     case chainIsLonger(AnnouncedHead)
     /// A nodeos of the group has later blocks.
     case nodeosIsAhead(AnnouncedHead)
+    /// nodeos has accepted the producer's block of this height from elsewhere, and such blocks have not stopped.
+    case blocksArrive(height: UInt32)
+    case nodeosIsSilent
 }
 
 extension Replica {
     /// - Parameters:
     ///   - chain: nil without a nodeos.
     ///   - wallClock: in milliseconds since 1970.
-    package func verdict(on base: BaseCandidate, for mode: StartMode, chain: ChainEvidence?, wallClock: Int64)
-        -> BaseVerdict
-    {
+    package func verdict(
+        on base: BaseCandidate, for mode: StartMode, otherSigner: OtherSigner = .unknown, chain: ChainEvidence?,
+        wallClock: Int64
+    ) -> BaseVerdict {
         let choice = mode.choosesBase ? choiceBesideProvisionalBlock(base, wallClock: wallClock) : .accepted
         var base = base
         switch choice {
@@ -125,14 +181,23 @@ extension Replica {
         case .notYet, .refused: return choice
         }
         for rule in mode.rules {
-            if let objection = objection(by: rule, to: base, mode, chain) { return .refused(objection) }
+            if let objection = objection(by: rule, to: base, mode, otherSigner, chain) { return .refused(objection) }
         }
         return choice
     }
 
-    private func objection(by rule: BaseRule, to base: BaseCandidate, _ mode: StartMode, _ chain: ChainEvidence?)
+    /// The same for a start from the log's own head.
+    package func objection(toContinuing mode: StartMode, otherSigner: OtherSigner = .unknown, chain: ChainEvidence?)
         -> BaseObjection?
     {
+        let base = BaseCandidate(state.head?.block.id ?? .zero)
+        return verdict(on: base, for: mode, otherSigner: otherSigner, chain: chain, wallClock: .max).objection
+    }
+
+    private func objection(
+        by rule: BaseRule, to base: BaseCandidate, _ mode: StartMode, _ otherSigner: OtherSigner,
+        _ chain: ChainEvidence?
+    ) -> BaseObjection? {
         switch rule {
         case .ownBlocks:
             // Rule "own blocks": the base is the region's last committed block, or a higher one. Force lifts this only
@@ -157,6 +222,19 @@ extension Replica {
         case .lateBlock: return state.hasLateBlock ? .hasLateBlock : nil
         case .otherRegions: return objectionOfOtherRegions(to: base)
         case .laterBlocks: return chain?.laterBlocks(base.id.blockNumber)
+        case .blocksFromElsewhere:
+            // A sole producer's search has waited for the heads to rest, which proves more.
+            guard let chain, chain.isAmongOthers || !mode.choosesBase else { return nil }
+            guard let height = chain.arrivingBlock(otherSigner) else { return nil }
+            // The switch has just stopped the old region, whose report may not say so yet.
+            let isOfOldRegion =
+                mode == .plannedSwitch && height <= base.id.blockNumber + BlocksFromElsewhere.slotsInFlight
+            return isOfOldRegion ? nil : .blocksArrive(height: height)
+        case .chainIsSeen: return otherSigner == .unknown ? chain?.blindness() : nil
+        case .lastBlockIsKept:
+            guard let chain, state.head != nil else { return nil }
+            let lacksBase = chain.head.map { BaseCandidate($0).discards(base.id) } ?? true
+            return lacksBase || !chain.doesNodeosAnswer ? .nodeosLacksBase : nil
         }
     }
 
@@ -221,12 +299,28 @@ extension ChainEvidence {
 
 extension NodeosGuard {
     package func chainEvidence(_ facts: Facts) -> ChainEvidence {
-        ChainEvidence(head: status.head, recentBlocks: recentBlocks.latestFirst, isAmongOthers: isAmongOthers) {
-            [now = facts.now] height in
+        let now = facts.now
+        var chain = ChainEvidence(
+            head: status.head, recentBlocks: recentBlocks.latestFirst, isAmongOthers: isAmongOthers
+        ) {
+            height in
             // Among other producers, the chain grows without the group, and a height says nothing about its blocks.
-            guard producers == .all else { return nil }
+            guard !showsOtherProducers(facts) else { return nil }
             if let head = announcedHead(above: height, at: now) { return .chainIsLonger(head) }
             return headInGroup(above: height, at: now).map { .nodeosIsAhead($0) }
         }
+        chain.arrivingBlock = { arrivingBlock(from: $0, facts) }
+        chain.blindness = { blindness(at: now) }
+        chain.doesNodeosAnswer = status.isReachable
+        return chain
+    }
+
+    /// A sole producer needs no such rule, because its search for a base and its return check look for later blocks.
+    private func blindness(at now: Instant) -> BaseObjection? {
+        guard status.isReachable, turns.active != nil else { return producers == .all ? nil : .nodeosIsSilent }
+        guard isAmongOthers else { return nil }
+        if case .searching = lastTurnSearch { return .nodeosIsSilent }
+        guard let head = announcedHeads(at: now).max() else { return nil }
+        return isAhead(head, of: status.head?.blockNumber ?? 0) ? .chainIsLonger(head) : nil
     }
 }

@@ -25,43 +25,68 @@ package struct Activation {
 
     var change: RegionChange
     var isForced: Bool
-    var hasProducerEnded: Bool
+    var otherSigner: OtherSigner
     var deadline: Instant?
 
     /// - Parameters:
     ///   - isForced: the heads need not stand still, because another region that cannot be asked may still make blocks.
-    ///   - hasProducerEnded: the former producer is known to have ended, so heads that agree need only a short rest.
     ///   - deadline: nil if the configuration files ask for it. It then lasts as long as they do.
-    package init(_ change: RegionChange, isForced: Bool, hasProducerEnded: Bool, deadline: Instant?) {
+    package init(_ change: RegionChange, isForced: Bool, otherSigner: OtherSigner, deadline: Instant?) {
         (self.change, self.isForced) = (change, isForced)
-        (self.hasProducerEnded, self.deadline) = (hasProducerEnded, deadline)
+        (self.otherSigner, self.deadline) = (otherSigner, deadline)
     }
 
     package var id: ID { ID(expects: change.expects, epoch: change.epoch) }
     var isByFiles: Bool { deadline == nil }
 }
 
-/// Finds the base: the block at which a new group, or a region that becomes active, continues the chain. It is the highest
-/// one that a quorum's nodeos have; `ForcedBase.swift` has the search of a forced switch. `BaseRules.swift` judges it.
+/// Finds the base: the block at which a new group, or a region that becomes active, continues the chain. A sole producer's is
+/// the highest one that a quorum's nodeos have. Among other producers, and in a forced switch, one nodeos is enough
+/// (`HighestBase.swift`). `BaseRules.swift` judges the base.
 package struct BaseSearch {
-    package enum Hindrance: Hashable {
+    package enum Obstacle: Hashable {
+        /// The leader's nodeos does not answer, is not on the group's chain, or is not paused yet.
+        case nodeosIsNotReady
+        /// The group expects to make all blocks.
+        case otherProducers
         case otherNodeosProduces
+        /// A gate or a peer has not said yet what it has.
+        case awaitsReports
+        case tooFewNodeos(found: Int, needed: Int)
+        case noCommonBlock
         /// Other nodeos of the group have the block of this height.
         case leaderLacksBlock(height: UInt32)
-        /// A forced switch waits for these blocks. Only this hindrance ends without an operator.
+        /// The search waits for these blocks, but for a limited time.
         case fetchesBlocks(AnnouncedHead)
+        /// Somebody has offered blocks of the peers that this survivor has lost.
+        case fetchesLostBlocks
         case refused(BaseObjection, chainEnd: BlockID)
+        case cannotRead(height: UInt32, NodeosFailure)
     }
 
+    /// While blocks arrive from elsewhere, no event shows when they have stopped.
+    fileprivate static let arrivalInterval = Duration.milliseconds(100)
+
     package fileprivate(set) var activation: Activation?
-    package internal(set) var hindrance: Hindrance?
+    /// Why the last search has found no base.
+    package fileprivate(set) var obstacle: Obstacle?
+    fileprivate var doesObstacleLast = false
     /// When a wait of the search ends.
     var resumesAt: Instant?
     var progress = BootstrapProgress()
     var leadersLag = LeadersLag()
     fileprivate var fetching: (end: BaseCandidate, chainID: Checksum256)?
+    /// What an activation has found, until the region is active without a block and can assume it as its head.
+    fileprivate var toAssume: (bootstrap: Replica.Bootstrap, activation: Epoch)?
+    fileprivate var unreadable: (id: BlockID, failure: NodeosFailure)?
 
+    /// The obstacle, unless it is one that every start has for a moment.
+    package var lastingObstacle: Obstacle? { doesObstacleLast ? obstacle : nil }
     var isForced: Bool { activation?.isForced == true }
+
+    mutating func wait(for obstacle: Obstacle, isLasting: Bool = false, at now: Instant) {
+        (self.obstacle, doesObstacleLast) = (obstacle, isLasting || progress.takesLong(now))
+    }
 
     /// Rule "heads at rest": a sole producer starts only when the heads have stood still for 2 s, or for 1 s if they
     /// agree and the former producer is known to have ended. The leader also waits while a quorum of the other nodeos,
@@ -72,7 +97,7 @@ package struct BaseSearch {
     /// way. Say the former producer ends after block 502, while the group's nodeos have only got to 500. A start at
     /// that moment would sign 501 and 502 again.
     fileprivate mutating func isChainAtRest(heads: Set<BlockID>, at now: Instant) -> Bool {
-        let awaitsLastBlocks = activation?.hasProducerEnded == true && heads.count == 1
+        let awaitsLastBlocks = activation?.otherSigner.hasEnded == true && heads.count == 1
         resumesAt = progress.endOfRest(isShort: awaitsLastBlocks, at: now)
         return resumesAt == nil
     }
@@ -82,8 +107,21 @@ extension NodeosGuard {
     /// The group or the region must start, but the first block is not known yet.
     package func isSearchingForBase(_ facts: Facts) -> Bool { facts.needsChain || baseSearch.activation != nil }
 
+    /// Why this leader's region, which is to produce, has not begun; with the remedy. A fault of nodeos has its own text.
+    package func obstacleToStarting(_ facts: Facts) -> (text: String, isLasting: Bool)? {
+        if let objection = objectionToReturn(facts) { return (objection.text(ofChainEnd: status.head ?? .zero), true) }
+        guard let obstacle = baseSearch.obstacle, obstacle != .nodeosIsNotReady, isSearchingForBase(facts) else {
+            return nil
+        }
+        return (obstacle.text, baseSearch.lastingObstacle != nil)
+    }
+
     mutating func begin(_ activation: Activation, _ facts: Facts) {
-        guard activation.id != baseSearch.activation?.id else { return }
+        guard activation.id != baseSearch.activation?.id else {
+            // An operator may vouch for an activation that the files have begun.
+            if activation.otherSigner != .unknown { baseSearch.activation?.otherSigner = activation.otherSigner }
+            return
+        }
         endActivation(.refused(.busy))
         baseSearch.activation = activation
         baseSearch.progress.forgetLag()
@@ -95,26 +133,48 @@ extension NodeosGuard {
         if let ended = baseSearch.activation.take() { actions.append(.activationEnded(ended.id, outcome)) }
     }
 
+    mutating func giveUpActivation() {
+        endActivation(.refused(baseSearch.obstacle.map { .noBase($0.text) } ?? .busy))
+    }
+
+    /// A sole producer must start at the very end of the chain. Among other producers, a lower base would only lag.
+    var needsCommonBlock: Bool { !isAmongOthers && !baseSearch.isForced }
+
     /// Call this after anything that may have changed a nodeos's head, and once a second.
     mutating func searchForBase(_ facts: Facts) {
         endActivationIfObsolete(facts)
-        (baseSearch.hindrance, baseSearch.resumesAt) = (nil, nil)
+        (baseSearch.obstacle, baseSearch.resumesAt) = (nil, nil)
         watchLeadersLag(facts)
         guard isSearchingForBase(facts), status.condition == .well, let chainID = status.chainID else {
             if !fetchAnnouncedBlocksForLeader(facts) { baseSearch.progress = BootstrapProgress() }
+            if isSearchingForBase(facts) { baseSearch.wait(for: .nodeosIsNotReady, at: facts.now) }
             return
         }
         if facts.replica.need == .chain {
             return actions.append(.perform(.bootstrap(.init(chainID: chainID, base: nil))))
         }
-        guard let end = baseSearch.isForced ? findHighestBlock(facts) : findChainEnd(on: chainID, facts) else { return }
-        switch judge(end, facts) {
-        case .accepted where baseSearch.fetching == nil:
-            baseSearch.fetching = (end, chainID)
-            actions.append(.call(.base, .rawBlock(end.id)))
-        case .provisional(let head): start(at: head.block.id, head.bytes, chainID: chainID, facts)
-        case .accepted, .notYet, .refused: break
+        if facts.replica.need == .base, facts.state.region.activity == .active,
+            let (first, epoch) = baseSearch.toAssume.take(), epoch == facts.state.region.activatedEpoch,
+            first.assumedHead?.id == status.head
+        {
+            return actions.append(.perform(.bootstrap(first)))
         }
+        guard let end = needsCommonBlock ? findCommonBlock(on: chainID, facts) : findHighestBlock(on: chainID, facts)
+        else { return }
+        switch judge(end, facts) {
+        case .accepted: read(end, on: chainID, facts)
+        case .provisional(let head): start(at: head.block.id, .whole(head.bytes), chainID: chainID, facts)
+        case .notYet, .refused: break
+        }
+    }
+
+    private mutating func read(_ end: BaseCandidate, on chainID: Checksum256, _ facts: Facts) {
+        if let (id, failure) = baseSearch.unreadable, id == end.id {
+            baseSearch.wait(for: .cannotRead(height: id.blockNumber, failure), isLasting: true, at: facts.now)
+        }
+        guard baseSearch.fetching == nil else { return }
+        baseSearch.fetching = (end, chainID)
+        actions.append(.call(.base, .rawBlock(end.id)))
     }
 
     private mutating func endActivationIfObsolete(_ facts: Facts) {
@@ -127,35 +187,39 @@ extension NodeosGuard {
         }
     }
 
-    private mutating func findChainEnd(on chainID: Checksum256, _ facts: Facts) -> BaseCandidate? {
+    private mutating func findCommonBlock(on chainID: Checksum256, _ facts: Facts) -> BaseCandidate? {
         let now = facts.now
         let others = otherNodeos(on: chainID)
         let heads = Set(others.compactMap(\.head) + [status.head].compactMap { $0 })
         guard observe(heads, facts) else { return nil }
-        // A sole producer must start at the very end of the chain.
-        let needsChainAtRest = producers == .all
         // Among other producers, the own empty turn looks like a chain at rest.
-        if needsChainAtRest, !unexpectedProducers(facts).isEmpty { return nil }
-        if needsChainAtRest, !baseSearch.isChainAtRest(heads: heads, at: now) {
-            if baseSearch.progress.takesLong(now) { baseSearch.hindrance = .otherNodeosProduces }
-            return nil
-        }
+        guard unexpectedProducers(facts).isEmpty else { return wait(for: .otherProducers, facts) }
+        if !baseSearch.isChainAtRest(heads: heads, at: now) { return wait(for: .otherNodeosProduces, facts) }
         let common = highestCommonBlock(with: others, quorum: facts.quorum)
-        // A sole producer that activates below the chain head would double-sign published heights. Among other
-        // producers, it would only lag.
-        let isBehind = producers == .all && isBelowQuorum(common ?? status.head, on: chainID, facts)
-        if producers == .all, isBehind || awaitsBlock(above: common, facts) {
-            if baseSearch.progress.shouldRelink(now) { actions.append(.relink) }
+        if isBelowQuorum(common ?? status.head, on: chainID, facts) || awaitsBlock(above: common, facts) {
+            let (goal, height) = (heads.map(\.blockNumber).max() ?? 0, status.head?.blockNumber ?? 0)
+            _ = carryOut(
+                baseSearch.progress.fetch.step(
+                    upTo: goal, having: height, delay: BlockFetch.catchUpTime, timeout: nil, at: now))
             return nil
         }
-        guard hasEnoughReports(others, facts), let id = common else { return nil }
+        guard hasReports(of: others.count + 1, needing: facts.quorum, facts) else { return nil }
+        guard let id = common else { return wait(for: .noCommonBlock, facts) }
         return candidate(id, facts)
+    }
+
+    /// - Returns: no base.
+    mutating func wait(for obstacle: BaseSearch.Obstacle, _ facts: Facts) -> BaseCandidate? {
+        baseSearch.wait(for: obstacle, at: facts.now)
+        return nil
     }
 
     /// - Returns: whether the local nodeos's head can be trusted to be the last one that it will get by itself.
     mutating func observe(_ heads: Set<BlockID>, _ facts: Facts) -> Bool {
         baseSearch.progress.observe(heads, isDeferred: doesAnyGateDefer, at: facts.now)
-        return isKnownPaused && !awaitsLostBlocks(at: facts.now)
+        guard !isKnownPaused || awaitsLostBlocks(at: facts.now) else { return true }
+        baseSearch.wait(for: isKnownPaused ? .fetchesLostBlocks : .nodeosIsNotReady, at: facts.now)
+        return false
     }
 
     func candidate(_ id: BlockID, _ facts: Facts) -> BaseCandidate {
@@ -165,7 +229,7 @@ extension NodeosGuard {
             isAtRest: baseSearch.progress.areHeadsStable(facts.now))
     }
 
-    private func otherNodeos(on chainID: Checksum256) -> [GuardReport.Nodeos] {
+    func otherNodeos(on chainID: Checksum256) -> [GuardReport.Nodeos] {
         peers.values.compactMap(\.nodeos).filter { $0.chainID == chainID }
     }
 
@@ -175,7 +239,8 @@ extension NodeosGuard {
         guard let height = BootstrapProgress.quorumHeight(above: own, others: blocks, quorum: facts.quorum) else {
             return false
         }
-        if baseSearch.progress.lagLasts(facts.now) { baseSearch.hindrance = .leaderLacksBlock(height: height) }
+        let lasts = baseSearch.progress.lagLasts(facts.now)
+        baseSearch.wait(for: .leaderLacksBlock(height: height), isLasting: lasts, at: facts.now)
         return true
     }
 
@@ -192,15 +257,19 @@ extension NodeosGuard {
         let settled = max(common.blockNumber, highestOwn)
         // A higher announcement hinders the start anyway.
         let announced = announcedHeads(at: facts.now).map(\.height).first { $0 == common.blockNumber + 1 }
-        return baseSearch.progress.awaitsBlock(above: settled, announced: announced, at: facts.now)
+        guard baseSearch.progress.awaitsBlock(above: settled, announced: announced, at: facts.now) else { return false }
+        baseSearch.wait(for: .fetchesBlocks(AnnouncedHead(height: settled + 1, by: "another node")), at: facts.now)
+        return true
     }
 
     /// A peer that has not reported yet may have a higher block, so linked peers are waited for.
-    private func hasEnoughReports(_ others: [GuardReport.Nodeos], _ facts: Facts) -> Bool {
-        let isQuorum = others.count + 1 >= facts.quorum
-        let expected = facts.links.count { !facts.replica.groupMembers.isWitness($0.peer) }
-        let isWaitOver = others.count >= expected || baseSearch.progress.isReportWaitOver(facts.now)
-        return isQuorum && isWaitOver
+    /// - Parameter found: the nodeos on the leader's chain, with its own.
+    mutating func hasReports(of found: Int, needing needed: Int, _ facts: Facts) -> Bool {
+        let expected = 1 + facts.links.count { !facts.replica.groupMembers.isWitness($0.peer) }
+        let isWaitOver = found >= expected || baseSearch.progress.isReportWaitOver(facts.now)
+        if isWaitOver, found >= needed { return true }
+        baseSearch.wait(for: isWaitOver ? .tooFewNodeos(found: found, needed: needed) : .awaitsReports, at: facts.now)
+        return false
     }
 
     /// Rule "common block": the base is the highest block that a quorum's nodeos, including the leader's, have among
@@ -218,12 +287,13 @@ extension NodeosGuard {
 
     private mutating func judge(_ end: BaseCandidate, _ facts: Facts) -> BaseVerdict {
         let verdict = facts.replica.verdict(
-            on: end, for: baseSearch.isForced ? .forced : .byHand, chain: chainEvidence(facts),
-            wallClock: facts.wallClock)
-        // While heads move, the blocks may still come.
-        if case .refused(let objection) = verdict, end.isAtRest {
-            baseSearch.hindrance = .refused(objection, chainEnd: end.id)
-        }
+            on: end, for: baseSearch.isForced ? .forced : .byHand,
+            otherSigner: baseSearch.activation?.otherSigner ?? .unknown,
+            chain: chainEvidence(facts), wallClock: facts.wallClock)
+        guard let objection = verdict.objection else { return verdict }
+        // While heads move, missing blocks may still come.
+        baseSearch.wait(for: .refused(objection, chainEnd: end.id), isLasting: end.isAtRest, at: facts.now)
+        if case .blocksArrive = objection { baseSearch.resumesAt = facts.now + BaseSearch.arrivalInterval }
         return verdict
     }
 
@@ -233,32 +303,57 @@ extension NodeosGuard {
         // The search that a newer head has caused could not fetch it.
         guard isStillChainEnd(end.id, on: chainID, facts) else { return searchForBase(facts) }
         switch result {
-        case .success(.rawBlock(let block)): start(at: end.id, block.bytes, chainID: chainID, facts)
+        case .success(.rawBlock(let block)): start(at: end.id, .whole(block.bytes), chainID: chainID, facts)
         case .success: break
-        case .failure(let failure): tell(.cannotStartAt(height: end.id.blockNumber, failure))
+        case .failure(let failure):
+            if let base = base(withoutBlock: end.id, after: failure, facts) {
+                return start(at: end.id, base, chainID: chainID, facts)
+            }
+            baseSearch.unreadable = (end.id, failure)
+            baseSearch.wait(for: .cannotRead(height: end.id.blockNumber, failure), isLasting: true, at: facts.now)
         }
+    }
+
+    private enum Base {
+        case whole([UInt8])
+        case idOnly(Replica.AssumedHead)
+    }
+
+    /// nodeos lacks the block of the snapshot from which it has started. On a chain that has stopped, no later one will come.
+    /// A log without any block can do without it, because any first block fits there.
+    private func base(withoutBlock id: BlockID, after failure: NodeosFailure, _ facts: Facts) -> Base? {
+        guard case .refused = failure, id == status.irreversible else { return nil }
+        guard let last = facts.state.lastBlock else {
+            let slot = status.reportedHead == id ? status.headTime : nil
+            return .idOnly(.init(id: id, slot: slot ?? BlockTimestamp(slot: 0)))
+        }
+        return last.block.id == id ? .whole(last.bytes) : nil
     }
 
     /// Blocks may have arrived during the fetch, and another activation may have begun.
     private mutating func isStillChainEnd(_ id: BlockID, on chainID: Checksum256, _ facts: Facts) -> Bool {
-        guard producers == .all else { return true }
+        guard !isAmongOthers else { return true }
         if baseSearch.isForced { return !awaitsBlocks(beyond: id, facts) }
-        return findChainEnd(on: chainID, facts)?.id == id
+        return findCommonBlock(on: chainID, facts)?.id == id
     }
 
-    private mutating func start(at base: BlockID, _ bytes: [UInt8], chainID: Checksum256, _ facts: Facts) {
+    private mutating func start(at base: BlockID, _ block: Base, chainID: Checksum256, _ facts: Facts) {
+        var first = Replica.Bootstrap(chainID: chainID, base: nil)
+        switch block {
+        case .whole(let bytes): first.base = bytes
+        case .idOnly(let head): first.assumedHead = head
+        }
         tell(.startsAt(height: base.blockNumber))
         if baseSearch.isForced, let head = announcedHeads(at: facts.now).max(), isAhead(head, of: base.blockNumber) {
             tell(.startsWithoutBlocks(head))
         }
-        if facts.replica.need == .base {
-            return actions.append(.perform(.bootstrap(.init(chainID: chainID, base: bytes))))
-        }
+        if facts.replica.need == .base { return actions.append(.perform(.bootstrap(first))) }
         guard var change = baseSearch.activation?.change else { return }
         // The situation may have changed since the request.
         let objection = facts.replica.regions.objection(toActivating: facts.state, at: facts.now)
         guard baseSearch.isForced || objection == nil else { return endActivation(.refused(.busy)) }
-        change.base = bytes
+        change.base = first.base
+        baseSearch.toAssume = first.base == nil ? (first, change.epoch) : nil
         endActivation(.found(change))
     }
 }

@@ -12,16 +12,13 @@ struct BootstrapProgress {
     /// How long the leader waits for reports of connected peers.
     static let reportWait = Duration.seconds(5)
 
-    /// How long a nodeos that is behind may catch up by itself.
-    static let catchUpTime = Duration.seconds(1)
-    /// How long a block may take to spread: `catchUpTime`, and a request on new links.
+    /// How long a block may take to spread: `BlockFetch.catchUpTime`, and a request on new links.
     static let spreadTime = Duration.seconds(3)
-    /// How long a forced switch waits for announced blocks while none arrives: `catchUpTime`, and a round on new links.
-    static let fetchTime = catchUpTime + ChainListening.round
+    /// How long the search for the highest block waits for announced ones while none arrives.
+    static let fetchTime = BlockFetch.catchUpTime + BlockFetch.round
     /// A start that takes longer is worth a warning.
     static let patience = Duration.seconds(10)
 
-    private var relinkDue: Instant?
     private var heads: Set<BlockID> = []
     private var searching = HeldSince()
     private var stableSince: Instant?
@@ -29,8 +26,7 @@ struct BootstrapProgress {
     private var spreading = HeldSince()
     /// When the leader was first seen behind a quorum.
     private var lagging = HeldSince()
-    /// The height that a forced switch first asked for, how far it has come, and since when.
-    private var fetch: (goal: UInt32, reached: UInt32, since: Instant)?
+    var fetch = BlockFetch()
 
     /// - Parameter isDeferred: the heads may only stand still because blocks wait in a gate.
     mutating func observe(_ new: Set<BlockID>, isDeferred: Bool = false, at now: Instant) {
@@ -64,20 +60,7 @@ struct BootstrapProgress {
         return lagging.hasHeld(for: Self.spreadTime, at: now)
     }
 
-    mutating func forgetLag() { (lagging, fetch) = (HeldSince(), nil) }
-
-    /// Call this while blocks up to `goal` are missing. The wait lasts as long as blocks keep arriving. Only those up to the
-    /// first goal count, because on a chain that moves, a slow nodeos might never reach the present one.
-    /// - Returns: when to look again; nil if the wait is over.
-    mutating func awaitFetch(upTo goal: UInt32, having height: UInt32, at now: Instant) -> Instant? {
-        var current = fetch ?? (goal, height, now)
-        if min(height, current.goal) > current.reached {
-            (current.reached, current.since, relinkDue) = (height, now, nil)
-        }
-        fetch = current
-        let end = current.since + Self.fetchTime
-        return now < end ? min(end, now + Self.catchUpTime) : nil
-    }
+    mutating func forgetLag() { (lagging, fetch) = (HeldSince(), BlockFetch()) }
 
     /// Some nodeos has a higher block, which may be public. The wait ends, because it may also never have been published.
     /// - Parameter announced: the height of a block that a listed node has.
@@ -85,14 +68,6 @@ struct BootstrapProgress {
         guard announced ?? 0 > height || heads.contains(where: { $0.blockNumber > height }) else { return false }
         spreading.observe(true, at: now)
         return !spreading.hasHeld(for: Self.spreadTime, at: now)
-    }
-
-    /// Call this while a nodeos is behind. On a chain that stands still, Spring can end its synchronization one
-    /// block short, and asks again only on new links.
-    mutating func shouldRelink(_ now: Instant) -> Bool {
-        let due = relinkDue ?? now + Self.catchUpTime
-        relinkDue = now >= due ? now + ChainListening.round : due
-        return now >= due
     }
 
     func takesLong(_ now: Instant) -> Bool { searching.hasHeld(for: Self.patience, at: now) }

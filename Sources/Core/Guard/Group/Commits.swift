@@ -77,7 +77,7 @@ extension NodeosGuard {
         // to orphan them. With its old proofs, the gate would keep sending them. A peer also stores at once that a base
         // or a loss is committed (`Replica.drive`), because a restart would otherwise undo it.
         publicBlocks.forgetProofs()
-        signedElsewhere.logJumped(to: header.number)
+        elsewhere.logJumped(to: header.number)
         publish(BlockRef(header), base, facts)
     }
 
@@ -111,7 +111,7 @@ extension NodeosGuard {
         committedIDs.removeAll()
         // A base may lie in between.
         if facts.state.region.mayHaveOrphanedBlocks { publicBlocks.forgetProofs() }
-        signedElsewhere.logJumped(to: facts.state.head?.block.number ?? 0)
+        elsewhere.logJumped(to: facts.state.head?.block.number ?? 0)
         noteHeadOfState(facts)
         guard let head = facts.state.head, let signature = (try? FeedBlock(head.bytes))?.signature else { return }
         signer?.committed(signature, at: facts.now)

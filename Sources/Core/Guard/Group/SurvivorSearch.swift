@@ -8,39 +8,46 @@ import Vocabulary
 /// Looks on the chain for blocks that the log lacks: those of a survivor or a plain nodeos when the group returns, and those of
 /// the lost peers when this peer is the survivor. `Survival.swift` and `ReturnCheck` have the group's rules.
 struct SurvivorSearch {
-    /// A survivor's nodeos asks again when its stall is over (see `ChainListening`), and has until the second time.
-    fileprivate static let (secondRequest, longestFetch) = (Duration.milliseconds(5200), Duration.seconds(7))
+    /// How often a group that returns asks for blocks that were offered, but do not come.
+    static let mostRounds = 4
+    /// How long a survivor waits for blocks that were offered: until the third round of `BlockFetch` has had time to bring them.
+    static let longestFetch = BlockFetch.round * 2 + .milliseconds(1500)
 
     /// In milliseconds: the time of a takeover, and far less than anybody needs to start another producer.
     static let recentBlockMS: Int64 = 2000
 
-    var listening = ChainListening()
+    var offers = OfferedBlocks()
+    /// For the blocks of whoever may have continued the chain while the group was away.
+    var listening = BlockFetch()
     private var latestReturn: ReturnCheck.Return?
     /// The replica has been told that the check is over, and has not answered yet.
     var isEnding = false
     fileprivate var survivedAt: Instant?
-    fileprivate(set) var secondRequestAt: Instant?
+    /// For the blocks of the peers that this survivor has lost.
+    fileprivate(set) var lostBlocks = BlockFetch()
 
     /// Each return needs a search of its own.
     mutating func follow(_ check: ReturnCheck) {
         guard check.latest != latestReturn else { return }
-        listening.stop()
+        stopListening()
         latestReturn = check.latest
     }
+
+    fileprivate mutating func stopListening() { listening = BlockFetch() }
 }
 
 extension NodeosGuard {
     /// Somebody has sent a block of this height. If it were genuine, it might show that a survivor has gone on.
     mutating func noteOffer(of height: UInt32, _ facts: Facts) {
         guard !isAmongOthers, facts.isActive, height > facts.state.head?.block.number ?? 0 else { return }
-        survivorSearch.listening.wasOffered(height: height, at: facts.now)
+        survivorSearch.offers.wasOffered(height: height, at: facts.now)
     }
 
     // MARK: - The group has returned
 
     /// The gate lets blocks of the group's producers in that the log lacks, for the paused nodeos to verify.
     func admitsUncommittedBlocks(_ facts: Facts) -> Bool {
-        survivorSearch.listening.isListening
+        survivorSearch.listening.hasBegun
             && (facts.isLeader ? facts.groupObstacle == .askingMembers : headInquiry.isForReturn)
     }
 
@@ -70,12 +77,16 @@ extension NodeosGuard {
     /// Somebody has announced or sent a block that may continue the chain. That proves nothing yet.
     private func hasSignOfLaterBlocks(_ facts: Facts) -> Bool {
         let height = facts.state.lastBlock?.block.number ?? 0
-        return survivorSearch.listening.hasOffer(above: Provenance.highestOwnHeight(above: height), at: facts.now)
+        return survivorSearch.offers.hasOffer(above: Provenance.highestOwnHeight(above: height), at: facts.now)
             || announcedHead(above: height, at: facts.now) != nil
     }
 
     /// Call this after each event. With all members back, the leader waits only until it has heard all heads.
-    mutating func endReturnCheckIfClear(_ facts: Facts) {
+    ///
+    /// Among other producers, the check ends before nodeos has caught up, because it would otherwise cost blocks. So it begins
+    /// again if blocks from elsewhere show up before the group's first one.
+    mutating func followReturnCheck(_ facts: Facts) {
+        if facts.groupObstacle == nil, objectionToReturn(facts) != nil { actions.append(.perform(.listenToChainAgain)) }
         guard facts.groupObstacle == .askingMembers, facts.replica.listensToChain(at: facts.now),
             facts.replica.possibleSurvivors.isEmpty
         else { return }
@@ -84,10 +95,17 @@ extension NodeosGuard {
                 headInGroup(above: facts.state.lastBlock?.block.number ?? 0, at: facts.now) == nil
             else { return }
         }
-        endReturnCheck()
+        endReturnCheck(facts)
     }
 
-    private mutating func endReturnCheck() {
+    /// Why this leader's group, which has made no block since its return, must not continue.
+    package func objectionToReturn(_ facts: Facts) -> BaseObjection? {
+        guard facts.isLeader, facts.replica.isReturningByItself else { return nil }
+        return facts.replica.objection(toContinuing: .groupReturn, chain: chainEvidence(facts))
+    }
+
+    private mutating func endReturnCheck(_ facts: Facts) {
+        guard objectionToReturn(facts) == nil else { return }
         if !exchange(&survivorSearch.isEnding, with: true) { actions.append(.perform(.listenedToChain)) }
     }
 
@@ -105,7 +123,7 @@ extension NodeosGuard {
         let (replica, height) = (facts.replica, facts.state.lastBlock?.block.number ?? 0)
         let isWhole = replica.possibleSurvivors.isEmpty
         guard replica.isCurrent(at: facts.now), !isWhole || replica.mustCheckChain && makesAllBlocks(facts) else {
-            return survivorSearch.listening.stop()
+            return survivorSearch.stopListening()
         }
         let isListening = replica.listensToChain(at: facts.now) && facts.groupObstacle == .askingMembers
         if let block = survivorsBlock(isListening: isListening, facts), !isBetweenTurns(facts) {
@@ -115,7 +133,7 @@ extension NodeosGuard {
             return standBy(because: "\(head.source) shows that another nodeos signed block \(head.height)", facts)
         }
         guard isListening, isKnownPaused, !isWhole || hasSignOfLaterBlocks(facts) else {
-            return survivorSearch.listening.stop()
+            return survivorSearch.stopListening()
         }
         let announced = makesAllBlocks(facts) ? announcedHead(above: height, at: facts.now) : nil
         // The blocks may be slow, or reach only a follower, or nodeos may have asked an unlisted node for them.
@@ -126,29 +144,32 @@ extension NodeosGuard {
                 because: "\(announced.source) says that another nodeos signed block \(announced.height)", facts)
         }
         if let announced { tell(.startsWithoutBlocks(announced)) }
-        endReturnCheck()
+        endReturnCheck(facts)
     }
 
     /// Only this follower's gate may reach the node that has the later blocks. The leader sees them in its report.
     private mutating func fetchLaterBlocksForLeader(_ facts: Facts) {
         guard headInquiry.isForReturn, isKnownPaused, makesAllBlocks(facts), let head = ownAnnouncedHead(at: facts.now),
             head.showsBlocks(above: max(facts.state.lastBlock?.block.number ?? 0, status.head?.blockNumber ?? 0))
-        else { return survivorSearch.listening.stop() }
+        else { return survivorSearch.stopListening() }
         _ = hasListened(expecting: head, facts)
     }
 
     private mutating func hasListened(expecting head: AnnouncedHead?, _ facts: Facts) -> Bool {
-        if let head { survivorSearch.listening.wasOffered(height: head.height, at: facts.now) }
-        let step = survivorSearch.listening.step(committedHeight: facts.state.head?.block.number ?? 0, at: facts.now)
-        if step == .relink { actions.append(.relink) }
-        return step == .done
+        if let head { survivorSearch.offers.wasOffered(height: head.height, at: facts.now) }
+        let height = facts.state.head?.block.number ?? 0
+        let rounds = survivorSearch.offers.hasOffer(above: height, at: facts.now) ? SurvivorSearch.mostRounds : 1
+        // Any later block ends the search, so there is no progress to count.
+        let step = survivorSearch.listening.step(
+            upTo: height, having: height, delay: .zero, timeout: BlockFetch.round * rounds, at: facts.now)
+        return !carryOut(step)
     }
 
     /// A block of the group's producers that came from outside, that the local nodeos has accepted, and that is above
     /// all that the group had committed when it returned.
     private func survivorsBlock(isListening: Bool, _ facts: Facts) -> BlockID? {
         let height = facts.replica.returnCheck.latest?.height ?? 0
-        if let id = signedElsewhere.finding(at: facts.now), id.blockNumber > height { return id }
+        if let id = elsewhere.finding(at: facts.now), id.blockNumber > height { return id }
         guard isListening, let head = status.head, head.blockNumber > height,
             status.headProducer.map(producers.contains) == true
         else { return nil }
@@ -174,18 +195,21 @@ extension NodeosGuard {
     /// The chain seems to have blocks that only the lost peers committed. An activation without them would fork it.
     func awaitsLostBlocks(at now: Instant) -> Bool {
         guard let since = survivorSearch.survivedAt, now - since < SurvivorSearch.longestFetch else { return false }
-        return survivorSearch.listening.hasOffer(above: status.head?.blockNumber ?? 0, at: now)
+        return survivorSearch.offers.hasOffer(above: status.head?.blockNumber ?? 0, at: now)
+    }
+
+    mutating func noteSurvival(_ facts: Facts) {
+        (survivorSearch.survivedAt, survivorSearch.lostBlocks) = (facts.now, BlockFetch())
+        requestLostBlocks(facts)
     }
 
     mutating func requestLostBlocks(_ facts: Facts) {
-        survivorSearch.survivedAt = facts.now
-        guard awaitsLostBlocks(at: facts.now) else { return }
-        survivorSearch.secondRequestAt = facts.now + SurvivorSearch.secondRequest
-        actions.append(.relink)
-    }
-
-    mutating func repeatRequestForLostBlocks(_ facts: Facts) {
-        survivorSearch.secondRequestAt = nil
-        if awaitsLostBlocks(at: facts.now) { actions.append(.relink) }
+        guard awaitsLostBlocks(at: facts.now) else {
+            survivorSearch.lostBlocks = BlockFetch()
+            return
+        }
+        let height = status.head?.blockNumber ?? 0
+        _ = carryOut(
+            survivorSearch.lostBlocks.step(upTo: .max, having: height, delay: .zero, timeout: nil, at: facts.now))
     }
 }

@@ -16,6 +16,7 @@ struct ArrivedBlocks {
     struct Arrival: Hashable {
         var id: BlockID
         var previous: BlockID
+        var slot = BlockTimestamp(slot: 0)
         /// The header names a guarded producer.
         var isGuarded = true
         /// The block is of a guarded producer, and the group's log contradicted it or had not reached its height.

@@ -47,7 +47,8 @@ extension NodeosGuard {
         let (isActive, isAmongOthers) = (facts.isActive, isAmongOthers)
         noteOffer(of: block.number, facts)
         let isGuarded = producers.contains(block.producer)
-        var arrival = ArrivedBlocks.Arrival(id: block.id, previous: block.previous, isGuarded: isGuarded)
+        var arrival = ArrivedBlocks.Arrival(
+            id: block.id, previous: block.previous, slot: block.timestamp, isGuarded: isGuarded)
         arrival.isFromUnlistedNode = isFromUnlistedNode
         let provenance = provenance(of: block.id, isForeign: !isGuarded, facts)
         let canBeProof = isGuarded && !provenance.mayBeOrphaned

@@ -95,8 +95,10 @@ package struct PublicBlockSearch {
     }
 
     /// Takes nodeos's head and its ancestors for public, if the head is proved to have come from outside.
-    /// - Returns: those of the ancestors that the log lacked when they arrived.
-    mutating func followHead(of nodeos: NodeosStatus, isOfOtherProducer: Bool, ids: CommittedIDs) -> [BlockID] {
+    /// - Returns: see `ArrivedBlocks.verify`.
+    mutating func followHead(of nodeos: NodeosStatus, isOfOtherProducer: Bool, ids: CommittedIDs) -> [ArrivedBlocks
+        .Arrival]
+    {
         doubtfulHead = nil
         guard let head = nodeos.head, let floor = nodeos.irreversible?.blockNumber else { return [] }
         if isOfOtherProducer || cameFromOutside(head) {
@@ -106,7 +108,7 @@ package struct PublicBlockSearch {
             if hasArrived(head), !hasCopy(of: head) { doubtfulHead = head }
             return []
         }
-        return arrived.verify(below: head).filter(\.wasUncommitted).reversed().map(\.id)
+        return arrived.verify(below: head)
     }
 
     // MARK: - Questions

@@ -52,6 +52,7 @@ extension NodeosGuard {
         record.nodeosEnded()
         productionTest.nodeosEnded()
         publicBlocks.nodeosEnded()
+        if lastTurnSearch == .done { lastTurnSearch = .due }
     }
 
     /// Behind a proxy nodeos's port never closes, so only this shows a restart.

@@ -65,12 +65,21 @@ extension APISection {
         case .notLeader: rejection(.notLeader)
         case .termNotApplied: rejection(CommitBlockReason(.termNotApplied).error)
         case .busy: rejection(.busy)
+        case .noBase(let why): rejection(.busy, why)
         case .doesNotFit(.epochChanged(let epoch)): Rejection(.epochChanged, details: ["epoch": JSONValue(epoch)])
         case .doesNotFit(.switchRunning): Rejection(.switchRunning, details: openSwitchDetails)
         case .doesNotFit(.noSuchSwitch): Rejection(.noSuchSwitch, details: openSwitchDetails)
         case .member(let why): rejection(.memberRefused, "\(why)")
         case .doesNotFit(let refusal):
             Rejection(.busy, "the group has changed since the request was made (\(refusal)); check prodha status")
+        }
+    }
+
+    func rejection(for refusal: RegionRules.Refusal) -> Rejection {
+        switch refusal {
+        case .group(let refusal): rejection(for: refusal)
+        case .malformed(let why): Rejection.malformed(why)
+        case .objection(let kind, let why): rejection(kind, why)
         }
     }
 

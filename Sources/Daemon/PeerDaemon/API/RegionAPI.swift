@@ -53,11 +53,7 @@ struct RegionAPI: APISection {
             case .proposed(let result): return answer(to: act, result)
             }
         } catch {
-            switch error {
-            case .group(let refusal): throw rejection(for: refusal)
-            case .malformed(let why): throw Rejection.malformed(why)
-            case .objection(let kind, let why): throw rejection(kind, why)
-            }
+            throw rejection(for: error)
         }
     }
 

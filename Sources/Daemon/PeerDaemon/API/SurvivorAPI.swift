@@ -1,11 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
-import Antelope
-import Guard
 import HTTP
 import NIOCore
 import Raft
+import RegionRules
 import ReplicatedState
 import Transport
 import Vocabulary
@@ -13,7 +12,7 @@ import Vocabulary
 /// The routes with which one peer goes on without a quorum, and with which the others join it again.
 struct SurvivorAPI: APISection {
     let group: any Group
-    let attachment: NodeosAttachment?
+    let regions: RegionService
     let survivors: SurvivorWatch
     let members: () -> APIReply<MembersDocument>
 
@@ -30,14 +29,7 @@ struct SurvivorAPI: APISection {
         if let refusal = group.replica.refusalOfSurvival(at: Clock.now()) {
             throw refusal == .hasQuorum ? rejection(.busy, refusal.message) : memberRefused(refusal.message)
         }
-        // The survivor keeps only the last block of its log.
-        if let nodeos = attachment?.status, let head = group.replica.state.head?.block,
-            nodeos.head != head.id && nodeos.head?.blockNumber ?? 0 <= head.number || !nodeos.isReachable
-        {
-            throw memberRefused(
-                "the nodeos of peer \(group.id) must run and have block \(head.number) first. If it stays on another block of "
-                    + "that height, run on that machine: prodha reinit")
-        }
+        do { try regions.rules.checkSurvival(body) } catch { throw rejection(for: error) }
         // The request may have come over one of the links that end now, so the answer goes first.
         group.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(100)) {
             if group.replica.refusalOfSurvival(at: Clock.now()) == nil { survivors.survive(act) }

@@ -22,13 +22,13 @@ final class ActivationWaiters {
 
     /// See `Activation` for the parameters.
     func begin(
-        with change: RegionChange, isForced: Bool, hasProducerEnded: Bool = false,
+        with change: RegionChange, isForced: Bool, otherSigner: OtherSigner = .unknown,
         within limit: Duration? = Activation.usualLimit
     ) -> EventLoopFuture<ChangeAnswer> {
         let loop = attachment.group.eventLoop
         guard !attachment.nodeosGuard.hasStopped else { return loop.makeSucceededFuture(.refused(.notLeader)) }
         let activation = Activation(
-            change, isForced: isForced, hasProducerEnded: hasProducerEnded, deadline: limit.map { Clock.now() + $0 })
+            change, isForced: isForced, otherSigner: otherSigner, deadline: limit.map { Clock.now() + $0 })
         let promise = waiting[activation.id] ?? loop.makePromise()
         waiting[activation.id] = promise
         attachment.handle(.request(.activate(activation)))

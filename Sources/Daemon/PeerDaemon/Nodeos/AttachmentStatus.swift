@@ -87,11 +87,7 @@ extension NodeosAttachment {
         case .signer(let why): document.problem = "no signature can be made: \(why)"
         case nil: break
         }
-        if nodeosGuard.isSearchingForBase(facts) {
-            document.problem =
-                nodeosGuard.baseSearch.hindrance?.text
-                ?? "waits until a quorum's nodeos hold one block and all heads stand still, to begin there"
-        }
+        if let text = nodeosGuard.obstacleToStarting(facts)?.text { document.problem = text }
         describeChain(in: &document)
         document.signer = signing?.port.counters
         document.signer?.outstanding = nodeosGuard.outstandingDigest != nil

@@ -15,15 +15,12 @@ extension NodeosAttachment {
         let now = Clock.now()
         document.scheduled = nodeosGuard.isScheduled
         document.scheduledForMS = turns.enteredAt.map { Milliseconds(now - $0) }
-        if let id = nodeosGuard.signedElsewhere.finding(at: now) {
-            document.signedElsewhere = BlockReference(blockNum: id.blockNumber, blockID: id.hex)
-        }
         if let head = nodeosGuard.ownAnnouncedHead(at: now),
             nodeosGuard.isAhead(head, of: status.head?.blockNumber ?? 0)
         {
             document.announcedHead = .init(blockNum: head.height, by: head.source)
         }
-        document.arrivals = .init(at: nodeosGuard, facts)
+        document.describeBlocksFromElsewhere(at: nodeosGuard, facts)
         if let lag = nodeosGuard.lag(facts) {
             document.condition = .behind
             document.problem = "it lacks \(lag) blocks that another peer's nodeos has: see its p2p links and its load"

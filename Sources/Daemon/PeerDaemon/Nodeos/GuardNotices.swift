@@ -64,8 +64,6 @@ extension NodeosAttachment {
                 \(head.source) has announced block \(head.height), but has not delivered it. The region starts without it; if \
                 that node does not follow, restore it from a snapshot
                 """)
-        case .cannotStartAt(let height, let failure):
-            logger.warning("the group cannot start at block \(height): \(failure)")
         case .finalizerIsActive:
             logger.notice("the finalizer key in this peer's file is active", metadata: finalizerKey)
         case .finalizerWasNotActivated(let reason):

@@ -15,7 +15,7 @@ extension RunningPeer {
                 group: node, transactions: transactions, relay: regions.beacon.map { RegionRelay(node, beacon: $0) }),
             OperatorAPI(group: node, transfers: transfers, membership: membership, leaders: leaders, slots: slots),
             members,
-            SurvivorAPI(group: node, attachment: attachment, survivors: survivors, members: { members.members }),
+            SurvivorAPI(group: node, regions: regions, survivors: survivors, members: { members.members }),
             RegionAPI(group: node, calls: regionCalls),
             LossAPI(group: node, losses: losses),
             SnapshotAPI(group: node, attachment: attachment, live: live),

@@ -62,9 +62,9 @@ final class RegionCalls {
         case .inEffect(let index): return .inEffect(since: index)
         case .change(let change): return .proposed(regions.change(change))
         case .record(let record): return .proposed(group.change(.record(record)))
-        case .search(let change, let hasEnded):
+        case .search(let change, let otherSigner):
             guard let bootstrap else { throw .group(.busy) }
-            return .proposed(bootstrap.begin(with: change, isForced: change.isForced, hasProducerEnded: hasEnded))
+            return .proposed(bootstrap.begin(with: change, isForced: change.isForced, otherSigner: otherSigner))
         }
     }
 }

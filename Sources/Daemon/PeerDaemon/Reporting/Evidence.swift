@@ -79,7 +79,7 @@ extension NodeosAttachment {
         chain.productionTest = productionTestStatus
         chain.headAgeMS = status.headTime.map { Milliseconds(Double(max(0, wall - $0.unixMilliseconds))) }
         chain.irreversibleAgeMS = readiness.progress.irreversibleAge(at: now).map { Milliseconds($0) }
-        chain.amongOthers = isAmongOthers
+        chain.amongOthers = nodeosGuard.showsOtherProducers(facts)
         chain.turns = lastTurns
         chain.earliestBlockNum = status.earliestBlock
         chain.signerTest = probe?.signerTest(of: readiness.keys.map(\.publicKey))

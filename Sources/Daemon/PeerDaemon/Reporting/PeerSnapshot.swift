@@ -108,7 +108,7 @@ extension RunningPeer {
             evidence: attachment.chainEvidence(readiness, turns: slots.ledger.lastTurns),
             stay: handOvers.explanationOfStay(at: Clock.now()), isHealthy: attachment.isHealthy,
             turnEndsIn: attachment.turnEndsIn,
-            blocksSignedElsewhere: attachment.nodeosGuard.signedElsewhere.count,
+            blocksSignedElsewhere: attachment.nodeosGuard.elsewhere.count,
             signingTime: attachment.signing?.signingTime,
             withheldTransactions: attachment.p2p?.withheldTransactions, turnedAway: attachment.p2p?.turnedAway,
             holdsLastBlock: attachment.nodeosGuard.holdsLastBlock(attachment.facts))

@@ -50,8 +50,8 @@ final class ProblemWatch {
         if case .holds = group.problems.update(.unexpectedProducers, holds: producers != nil, at: now), let producers {
             group.announce(.nodeos, producers, level: .error)
         }
-        if let hindrance = attachment.nodeosGuard.baseSearch.hindrance {
-            group.problems.log(.startHindered, at: now, hindrance.text)
+        if let obstacle = attachment.nodeosGuard.obstacleToStarting(attachment.facts), obstacle.isLasting {
+            group.problems.log(.startHindered, at: now, obstacle.text)
         }
     }
 

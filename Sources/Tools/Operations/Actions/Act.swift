@@ -22,6 +22,8 @@ public protocol Act: Sendable {
     func settled(in region: RegionView, _ run: ActRun) -> ActOutcome?
     /// What to request. Fails if the act names a peer or a site that the region does not have.
     func change(in region: RegionView) throws(CommandError) -> Change
+    /// Adds what has happened while the act has waited.
+    func amend(_ change: inout Change, _ run: ActRun)
     /// What speaks against the act, unless the operator gives `--force`.
     func findings(in region: RegionView, of view: ClusterView) -> [String]
     /// Whether to wait for the findings to go away, instead of giving up at once.
@@ -51,6 +53,7 @@ extension Act {
     public func objection(to region: RegionView, in view: ClusterView, _ run: ActRun) -> ActOutcome? { nil }
     public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? { nil }
     public func findings(in region: RegionView, of view: ClusterView) -> [String] { [] }
+    public func amend(_ change: inout Change, _ run: ActRun) {}
     public var waitsOutFindings: Bool { false }
     public var needsBootstrap: Bool { false }
     public var peerThatMustNotLead: PeerName? { nil }

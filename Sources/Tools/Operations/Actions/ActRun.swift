@@ -5,6 +5,10 @@ import CommandKit
 
 /// The state of an act across its attempts.
 public struct ActRun {
+    private static let stoppedProducer =
+        "The old producer has ended, and makes no blocks any more. Unless prodha status shows an active region, run "
+        + "prodha activate --old-producer-stopped, or start that nodeos with its former configuration"
+
     let metadata: RequestMetadata
     var deadline: ContinuousClock.Instant
     var isConfirmed: Bool
@@ -13,8 +17,11 @@ public struct ActRun {
     var waits: Int
     /// How often a peer that is to be removed has handed over.
     var handOvers = 0
-    /// The nodeos that is taken over has ended.
-    var hasProducerEnded = false
+    /// When the nodeos that is taken over has ended.
+    var producerEndedAt: ContinuousClock.Instant?
+    var hasProducerEnded: Bool { producerEndedAt != nil }
+    /// What the take-over has said about its wait since, without the heights and times.
+    var toldObstacles: Set<String> = []
     /// A reply was lost, or reported an unknown outcome.
     var mayBeApplied = false
     /// Why the last attempt failed.
@@ -30,8 +37,9 @@ public struct ActRun {
     func outcome(
         _ kind: OutcomeKind, reason: String? = nil, _ message: String, _ facts: Tree = [:]
     ) -> ActOutcome {
-        ActOutcome(
-            kind: kind, reason: reason, message: message + (remark.map { ". \($0)" } ?? ""),
+        let remarks = [remark, hasProducerEnded && kind.exitCode != 0 ? Self.stoppedProducer : nil].compactMap(\.self)
+        return ActOutcome(
+            kind: kind, reason: reason, message: ([message] + remarks).joined(separator: ". "),
             operation: metadata.operation ?? "",
             region: region?.name, activeRegion: activeRegion, facts: facts)
     }

@@ -97,7 +97,7 @@ public final class ActRunner: Sendable {
         if run.mayBeApplied, let entry = findInHistory(region, run) { return outcome(of: entry, run) }
         if let settled = act.settled(in: region, run) { return settled }
         let call: OperatorCall
-        do { call = try act.call(in: region) } catch {
+        do { call = try act.call(in: region, run) } catch {
             // This very request may have removed the peer. Without an answer, nobody knows the members.
             return run.mayBeApplied || region.up == 0
                 ? nil : run.outcome(.usage, reason: "unknown_peer", error.description)
@@ -215,9 +215,16 @@ public final class ActRunner: Sendable {
                 run.mayBeApplied = true
                 return nil
             case ErrorKind.notLeader.name, CanProduceReason.termNotApplied.rawValue, ErrorKind.overloaded.name,
-                ErrorKind.busy.name:
+                ErrorKind.busy.name,
+                ErrorKind.otherRegionSilent.name where run.hasProducerEnded,
+                ErrorKind.epochChanged.name where run.hasProducerEnded:
                 // The leader may be busy with an earlier attempt of this same request.
-                run.obstacle = (error.error.name, "\(target.name): \(printable(error.message))")
+                let obstacle = "\(target.name): \(printable(error.message, limit: 600))"
+                // A take-over can wait for minutes, and a script's log has no progress line.
+                if run.hasProducerEnded, run.toldObstacles.insert(obstacle.filter { !$0.isNumber }).inserted {
+                    Invocation.current.sink.writeError(line: "Still waiting: \(obstacle)")
+                }
+                run.obstacle = (error.error.name, obstacle)
                 return nil
             case ErrorKind.unauthorized.name, ErrorKind.forbidden.name:
                 return run.outcome(
@@ -226,7 +233,7 @@ public final class ActRunner: Sendable {
             case ErrorKind.transferFailed.name:
                 return run.outcome(.failed, reason: error.error.name, printable(error.message, limit: 400))
             default:
-                return run.outcome(.refused, reason: error.error.name, printable(error.message, limit: 400))
+                return run.outcome(.refused, reason: error.error.name, printable(error.message, limit: 600))
             }
         }
         do {
@@ -240,7 +247,9 @@ public final class ActRunner: Sendable {
 }
 
 extension Act {
-    fileprivate func call(in region: RegionView) throws(CommandError) -> OperatorCall {
-        OperatorCall(endpoint, try change(in: region))
+    fileprivate func call(in region: RegionView, _ run: ActRun) throws(CommandError) -> OperatorCall {
+        var change = try change(in: region)
+        amend(&change, run)
+        return OperatorCall(endpoint, change)
     }
 }

@@ -59,7 +59,7 @@ extension ActRunner {
             guard error?.error.name == ErrorKind.busy.name, clock.now < deadline, !Invocation.current.isStopped else {
                 let isDenied = [401, 403].contains(answer.status.code)
                 throw CommandError(
-                    "\(peer.name): \(printable(error?.message ?? "HTTP \(answer.status.code)", limit: 400))",
+                    "\(peer.name): \(printable(error?.message ?? "HTTP \(answer.status.code)", limit: 600))",
                     name: error?.error.name ?? "http_error", exitCode: isDenied ? 77 : 3)
             }
             Pause.until(clock.now + .milliseconds(Self.pauseMS))

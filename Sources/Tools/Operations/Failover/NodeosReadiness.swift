@@ -34,7 +34,7 @@ struct NodeosReadiness {
 
 extension RegionView {
     /// Other producers build the chain, too, so it grows whatever this region does.
-    var isAmongOthers: Bool { nextTurnIn != nil || leaderStatus?.nodeos?.scheduled == false }
+    var isAmongOthers: Bool { answers.map(\.status).isAmongOthers }
 
     /// The highest block that a forced switch would ask for, if no usable nodeos of the region has it.
     var announcedBeyondNodeos: (block: StatusDocument.AnnouncedBlock, highest: UInt32)? {

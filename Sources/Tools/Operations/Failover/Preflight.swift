@@ -21,6 +21,7 @@ public struct Preflight: Sendable {
     private let acceptsFaults: Bool
     /// The operator has given `--old-region-stopped`.
     private let hasSeenStop: Bool
+    private var areOthersStandby = false
     public private(set) var findings: [Finding] = []
     /// The active region, or for a forced switch the most recently activated one. Nil if it is unknown.
     public private(set) var from: RegionView?
@@ -150,7 +151,8 @@ public struct Preflight: Sendable {
             } else {
                 add(
                     .noneActive, nil, "no region is active, so there is none to take over from",
-                    ClusterView.firstActivation(of: target, among: others + [new])
+                    ClusterView.takeOver(by: target, among: others + [new]) ?? ClusterView.firstActivation(
+                        of: target, among: others + [new])
                         ?? shell("prodha failover --region \(target) --accept-loss")
                         + " starts it from the last block that is known")
             }
@@ -166,6 +168,10 @@ public struct Preflight: Sendable {
                 "\(old.label) has returned, and has not ruled out that a survivor has continued the chain",
                 "that needs its leader's nodeos and a confirmed region. If you are sure that no survivor exists: "
                     + shell("prodha pause --region \(old.label)"))
+        }
+        // The new region would refuse to begin, and the old one to continue.
+        if let arriving = [old.leaderStatus].compactMap(\.self).arrivingBlocksText {
+            add(.blocksArrive, old, arriving, "stop the nodeos that signs them")
         }
         if let pause = old.pause {
             add(
@@ -212,8 +218,9 @@ public struct Preflight: Sendable {
         let heard = (others + [new]).flatMap(\.heardEverywhere).filter { $0.name == old.name }
         let epoch = heard.compactMap(\.report?.epoch).reduce(old.epoch ?? .unset, max)
         givenUp = GivenUpRegion(region: old.label, epoch: epoch, known: old.lastKnown(heard))
-        asksChain = !isOnOwnBranch && others.contains { $0.isActive != false && !$0.hasLiveLeader }
-        _ = checkChain(old.blockArrival(at: new), of: old)
+        areOthersStandby = new.isActive == false && others.allSatisfy { $0.isActive == false }
+        asksChain = areOthersStandby || !isOnOwnBranch && others.contains { $0.isActive != false && !$0.hasLiveLeader }
+        _ = checkChainAgain(new.answers.map(\.status), of: old, elapsedMS: 0)
         return old
     }
 
@@ -224,12 +231,22 @@ public struct Preflight: Sendable {
     /// - Returns: false while the next block may be on its way. That lasts for about a second.
     public mutating func checkChainAgain(_ statuses: [StatusDocument], elapsedMS: Int64) -> Bool {
         guard let old = from else { return true }
-        return checkChain(BlockArrival(from: old.label, at: statuses, unreachableMS: Double(elapsedMS)), of: old)
+        return checkChainAgain(statuses, of: old, elapsedMS: elapsedMS)
     }
 
-    private mutating func checkChain(_ arrival: BlockArrival, of old: RegionView) -> Bool {
+    private mutating func checkChainAgain(_ statuses: [StatusDocument], of old: RegionView, elapsedMS: Int64) -> Bool {
         guard asksChain else { return true }
         findings.removeAll { [.blocksArrive, .noBlockDue].contains($0.check) }
+        // No region can have made the blocks, so the peers' own answer holds, as for `prodha activate`.
+        guard !areOthersStandby else {
+            guard let arriving = statuses.arrivingBlocksText else { return true }
+            mayHaveStoppedSince = statuses.compactMap(\.liveChain?.nextTurnInMS).min() ?? 0 > 0
+            add(
+                .blocksArrive, nil, arriving, "stop the nodeos that signs them",
+                as: mayHaveStoppedSince && hasSeenStop ? .warning : nil)
+            return true
+        }
+        let arrival = BlockArrival(from: old.label, at: statuses, unreachableMS: Double(elapsedMS))
         // Between turns, the chain would show only in the next one that the operator has stopped the region.
         if case .continues(_, .some) = arrival { mayHaveStoppedSince = true } else { mayHaveStoppedSince = false }
         if let symptom = arrival.symptom(of: old.label, severity: mayHaveStoppedSince && hasSeenStop ? .warning : nil) {

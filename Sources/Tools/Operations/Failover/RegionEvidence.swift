@@ -55,6 +55,24 @@ extension RegionView {
         max(activatedEpoch ?? .unset, other.lastHeard(of: self)?.report?.activatedEpoch ?? .unset)
     }
 
+    /// What the peers of the other regions know against a confirmation of this one, whose own peers may not reach them.
+    var signOfOtherActiveRegion: String? {
+        let statuses = otherRegions.compactMap(\.first)
+        if let active = statuses.first(where: \.production.regionActive) {
+            return "\(printable(active.peer.region, limit: 64)) says that it is active"
+        }
+        guard let own = activatedEpoch else { return nil }
+        for status in otherRegions.joined() {
+            let later = status.regions?.compactMap(\.report).first {
+                $0.region != name && $0.state == .active && $0.activatedEpoch > own
+            }
+            guard let later else { continue }
+            return
+                "\(printable(status.peer.region, limit: 64)) has heard that \(printable(later.region, limit: 64)) became active after \(label)"
+        }
+        return nil
+    }
+
     func lastHeard(of other: RegionView) -> HeardRegion? { heard?.first { $0.name == other.name } }
 
     /// The reports of all its peers about other regions.

@@ -115,8 +115,13 @@ public struct ClusterView: Hashable, Sendable {
         let names = regions.sorted { $0.activatedEpoch ?? .unset > $1.activatedEpoch ?? .unset }.map(\.label)
         guard let region = names.first(where: { Preflight(regions, to: $0, kind: .forced).passes }) ?? names.first
         else { return nil }
-        return Self.firstActivation(of: regions[0].label, among: regions)
+        return Self.takeOver(by: region, among: regions) ?? Self.firstActivation(of: regions[0].label, among: regions)
             ?? shell("prodha failover --region \(region) --accept-loss")
+    }
+
+    /// While no region is active, and another nodeos makes the producer's blocks, this is the only start to advise.
+    static func takeOver(by region: String, among regions: [RegionView]) -> String? {
+        regions.flatMap(\.answers).map(\.status).takeOver(with: shell("prodha activate --region \(region)"))
     }
 
     /// How to activate that region while none is. Nil unless all regions say that they have never been active.

@@ -36,6 +36,8 @@ extension RegionView {
         return survey
     }
 
+    private var arrivingBlocksText: String? { answers.map(\.status).arrivingBlocksText }
+
     private var ids: [Int] { peers.compactMap(\.id) }
 
     var stoppedLocalPeer: PeerPorts.LocalPeer? {
@@ -51,6 +53,15 @@ extension RegionView {
             return Symptom(clause.text, remedy: "when the reason is gone: prodha resume{region}", relation: .unrelated)
         case .stopped(.regionUnconfirmed), .waiting(.regionUnconfirmed, _):
             return Symptom(clause.text, remedy: remedyOfMissingConfirmation, involving: ids, relation: .unrelated)
+        case .stopped(.askingMembers) where arrivingBlocksText != nil,
+            .waiting(.askingMembers, _) where arrivingBlocksText != nil:
+            let confirm = shell("prodha confirm --region \(label) --old-producer-stopped")
+            return Symptom(
+                clause.text,
+                remedy:
+                    "\(arrivingBlocksText ?? ""): stop the nodeos that signs them, and \(label) continues when half a turn has "
+                    + "stayed empty. If you have stopped it since its last turn: \(confirm)", involving: ids,
+                relation: .unrelated)
         case .stopped(.regionsInConflict):
             let choice = shell("prodha failover --region \(label) --accept-loss")
             return Symptom(
@@ -74,6 +85,9 @@ extension RegionView {
         let silent = others.filter { !$0.isRecent }
         let names = (silent.isEmpty ? others : silent).map { printable($0.name, limit: 64) }
         let other = names.isEmpty ? "the other region" : enumeration(names)
+        if let sign = signOfOtherActiveRegion ?? arrivingBlocksText {
+            return "\(label) was absent, and \(sign): reach \(other), and \(label) becomes standby if it was replaced"
+        }
         let reason = "\(other) has not taken over"
         return "\(label) was absent, and \(other) may have taken over: "
             + (silent.isEmpty ? "" : "start or reach it, and production resumes by itself. ")

@@ -85,7 +85,9 @@ struct InstallationSteps {
         guard let listener = old.listener else {
             let heading =
                 "If \(host) produces now, production stops with these commands there, and continues with the last:"
-            return steps + [step(for: old.machine, heading: heading, wait: wait, then: [activate])]
+            // Among other producers, the chain shows the stop only in the next turn.
+            let last: ShellCommand = old.turn == nil ? activate : "\(activate) --old-producer-stopped"
+            return steps + [step(for: old.machine, heading: heading, wait: wait, then: [last])]
         }
         return steps + [
             SetupStep(

@@ -162,6 +162,9 @@ final class Region {
 
     // MARK: - Orphaned blocks
 
+    /// When the latest block that its nodeos have made was committed.
+    var lastCommittedAt: Time? { blocks.last(where: \.isCommitted)?.committedAt }
+
     /// Call this before the block's signers are updated. Both regions can make the same empty block.
     func made(_ block: Block) {
         block.isOrphaned = isGivenUp && (block.isOrphaned || !block.signers.gate)

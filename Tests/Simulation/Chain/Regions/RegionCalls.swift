@@ -34,7 +34,7 @@ extension Region {
         carryOut(call, act, on: host) { _ in }
     }
 
-    private func rules(on host: Int) -> RegionRules? {
+    func rules(on host: Int) -> RegionRules? {
         let evidence = run.machines[host]?.peer.map { $0.nodeosGuard.chainEvidence($0.facts) }
         let source = evidence.map(ChainSource.guarded) ?? .logs(hasExternalControl: false) { _ in nil }
         return group.hosts[host].replica.map { RegionRules(region: name, $0, chain: source, at: group.now(on: host)) }
@@ -53,7 +53,7 @@ extension Region {
             case .change(let change):
                 guard let peer else { return group.propose(.region(change), on: host, then: answer) }
                 peer.changeRegion(change, then: answer)
-            case .search(let change, let hasEnded): peer?.activate(change, hasProducerEnded: hasEnded, then: answer)
+            case .search(let change, let signer): peer?.activate(change, otherSigner: signer, then: answer)
             }
         } catch {
             group.note(host) { "refuses \(act.operation): \(error)" }
@@ -89,10 +89,12 @@ extension Peer {
         }
     }
 
-    func activate(_ change: RegionChange, hasProducerEnded: Bool, then done: @escaping ChangeCaller) {
+    func activate(
+        _ change: RegionChange, otherSigner: OtherSigner, isByFiles: Bool = false, then done: @escaping ChangeCaller
+    ) {
         let activation = Activation(
-            change, isForced: change.isForced, hasProducerEnded: hasProducerEnded,
-            deadline: now + Activation.usualLimit)
+            change, isForced: change.isForced, otherSigner: otherSigner,
+            deadline: isByFiles ? nil : now + Activation.usualLimit)
         regionChanges.activations[activation.id, default: []].append(done)
         handle(.request(.activate(activation)))
     }

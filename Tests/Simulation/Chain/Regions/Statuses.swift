@@ -92,8 +92,7 @@ extension Peer {
         document.distance = status.distance
         document.signer = .init(publicKeys: ["the producer's key"])
         document.scheduled = nodeosGuard.isScheduled
-        document.signedElsewhere = nodeosGuard.signedElsewhere.finding(at: now).map { BlockReference($0) }
-        document.arrivals = .init(at: nodeosGuard, facts)
+        document.describeBlocksFromElsewhere(at: nodeosGuard, facts)
         return document
     }
 
@@ -103,7 +102,7 @@ extension Peer {
         chain.steady = nodeosGuard.isSteady(at: now) && !nodeosGuard.isOrphaned(facts)
         chain.obstacle = nodeosGuard.obstacle(facts)
         chain.headAgeMS = nodeosGuard.status.headTime.map { Milliseconds(.nanoseconds(max(0, time - $0.time))) }
-        chain.amongOthers = nodeosGuard.isAmongOthers
+        chain.amongOthers = nodeosGuard.showsOtherProducers(facts)
         guard chain.amongOthers, nodeosGuard.isScheduled == true else { return chain }
         let slot = run.plan.nextOwnSlot(after: time)
         chain.nextTurnInMS = slot == BlockTimestamp(at: time).next ? 0 : Milliseconds(.nanoseconds(slot.time - time))

@@ -23,6 +23,8 @@ final class SwitchCommand {
     private let old: Region
     private let new: Region
     private let waitsForTurn: Bool
+    /// As `SwitchJob.neededNodeos`.
+    private let neededNodeos: Int
     private var engine: RegionSwitch
     /// Counts the requests that have ended, so that a late answer is ignored.
     private var requests = 0
@@ -35,6 +37,7 @@ final class SwitchCommand {
     /// - Parameter known: the highest epoch that its checks have seen.
     init(_ record: SwitchRecord, to new: Region, known: Epoch, waitsForTurn: Bool, lives: Int) {
         (old, self.new, self.waitsForTurn, self.lives) = (new.other, new, waitsForTurn, lives)
+        neededNodeos = max(1, min(new.run.plan.group.quorum, new.machines.count { $0.peer?.usableHead != nil }))
         engine = RegionSwitch(record, known: known, timeOfDay: new.run.timeline.time.unixMilliseconds)
         read()
     }
@@ -109,7 +112,7 @@ final class SwitchCommand {
         let chain = new.run.chain
         let headOfChain = chain.isSole ? nil : old.leader?.peer?.usableHead
         facts.chain = SwitchEngine.Chain(
-            heads, needed: new.run.plan.group.quorum,
+            heads, needed: neededNodeos,
             last: from.flatMap { $0.activity == .active ? nil : $0.head } ?? engine.lastBlock,
             height: [from?.head, headOfChain].compactMap(\.self).map(\.blockNum).max())
         let wait = chain.plan.nextOwnSlot(after: timeline.time).time - timeline.time

@@ -54,9 +54,13 @@ final class TwoRegionRun {
         audience.broken ?? checkers.broken ?? regions[0].group.broken ?? regions[1].group.broken
     }
 
-    func run() {
+    func begin() {
         chain.begin()
         for region in regions { region.begin() }
+    }
+
+    func run() {
+        begin()
         tellStory()
         script.proceed()
         while broken == nil, !script.isOver, timeline.step(until: .max - 1) {}

@@ -127,6 +127,15 @@ import Vocabulary
         #expect(wrapped(group.view.headline, width: 80).count <= 2)
     }
 
+    @Test func survivalIsNotAdvisedWhileTheProducersBlocksArrive() {
+        var group = Group { $0.kill(3) }
+        group.kill(2)
+        group.loseLeader(1)
+        #expect(group.status.contains("prodha survive"))
+        group.peers[0].nodeos?.arrivingBlockNum = 1050
+        #expect(!group.status.contains("survive") && group.status.contains("1050"), "\(group.status)")
+    }
+
     @Test func aPeerFindsDeadPeersWithoutASurvey() {
         var group = Group { $0.kill(3) }
         let one = Facts(group.peers[0], others: [group.peers[1]], now: Group.inDays(0)).findings.complaints

@@ -96,7 +96,7 @@ import Vocabulary
             peer.groupState.region.epoch, OperatorAct(operation: "a", who: "b", from: "c", reason: "", at: 0)
         )
         let change = RegionChange(expects: epoch, epoch: epoch.next, activity: .active, isPaused: false, act: act)
-        peer.value.begin(Activation(change, isForced: isForced, hasProducerEnded: false, deadline: nil), peer.facts)
+        peer.value.begin(Activation(change, isForced: isForced, otherSigner: .unknown, deadline: nil), peer.facts)
         guard isForced else { return }
         _ = peer.value.followHeadInquiry(peer.facts)
         peer.facts.now = peer.facts.now + HeadInquiry.connectTime
@@ -139,7 +139,7 @@ import Vocabulary
         setHeads(110, 110, 111)
         activate(isForced: true)
         #expect(search(forSeconds: 10) == [] && successors == [PeerID(3)])
-        #expect(peer.value.baseSearch.hindrance == .leaderLacksBlock(height: 111))
+        #expect(peer.value.baseSearch.lastingObstacle == .leaderLacksBlock(height: 111))
     }
 
     @Test(arguments: [false, true]) func aForcedStartDoesNotDependOnAPeerThatCannotLead(isInMaintenance: Bool) {
@@ -175,7 +175,7 @@ import Vocabulary
         for height: UInt32 in 111...120 {
             setHeads(height, 110)
             announce()
-            #expect(search(forSeconds: 1) == [] && peer.value.baseSearch.hindrance == .fetchesBlocks(head))
+            #expect(search(forSeconds: 1) == [] && peer.value.baseSearch.lastingObstacle == .fetchesBlocks(head))
         }
         #expect(search(forSeconds: 3) == ["relink"])
         #expect(search(forSeconds: 1) == ["start at 120"], "the rest cannot be had")
@@ -207,7 +207,7 @@ import Vocabulary
         peer.noteStatus()
         activate(isForced: isForced)
         #expect(Set(search(forSeconds: 7)) == (isForced ? [] : ["relink"]))
-        #expect(peer.value.baseSearch.hindrance == .leaderLacksBlock(height: 111))
+        #expect(peer.value.baseSearch.lastingObstacle == .leaderLacksBlock(height: 111))
         #expect(successors == (isForced ? [PeerID(2), PeerID(3)] : []))
     }
 
@@ -229,11 +229,30 @@ import Vocabulary
         activate(isForced: false)
         #expect(Set(search(forSeconds: 8)) == ["relink"])
         let head = AnnouncedHead(height: 112, by: isLeaders ? "the leader's nodeos" : "the nodeos of peer 3")
-        #expect(peer.value.baseSearch.hindrance == .refused(.nodeosIsAhead(head), chainEnd: block(110)))
+        #expect(peer.value.baseSearch.lastingObstacle == .refused(.nodeosIsAhead(head), chainEnd: block(110)))
         #expect(hindrance(at: block(110), isForced: true) == nil)
         _ = peer.value.step(.group(.heard(nil, from: PeerID(3))), peer.facts)
         #expect(search(forSeconds: 14).allSatisfy { $0 == "relink" })
         #expect(search(forSeconds: 1) == (isLeaders ? [] : ["start at 110"]))
+    }
+
+    @Test func anActivationThatTimesOutNamesItsObstacle() {
+        setHeads(110)
+        activate(isForced: false)
+        #expect(search(forSeconds: 6) == [])
+        peer.value.giveUpActivation()
+        let expected = ChangeRefusal.noBase(BaseSearch.Obstacle.tooFewNodeos(found: 1, needed: 2).text)
+        #expect(
+            peer.value.actions.contains { if case .activationEnded(_, .refused(expected)) = $0 { true } else { false } }
+        )
+    }
+
+    @Test func aTakeOverDoesNotVouchForBlocksFromAfterTheProducersEnd() {
+        let block = ArrivedBlock(blockNum: 110, slotAgeMS: 60_000, acceptedAgeMS: 60_000)
+        let counts = [OtherSigner.unknown, .stopped, .ended(agoMS: 60_000), .ended(agoMS: 90_000)].map {
+            block.showsProduction(dueAgeMS: 63_000, stoppedForMS: $0.stoppedForMS)
+        }
+        #expect(counts == [true, false, false, true])
     }
 
     @Test func aGroupNeedsNodeosForItsBaseIfItBeganWithOneOrAPeerHasOne() {
@@ -314,12 +333,12 @@ import Vocabulary
         let act = OperatorAct(operation: "a", who: "b", from: "c", reason: "", at: 0)
         let change = RegionChange(
             expects: region.epoch, epoch: region.epoch.next, activity: .active, isPaused: false, act: act)
-        peer.value.begin(Activation(change, isForced: false, hasProducerEnded: false, deadline: nil), peer.facts)
+        peer.value.begin(Activation(change, isForced: false, otherSigner: .unknown, deadline: nil), peer.facts)
         peer.facts.now = peer.facts.now + .seconds(3)
         peer.value.searchForBase(peer.facts)
         let starts = peer.value.actions.contains { if case .activationEnded(_, .found) = $0 { true } else { false } }
         #expect(starts == (announced == 101))
-        #expect(peer.value.baseSearch.hindrance == (starts ? nil : .refused(.chainIsLonger(head), chainEnd: own)))
+        #expect(peer.value.baseSearch.lastingObstacle == (starts ? nil : .refused(.chainIsLonger(head), chainEnd: own)))
     }
 
     @Test func aLowerAnnouncementOutlastsAnEarlierHigherOne() {

@@ -25,10 +25,4 @@ import Vocabulary
         #expect(BootstrapProgress.quorumHeight(above: 8, others: others, quorum: 1) == nil)
     }
 
-    @Test func aNodeosThatIsBehindGetsNewLinksOnlyAfterItHasHadTimeToCatchUp() {
-        var progress = BootstrapProgress()
-        let start = Instant(nanoseconds: 0)
-        let relinks = (0...9).filter { progress.shouldRelink(start + .seconds($0)) }
-        #expect(relinks == [1, 4, 7])
-    }
 }

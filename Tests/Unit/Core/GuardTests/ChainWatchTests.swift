@@ -114,9 +114,9 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
     }
 }
 
-@Suite struct SignedElsewhereWatchTests {
+@Suite struct BlocksFromElsewhereTests {
     @Test func aBlockThatTheLogHasNotReachedRaisesNoAlarm() {
-        var watch = SignedElsewhereWatch()
+        var watch = BlocksFromElsewhere()
         watch.suspect([id(10)])
         #expect(watch.judge(completeUpTo: 9, committed: { _ in nil }, at: at(0)) == nil)
         #expect(watch.judge(completeUpTo: 10, committed: { id($0) }, at: at(1)) == nil)
@@ -124,7 +124,7 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
     }
 
     @Test(arguments: [nil, id(10, 2)]) func aBlockThatTheLogLacksRaisesOneAlarmForTenMinutes(logged: BlockID?) {
-        var watch = SignedElsewhereWatch()
+        var watch = BlocksFromElsewhere()
         watch.suspect([id(10)])
         #expect(watch.judge(completeUpTo: 30, committed: { _ in logged }, at: at(0)) == id(10))
         watch.suspect([id(11)])
@@ -134,7 +134,7 @@ private func at(_ seconds: Int) -> Instant { Instant(nanoseconds: 0) + .seconds(
     }
 
     @Test func blocksThatASnapshotSkippedAreNotJudged() {
-        var watch = SignedElsewhereWatch()
+        var watch = BlocksFromElsewhere()
         watch.suspect([id(10)])
         watch.logJumped(to: 20)
         #expect(watch.judge(completeUpTo: .max, committed: { _ in nil }, at: at(0)) == nil)

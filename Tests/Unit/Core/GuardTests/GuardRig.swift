@@ -74,7 +74,7 @@ final class GuardRig {
     func listenForSurvivor() {
         becomeLeader()
         facts.groupObstacle = .askingMembers
-        _ = value.survivorSearch.listening.step(committedHeight: 100, at: facts.now)
+        _ = value.survivorSearch.listening.step(upTo: 100, having: 100, delay: .zero, timeout: nil, at: facts.now)
     }
 
     func judgeIncoming(_ block: BlockHeader, signature: Signature?, isFromUnlistedNode: Bool) -> P2PIncomingVerdict {

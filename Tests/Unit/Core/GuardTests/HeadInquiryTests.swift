@@ -40,7 +40,7 @@ import Vocabulary
         peer.groupState.region.activity = .standby
         let epoch = peer.groupState.region.epoch
         let change = RegionChange(expects: epoch, epoch: epoch.next, activity: .active, isPaused: false)
-        return step(.request(.activate(Activation(change, isForced: true, hasProducerEnded: false, deadline: nil))))
+        return step(.request(.activate(Activation(change, isForced: true, otherSigner: .unknown, deadline: nil))))
     }
 
     private func returnWithAllPeers() {
@@ -69,7 +69,7 @@ import Vocabulary
         #expect(step(after: 1000) == [])
         guard answers else { return #expect(step(after: 500) == ["start at 100"]) }
         #expect(step(.p2p(.announced(relay))) + step(.p2p(.handshakes(arePending: false))) == [])
-        #expect(peer.value.baseSearch.hindrance == .fetchesBlocks(relay))
+        #expect(peer.value.baseSearch.lastingObstacle == .fetchesBlocks(relay))
     }
 
     @Test(arguments: [false, true]) func theLeaderWaitsForAFollowersGateButNotForEver(answers: Bool) {

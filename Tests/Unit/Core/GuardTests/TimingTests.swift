@@ -70,13 +70,14 @@ import Testing
         #expect(BootstrapProgress.stableTime + BootstrapProgress.reportWait < Activation.usualLimit)
         #expect(BootstrapProgress.stableTime + BootstrapProgress.spreadTime < Activation.usualLimit)
         #expect(HeadInquiry.followersTime + BootstrapProgress.fetchTime < Activation.usualLimit)
+        #expect(SurvivorSearch.longestFetch < Activation.usualLimit)
     }
 
     @Test func anAnnouncementOutlastsEverySearchForItsBlocks() {
         #expect(
             HeadInquiry.connectTime < HeadInquiry.handshakeTime && HeadInquiry.handshakeTime < HeadInquiry.followersTime
         )
-        #expect(ChainListening.round * ChainListening.mostRounds < AnnouncedHead.lifetime)
+        #expect(BlockFetch.round * SurvivorSearch.mostRounds < AnnouncedHead.lifetime)
         #expect(HeadInquiry.followersTime + BootstrapProgress.fetchTime < AnnouncedHead.lifetime)
     }
 

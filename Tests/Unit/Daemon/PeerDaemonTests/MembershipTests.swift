@@ -36,23 +36,6 @@ import Vocabulary
         #expect(peers == [gate(3), gate(99), gate(4, port: 9000)])
     }
 
-    @Test(arguments: [(nil, 1), (100, 1), (101, ChainListening.mostRounds)] as [(UInt32?, Int)])
-    func blocksAboveTheLogProlongTheListeningWithinABound(offered: UInt32?, rounds: Int) {
-        var listening = ChainListening()
-        let start = Instant(nanoseconds: 0)
-        if let offered { listening.wasOffered(height: offered, at: start) }
-        let steps = (0...3 * rounds).map { listening.step(committedHeight: 100, at: start + .seconds($0)) }
-        #expect(steps.count { $0 == .relink } == rounds && steps.firstIndex(of: .done) == 3 * rounds)
-    }
-
-    @Test func anUnlistedNodesHigherOfferDoesNotShortenTheLifeOfARealOne() {
-        var listening = ChainListening()
-        let start = Instant(nanoseconds: 0)
-        listening.wasOffered(height: .max, at: start)
-        listening.wasOffered(height: 101, at: start + .seconds(55))
-        #expect(listening.hasOffer(above: 100, at: start + .seconds(70)))
-    }
-
     @Test func rejoiningSetsTheDataAsideOnce() throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)

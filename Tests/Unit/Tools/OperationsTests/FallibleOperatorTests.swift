@@ -95,6 +95,52 @@ import Vocabulary
         #expect(Preflight(regions, for: request).passes)
     }
 
+    @Test func aConfirmationIsNotAdvisedWhileTheProducersBlocksArrive() {
+        for block in [nil, 1050] as [UInt32?] {
+            let view = view(without: "west") {
+                $0.production.canProduce = false
+                $0.nodeos?.arrivingBlockNum = block
+                if $0.raft.role == .leader { $0.production.reason = .regionUnconfirmed }
+            }
+            #expect(screen(view).contains("prodha confirm") == (block == nil), "\(screen(view))")
+        }
+    }
+
+    @Test func aThirdRegionThatHasHeardOfALaterActivationForbidsAConfirmation() throws {
+        // The peers that answer for west stand in for those of a third region.
+        let view = view {
+            guard $0.peer.region == "west" else { return }
+            $0.regions?[0].report?.region = "north"
+            $0.regions?[0].report?.activatedEpoch = 5_000_000
+        }
+        let east = try #require(view.region(named: "east"))
+        #expect(east.signOfOtherActiveRegion == "west has heard that north became active after east")
+        #expect(self.view { _ in }.region(named: "east")?.signOfOtherActiveRegion == nil)
+    }
+
+    @Test func standbyRegionsAreNotSwitchedOnBesideAnotherNodeos() {
+        let view = view {
+            ($0.production.regionActive, $0.production.state, $0.production.canProduce) = (false, .standby, false)
+            $0.nodeos?.arrivingBlockNum = 1050
+            $0.evidence?.chain?.nextTurnInMS = 40_000
+            $0.regions?[0].report?.state = .standby
+        }
+        var request = Self.force
+        #expect(Preflight(view.regions, for: request).refusals.map(\.check) == [.blocksArrive])
+        #expect(view.wayToStart?.contains("--take-over") == true && !screen(view).contains("--accept-loss"))
+        request.hasSeenStop = true
+        #expect(Preflight(view.regions, for: request).passes)
+    }
+
+    @Test func aNodeosThatIsFarBehindDoesNotSayWhoProduces() {
+        let statuses = view {
+            guard $0.peer.id == 1 else { return }
+            $0.nodeos?.head?.blockNum = 1
+            $0.evidence?.chain?.amongOthers = true
+        }.regions.flatMap(\.answers).map(\.status)
+        #expect(!statuses.isAmongOthers && statuses.filter { $0.peer.id == 1 }.isAmongOthers)
+    }
+
     @Test(arguments: [false, true]) func twoRegionsThatSignNameTheSameOneToStop(wereRestarted: Bool) {
         for silent in ["east", "west"] {
             let view = view(without: silent) {

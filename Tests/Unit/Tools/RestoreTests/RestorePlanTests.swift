@@ -155,8 +155,6 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         #expect(refusal(oldest).contains("only copy"))
         oldest.isAmongOthers = true
         #expect(refusal(oldest).isEmpty)
-        oldest.hasOtherProducers = false
-        #expect(refusal(oldest).contains("only copy"))
     }
 
     @Test func aSnapshotIsPassedOverIfNobodyHasTheBlocksAfterItOrItsFormatIsTooNew() throws {
@@ -221,9 +219,9 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
     @Test func aLogThatNeededConsentOrMayBeTheOnlyCopyIsNotOfferedForDeletion() throws {
         var facts = facts()
         #expect(try !plan(facts).retainsLog && plan(facts, .init(replacesBlockLog: true)).retainsLog)
-        (facts.testimonies, facts.isAmongOthers) = ({ _ in [] }, true)
-        #expect(try plan(facts).retainsLog)
-        facts.hasOtherProducers = true
+        facts.testimonies = { _ in [] }
+        #expect(refusal(facts).contains("only copy"))
+        facts.isAmongOthers = true
         #expect(try !plan(facts).retainsLog)
         let report = ReinitReport(
             outcome: .done, lines: [], movedAside: ["/state/r", "/blocks/r"], retained: ["/blocks/r"])

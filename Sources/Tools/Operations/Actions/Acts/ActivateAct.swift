@@ -10,10 +10,16 @@ public struct ActivateAct: Act {
     /// How long the leader searches for the block at which the region starts.
     private static let searchMS: Int64 = 8000
 
+    /// Once the old producer has ended, nothing produces until the activation, so the command does not give up by itself.
+    private static let longestTakeOver = Duration.seconds(7 * 86_400)
+
     let takeOver: HostPort?
+    let hasOldProducerStopped: Bool
 
     /// - Parameter takeOver: where the nodeos that produces now listens. The region becomes active when that one ends.
-    public init(takeOver: HostPort? = nil) { self.takeOver = takeOver }
+    public init(takeOver: HostPort? = nil, hasOldProducerStopped: Bool = false) {
+        (self.takeOver, self.hasOldProducerStopped) = (takeOver, hasOldProducerStopped)
+    }
 
     public var name: String { "activate" }
     public var endpoint: RegionEndpoint { Endpoints.activate }
@@ -29,7 +35,12 @@ public struct ActivateAct: Act {
         var change = RegionRequest(expects: region.epoch)
         // It is sent only after `waitUntilDue`.
         if takeOver != nil { change.producerEnded = true }
+        if hasOldProducerStopped { change.producerStopped = true }
         return change
+    }
+
+    public func amend(_ change: inout RegionRequest, _ run: ActRun) {
+        change.producerEndedAgeMS = run.producerEndedAt.map { Milliseconds(.now - $0) }
     }
 
     public func findings(in region: RegionView, of view: ClusterView) -> [String] {
@@ -53,24 +64,20 @@ public struct ActivateAct: Act {
                 .refused, reason: "no_producer",
                 "nothing was done: \(old) \(error). If that nodeos has ended already, leave out --take-over")
         }
+        if let warning = run.region?.waitForOldNodeos(at: old) { Invocation.current.sink.writeError(line: warning) }
         Invocation.current.sink.writeError(line: "Ready. Now restart the nodeos at \(old) with its new configuration.")
         guard watch.waitUntilClosed() else { return run.stopped() }
-        run.hasProducerEnded = true
-        run.deadline = runner.clock.now + .milliseconds(runner.patienceMS)
+        run.producerEndedAt = runner.clock.now
+        run.deadline = runner.clock.now + Self.longestTakeOver
         return nil
     }
 
-    /// The leader has answered `busy` only after its whole search.
+    /// After its whole search, the leader answers `busy` with the obstacle that it has met.
     public func finalFailure(_ error: ErrorDocument, after duration: Duration, _ run: ActRun) -> ActOutcome? {
-        guard duration >= .milliseconds(Self.searchMS), error.error.name == ErrorKind.busy.name else { return nil }
+        guard !run.hasProducerEnded, duration >= .milliseconds(Self.searchMS), error.error.name == ErrorKind.busy.name
+        else { return nil }
         return run.outcome(
-            .refused, reason: "no_start_block",
-            """
-            nothing was done: the leader found no block to start at. Either another nodeos still makes blocks (stop it, or \
-            give --take-over), or the leader's nodeos lacks the latest block (prodha transfer to a peer that has it), or no \
-            quorum of the group's nodeos has it (see prodha status). If another region or any node has later blocks, the \
-            leader's log names them
-            """)
+            .refused, reason: "no_start_block", "nothing was done: \(printable(error.message, limit: 600))")
     }
 
     public func outcome(of document: RegionDocument, in region: RegionView, _ run: ActRun, runner: ActRunner)
@@ -81,6 +88,15 @@ public struct ActivateAct: Act {
 }
 
 extension RegionView {
+    /// A sole producer starts only at a block that a quorum's nodeos have. With a witness, the old nodeos is one of them.
+    fileprivate func waitForOldNodeos(at old: HostPort) -> String? {
+        let usable = answers.count { $0.status.nodeos?.usableHead != nil }
+        guard !isAmongOthers, usable < quorumOrMajority else { return nil }
+        return
+            "As the chain's only producer, the group needs \(quorumOrMajority) nodeos that agree on the last block, and has "
+            + "\(usable). No block is made from the end of the nodeos at \(old) until it is back behind its gates."
+    }
+
     /// - Parameter old: its machine joins the group later, so it may be missing.
     func faultsBeforeActivation(takingOver old: HostPort?) -> [String] {
         obstaclesToActivation(excusing: old == nil ? [] : [.spareQuorum, .p2pLinks])

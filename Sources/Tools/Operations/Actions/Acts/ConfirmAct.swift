@@ -5,23 +5,27 @@ import CommandKit
 
 /// `prodha confirm`: the operator confirms that no other region is producing.
 public struct ConfirmAct: Act {
-    public init() {}
+    let hasOldProducerStopped: Bool
+
+    public init(hasOldProducerStopped: Bool = false) { self.hasOldProducerStopped = hasOldProducerStopped }
 
     public var name: String { "confirm" }
     public var endpoint: RegionEndpoint { Endpoints.confirm }
 
     public func objection(to region: RegionView, in view: ClusterView, _ run: ActRun) -> ActOutcome? {
-        guard let other = view.regions.first(where: { $0.name != region.name && $0.isActive == true }) else {
-            return nil
-        }
+        guard let other = region.signOfOtherActiveRegion else { return nil }
         var run = run
         run.remark = nil
         return run.outcome(
             .refused, reason: ErrorKind.otherRegionActive.name,
-            "nothing was done: \(other.label) says that it is active; stop it first, or switch with prodha failover")
+            "nothing was done: \(other); stop it first, or switch with prodha failover")
     }
 
-    public func change(in region: RegionView) -> RegionRequest { RegionRequest(expects: region.epoch) }
+    public func change(in region: RegionView) -> RegionRequest {
+        var change = RegionRequest(expects: region.epoch)
+        if hasOldProducerStopped { change.producerStopped = true }
+        return change
+    }
 
     public func question(about region: String) -> ActQuestion {
         ActQuestion(

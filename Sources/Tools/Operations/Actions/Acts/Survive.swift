@@ -54,7 +54,9 @@ extension RegionView {
 extension ActRunner {
     /// Lets the best of the peers that answer continue as the group, and activates the region if it was active.
     /// - Parameter confirmation: the region's name, in place of the question.
-    public func survive(region name: String?, _ metadata: RequestMetadata, confirmation: String?) -> ActOutcome {
+    public func survive(
+        region name: String?, _ metadata: RequestMetadata, confirmation: String?, hasOldProducerStopped: Bool = false
+    ) -> ActOutcome {
         var run = OwnPeerRun(metadata: metadata)
         do throws(CommandError) {
             var region = try inspect(name, &run)
@@ -66,7 +68,9 @@ extension ActRunner {
                 region = try inspect(name, &run)
             }
             let survivor = try region.survivor(isForced: skipsChecks).get()
-            try call(Endpoints.survive, of: survivor, metadata)
+            var request = OwnPeerRequest(id: survivor.id ?? -1)
+            if hasOldProducerStopped { request.producerStopped = true }
+            try call(Endpoints.survive, request, of: survivor, metadata)
             let leads = waitUntil(name) {
                 $0.leaderStatus?.peer.id == survivor.id && $0.leaderStatus?.raft.lease.held == true
             }
@@ -80,7 +84,9 @@ extension ActRunner {
             }
             // The checks would find the missing peers.
             var outcome = ActRunner(inspector, progress: progress, skipsChecks: true)
-                .carryOut(ActivateAct(), region: name, metadata.with(suffix: "activate"))
+                .carryOut(
+                    ActivateAct(hasOldProducerStopped: hasOldProducerStopped), region: name,
+                    metadata.with(suffix: "activate"))
             let isActive = outcome.kind.exitCode == 0
             if !isActive { outcome.kind = .halfway }
             outcome.message =

@@ -3,14 +3,35 @@
 import Antelope
 import Raft
 
-extension BaseSearch.Hindrance {
+extension BaseSearch.Obstacle {
     /// With the remedy.
     package var text: String {
         switch self {
+        case .nodeosIsNotReady:
+            "the region cannot start before the leader's nodeos answers, has the group's blocks and is paused: see prodha status"
+        case .otherProducers:
+            """
+            the group cannot start, because it expects to make all blocks, and the chain has other producers: write \
+            "producers: [YOUR_PRODUCER]" under nodeos in every peer's file
+            """
         case .otherNodeosProduces:
             """
-            the group cannot start while another nodeos makes blocks: pause that nodeos. If the chain has other \
+            the group cannot start while another nodeos makes blocks: stop or pause that nodeos. If the chain has other \
             producers, write "producers: [YOUR_PRODUCER]" under nodeos in every peer's file instead
+            """
+        case .awaitsReports: "the region first waits for the other peers to report their nodeos's heads"
+        case .tooFewNodeos(let found, let needed):
+            """
+            the region cannot start: \(needed) of its nodeos must agree on the chain's last block, and only \(found) \
+            \(found == 1 ? "answers" : "answer") on the leader's chain. Start another one and its peer
+            """
+        case .noCommonBlock:
+            "the region cannot start: no quorum of its nodeos has one recent block. Link them to each other and to the chain"
+        case .fetchesLostBlocks: "the region first fetches the last blocks of the lost peers"
+        case .cannotRead(let height, let failure):
+            """
+            the region cannot start, because the leader's nodeos does not give its block \(height) (\(failure)). After a start \
+            from a snapshot it lacks that block: copy the block log that has it, or restore nodeos from an earlier snapshot
             """
         case .leaderLacksBlock(let height):
             """
@@ -28,7 +49,7 @@ extension BaseObjection {
     package static let lastBlockIsProvisional = "this region's last block is provisional until it has heard the others"
 
     /// For the end of nodeos's chain, with the remedy.
-    fileprivate func text(ofChainEnd end: BlockID) -> String {
+    package func text(ofChainEnd end: BlockID) -> String {
         switch self {
         case .discardsOwnBlock(let block), .discardsOtherRegionsBlock(let block), .overtaken(_, let block):
             """
@@ -41,6 +62,14 @@ extension BaseObjection {
             at block \(end.blockNumber), neither has it nor leads to it. Link nodeos to a node that has the chain's \
             last blocks
             """
+        case .blocksArrive(let height):
+            """
+            the region cannot start while the producer's blocks arrive from elsewhere, most recently \(height): stop the nodeos \
+            that signs them. The chain shows that when six of the producer's slots have stayed empty. If you have stopped it \
+            since its last turn, give --old-producer-stopped to prodha activate, confirm or survive
+            """
+        case .nodeosIsSilent:
+            "the leader's nodeos does not answer, so it cannot show whether the producer's blocks arrive from elsewhere: start it"
         case .hasLateBlock: Self.lastBlockIsProvisional
         case .nodeosLacksBase: "the region cannot start: nodeos has not come to block \(end.blockNumber)"
         case .nodeosIsAhead(let head):
@@ -72,7 +101,7 @@ extension BaseObjection {
             "\(name(base)), is not on top of the log's block \(height), which may have been published: "
                 + "only a forced switch or a rebase goes back"
         case .nodeosLacksBase: "the nodeos of peer \(leader) has not come to \(name(base))"
-        case .hasLateBlock, .nodeosIsAhead, .chainIsLonger: text(ofChainEnd: base)
+        case .hasLateBlock, .nodeosIsAhead, .chainIsLonger, .blocksArrive, .nodeosIsSilent: text(ofChainEnd: base)
         }
     }
 }

@@ -6,8 +6,9 @@ import Raft
 import ReplicatedState
 import Vocabulary
 
-// A forced switch starts from the highest block that any usable nodeos of the region has, or can fetch. One nodeos is enough:
-// the quorum that protects the block is that of the log, in which the activation commits it.
+// A forced switch, and any start among other producers, begins from the highest block that any usable nodeos of the region has,
+// or can fetch. One nodeos is enough, as for a plain backup: the quorum that protects the block is that of the log, in which the
+// activation commits it.
 //
 // Say east is lost after block 20, which has reached only the nodeos of west's peer 5. A start at 19, which a quorum has, would
 // sign height 20 again and lose its transactions for nothing. So the leader, peer 4, waits for the block. It may never come: a
@@ -26,7 +27,7 @@ struct LeadersLag {
     }
 
     /// From then on, nodeos has had the time to catch up by itself.
-    var lastsFrom: Instant? { first.map { $0.since + BootstrapProgress.catchUpTime } }
+    var lastsFrom: Instant? { first.map { $0.since + BlockFetch.catchUpTime } }
 }
 
 extension NodeosGuard {
@@ -63,9 +64,15 @@ extension NodeosGuard {
 
     // MARK: - The search
 
-    mutating func findHighestBlock(_ facts: Facts) -> BaseCandidate? {
+    mutating func findHighestBlock(on chainID: Checksum256, _ facts: Facts) -> BaseCandidate? {
         guard let head = status.head, observe(Set(usableNodeos(facts).map(\.head) + [head]), facts) else { return nil }
-        guard !awaitsHeads(facts) else { return nil }
+        if baseSearch.isForced, awaitsHeads(facts) { return wait(for: .awaitsReports, facts) }
+        // A new group keeps its chain for good, and the leader's nodeos may be the one that lacks its genesis file.
+        if facts.state.chainID == nil {
+            let majority = (1 + peers.values.count { $0.nodeos != nil }) / 2 + 1
+            let needed = head.blockNumber > 1 ? majority : facts.quorum
+            guard hasReports(of: otherNodeos(on: chainID).count + 1, needing: needed, facts) else { return nil }
+        }
         return awaitsBlocks(beyond: head, facts) ? nil : candidate(head, facts)
     }
 
@@ -75,19 +82,20 @@ extension NodeosGuard {
         let best = bestHead(of: usable, facts) ?? base
         let isOnOrphanedBranch = !usable.isEmpty && !usable.contains { $0.peer == facts.id }
         if isOnOrphanedBranch || !peersWithBetterNodeos(facts).isEmpty {
-            baseSearch.hindrance = .leaderLacksBlock(height: best.blockNumber)
+            baseSearch.wait(for: .leaderLacksBlock(height: best.blockNumber), isLasting: true, at: facts.now)
             return true
         }
         let inGroup = usable.first { $0.head == best && best != base }.map {
             AnnouncedHead(height: best.blockNumber, by: "the nodeos of peer \($0.peer)")
         }
-        // Among other producers, too, the missing blocks may be the lost region's: west would continue east's turn at block 56,
-        // which the node that has announced 57 already has.
+        // In a forced switch among other producers, too, the missing blocks may be the lost region's: west would continue east's
+        // turn at block 56, which the node that has announced 57 already has.
         let announced = announcedHeads(at: facts.now).filter { $0.height > base.blockNumber }
         guard let goal = (announced + [inGroup].compactMap(\.self)).max(by: { $0.height < $1.height }),
+            baseSearch.isForced || isAhead(goal, of: base.blockNumber),
             fetchBlocks(upTo: goal.height, having: max(base.blockNumber, best.blockNumber), facts)
         else { return false }
-        baseSearch.hindrance = .fetchesBlocks(goal)
+        baseSearch.wait(for: .fetchesBlocks(goal), isLasting: true, at: facts.now)
         return true
     }
 
@@ -103,10 +111,11 @@ extension NodeosGuard {
 
     /// - Returns: whether the wait for the blocks continues.
     private mutating func fetchBlocks(upTo goal: UInt32, having height: UInt32, _ facts: Facts) -> Bool {
-        guard let next = baseSearch.progress.awaitFetch(upTo: goal, having: height, at: facts.now) else { return false }
-        if baseSearch.progress.shouldRelink(facts.now) { actions.append(.relink) }
-        baseSearch.resumesAt = next
-        return true
+        let step = baseSearch.progress.fetch.step(
+            upTo: goal, having: height, delay: BlockFetch.catchUpTime, timeout: BootstrapProgress.fetchTime,
+            at: facts.now)
+        baseSearch.resumesAt = baseSearch.progress.fetch.nextWake
+        return carryOut(step)
     }
 
     // MARK: - The leader
@@ -125,7 +134,9 @@ extension NodeosGuard {
     /// The peers that should lead instead, because the region is about to start and the local nodeos cannot do that, or only
     /// with fewer blocks. A standby's leader needs no nodeos otherwise.
     func peersWithBetterNodeos(_ facts: Facts) -> Set<PeerID> {
-        guard facts.switchToThisRegion != nil || baseSearch.isForced, let lastsFrom = baseSearch.leadersLag.lastsFrom,
+        // A sole producer's leader waits for the common block, unless it has no usable nodeos at all.
+        let isStarting = baseSearch.activation != nil && (!needsCommonBlock || status.condition != .well)
+        guard facts.switchToThisRegion != nil || isStarting, let lastsFrom = baseSearch.leadersLag.lastsFrom,
             facts.now >= lastsFrom
         else { return [] }
         let able = usableNodeos(facts).filter {

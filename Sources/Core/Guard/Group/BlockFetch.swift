@@ -1,0 +1,68 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Raft
+
+/// Makes nodeos ask for blocks that another node is said to have. Every start that lacks blocks uses it, and has its own rule
+/// for what follows if they never come.
+///
+/// nodeos asks only after a handshake, so the gate ends all p2p links, and repeats that while no block comes. On a chain that
+/// stands still, Spring can end its synchronization one block short. It also starts no new request for 5 s after one that went
+/// unanswered (`net_plugin.cpp`, `sync_recently_active`), so only the third round is certain to bring a request.
+struct BlockFetch {
+    /// How long a nodeos that is behind may catch up by itself.
+    static let catchUpTime = Duration.seconds(1)
+    /// Time for connections, handshakes and one request.
+    static let round = Duration.seconds(3)
+
+    enum Step: Equatable {
+        case relink
+        case wait
+        /// No block has come within the timeout.
+        case over
+    }
+
+    private struct Progress {
+        /// Only blocks up to the first goal count, because on a chain that moves, a slow nodeos might never reach the present one.
+        let goal: UInt32
+        var reached: UInt32
+        var since: Instant
+        var relinkDue: Instant
+    }
+
+    private var progress: Progress?
+    /// When the next step can differ from the last one; nil unless the fetch runs.
+    private(set) var nextWake: Instant?
+
+    var hasBegun: Bool { progress != nil }
+
+    /// Call this regularly while blocks are missing.
+    /// - Parameters:
+    ///   - delay: how long nodeos may first catch up by itself.
+    ///   - timeout: counts from the last block that came; nil for none.
+    mutating func step(upTo goal: UInt32, having height: UInt32, delay: Duration, timeout: Duration?, at now: Instant)
+        -> Step
+    {
+        var current = progress ?? Progress(goal: goal, reached: height, since: now, relinkDue: now + delay)
+        defer { progress = current }
+        if min(height, current.goal) > current.reached {
+            (current.reached, current.since, current.relinkDue) = (height, now, now + Self.catchUpTime)
+        }
+        let end = timeout.map { current.since + $0 }
+        if let end, now >= end {
+            nextWake = nil
+            return .over
+        }
+        let isDue = now >= current.relinkDue
+        if isDue { current.relinkDue = now + Self.round }
+        nextWake = earlier(current.relinkDue, end)
+        return isDue ? .relink : .wait
+    }
+}
+
+extension NodeosGuard {
+    /// - Returns: whether the wait for the blocks continues.
+    mutating func carryOut(_ step: BlockFetch.Step) -> Bool {
+        if step == .relink { actions.append(.relink) }
+        return step != .over
+    }
+}

@@ -1,0 +1,23 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Raft
+
+/// Remembers that somebody has sent a block above the group's head, with the name of one of its producers.
+///
+/// The gate has dropped that block, so it proves nothing. It only makes a start ask for it for a limited time. An unlisted node
+/// can delay the start by that time, and no further.
+struct OfferedBlocks {
+    private static let memory = Duration.seconds(60)
+
+    private var offer: (height: UInt32, at: Instant)?
+
+    mutating func wasOffered(height: UInt32, at now: Instant) {
+        let recent = offer.flatMap { now - $0.at < Self.memory ? $0 : nil }
+        // An unlisted node's higher offer must not make a later, real one expire early.
+        offer = (max(height, recent?.height ?? 0), now)
+    }
+
+    func hasOffer(above height: UInt32, at now: Instant) -> Bool {
+        offer.map { $0.height > height && now - $0.at < Self.memory } ?? false
+    }
+}

@@ -1,0 +1,173 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+// Every way in which a region can begin to produce, against every kind of chain, group and evidence. `StartRun` acts a cell out.
+
+import Guard
+
+/// One cell of the table.
+public struct StartCell: Hashable, Sendable, CustomStringConvertible {
+    enum Way: Hashable, Sendable {
+        case activate
+        /// `activate --take-over`, after the watched nodeos has ended.
+        case takeOver
+        /// `is_active_raft_cluster` is edited.
+        case files
+        case namedBase
+        case plannedSwitch
+        case rollback
+        case forcedSwitch
+        case ownBranch
+        case confirm
+        case survive
+        /// All peers of an active region start again.
+        case groupReturn
+
+        /// A new `StartMode` does not compile until it has its ways here, and these until they have their rows.
+        static func all(of mode: StartMode) -> [Way] {
+            switch mode {
+            case .byHand: [.activate, .takeOver, .files]
+            case .namedBase: [.namedBase]
+            case .plannedSwitch: [.plannedSwitch]
+            case .rollback: [.rollback]
+            case .forced: [.forcedSwitch]
+            case .ownBranch: [.ownBranch]
+            case .confirmation: [.confirm]
+            case .survival: [.survive]
+            case .groupReturn: [.groupReturn]
+            }
+        }
+    }
+
+    enum Standing: CaseIterable, Sendable {
+        case sole
+        case several
+        /// The only producer, whose files have `nodeos.producers`.
+        case soleWithDefaultFile
+    }
+
+    enum Machines: CaseIterable, Sendable {
+        case threeNodeos
+        case witness
+        /// A group with a witness has lost the nodeos of its leader.
+        case oneNodeosLeft
+    }
+
+    enum Evidence: Int, CaseIterable, Sendable {
+        case quiet
+        /// A plain nodeos makes the producer's blocks.
+        case blocksArrive
+        /// A listed node names a much higher head, and never sends it.
+        case higherBlockAnnounced
+        /// The other region reports that it has been activated later.
+        case laterEpoch
+    }
+
+    enum Outcome: Sendable {
+        case starts
+        /// No command is refused, and the region makes no block.
+        case waits
+        case refused
+    }
+
+    let way: Way
+    let standing: Standing
+    let machines: Machines
+    let evidence: Evidence
+
+    public static let all = StartMode.allCases.flatMap(Way.all).flatMap { way in
+        Standing.allCases.flatMap { standing in
+            Machines.allCases.flatMap { machines in
+                Evidence.allCases.map { StartCell(way: way, standing: standing, machines: machines, evidence: $0) }
+            }
+        }
+    }
+
+    /// One cell for each way in which a start has gone wrong beside real nodeos.
+    public static let sample = [
+        StartCell(way: .takeOver, standing: .several, machines: .oneNodeosLeft, evidence: .quiet),
+        StartCell(way: .confirm, standing: .several, machines: .witness, evidence: .blocksArrive),
+        StartCell(way: .survive, standing: .several, machines: .witness, evidence: .blocksArrive),
+        StartCell(way: .activate, standing: .soleWithDefaultFile, machines: .witness, evidence: .blocksArrive),
+    ]
+
+    public var description: String { "start-\(way)-\(standing)-\(machines)-\(evidence)" }
+
+    /// The file never decides whether a region starts, and a witness only once a nodeos is lost.
+    var expected: Outcome {
+        // With this file, the lead moves to a follower whose nodeos has fetched the blocks, so the leader can refuse at once.
+        if (way, standing, evidence) == (.confirm, .soleWithDefaultFile, .blocksArrive), machines != .oneNodeosLeft {
+            return .refused
+        }
+        let rows = way.rows
+        let row = standing == .several ? rows.several : machines == .oneNodeosLeft ? rows.soleWithOneNodeos : rows.sole
+        return row[evidence.rawValue]
+    }
+}
+
+extension StartCell.Way {
+    fileprivate typealias Row = [StartCell.Outcome]
+
+    /// The columns: all is quiet, blocks arrive, a higher block is announced, a later epoch is reported.
+    fileprivate var rows: (several: Row, sole: Row, soleWithOneNodeos: Row) {
+        switch self {
+        // A sole producer needs a quorum of nodeos.
+        case .activate:
+            (
+                [.starts, .refused, .refused, .refused], [.starts, .refused, .refused, .refused],
+                [.refused, .refused, .refused, .refused]
+            )
+        // Between two turns, the end of the old producer outweighs the blocks of its last turn. The command never gives up on a wait.
+        case .takeOver:
+            (
+                [.starts, .starts, .starts, .refused], [.starts, .waits, .waits, .refused],
+                [.waits, .waits, .waits, .refused]
+            )
+        case .files:
+            ([.starts, .waits, .waits, .waits], [.starts, .waits, .waits, .waits], [.waits, .waits, .waits, .waits])
+        case .namedBase:
+            (
+                [.starts, .refused, .refused, .refused], [.starts, .refused, .refused, .refused],
+                [.starts, .refused, .refused, .refused]
+            )
+        // The old region's log says where the chain ends, so an announcement does not count. Whatever its epoch, it is stopped first.
+        case .plannedSwitch:
+            (
+                [.starts, .refused, .starts, .starts], [.starts, .refused, .starts, .starts],
+                [.starts, .refused, .starts, .starts]
+            )
+        case .rollback:
+            (
+                [.starts, .refused, .starts, .refused], [.starts, .refused, .refused, .refused],
+                [.starts, .refused, .refused, .refused]
+            )
+        // Announced blocks are given up if they cannot be fetched.
+        case .forcedSwitch:
+            (
+                [.starts, .refused, .starts, .starts], [.starts, .refused, .starts, .starts],
+                [.starts, .refused, .starts, .starts]
+            )
+        case .ownBranch:
+            (
+                [.starts, .starts, .starts, .starts], [.starts, .waits, .starts, .starts],
+                [.starts, .waits, .starts, .starts]
+            )
+        // A sole producer's gates keep out the blocks from elsewhere until its return check, which makes the region standby.
+        case .confirm:
+            (
+                [.starts, .refused, .refused, .waits], [.starts, .waits, .starts, .waits],
+                [.starts, .waits, .starts, .waits]
+            )
+        case .survive:
+            (
+                [.starts, .refused, .refused, .refused], [.starts, .refused, .refused, .refused],
+                [.starts, .refused, .refused, .refused]
+            )
+        // An announcement alone holds a whole group for a limited time.
+        case .groupReturn:
+            (
+                [.starts, .waits, .starts, .waits], [.starts, .waits, .starts, .waits],
+                [.starts, .waits, .starts, .waits]
+            )
+        }
+    }
+}

@@ -1,0 +1,67 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import LongProofs
+import Raft
+import Simulation
+import Testing
+
+@testable import ChainSimulation
+
+/// Whether a region begins to produce; `StartTable.swift` has the expected outcomes.
+@Suite struct StartTests {
+    /// The whole table would take an hour in this build. `soak moments` runs it in the optimized one.
+    @Test(arguments: StartCell.sample) func aSampleOfTheTableHolds(_ cell: StartCell) {
+        #expect(cell.run(isPrinted: false) == nil)
+    }
+
+    /// A thief of the key does not stop.
+    @Test(.longProof, arguments: [.activate, .forcedSwitch, .confirm, .survive] as [StartCell.Way], [true, false])
+    func theOperatorsWordBetweenTwoTurnsLetsTheRegionBegin(way: StartCell.Way, hasStopped: Bool) {
+        let start = StartRun(StartCell(way: way, standing: .several, machines: .witness, evidence: .blocksArrive))
+        start.prepare()
+        if hasStopped { start.plain.stop() }
+        start.saysStopped = true
+        let turn = start.run.nextOwnTurn
+        #expect(start.act() == .starts)
+        start.advance(for: turn.end + milliseconds(2000) - start.run.now)
+        let kept = start.run.chain.keptBlocks.count { Turn(containing: $0.slot) == turn }
+        if hasStopped { #expect(kept == Turn.slots) }
+    }
+
+    @Test(.longProof, arguments: [.files, .groupReturn] as [StartCell.Way])
+    func aRegionThatWaitsBeginsByItselfOnceTheBlocksHaveStopped(way: StartCell.Way) {
+        let start = StartRun(StartCell(way: way, standing: .several, machines: .witness, evidence: .blocksArrive))
+        start.prepare()
+        #expect(start.act() == .waits)
+        start.plain.stop()
+        let stoppedAt = start.run.now
+        #expect(start.advance(for: Turn.length * 4) { start.region.lastCommittedAt ?? 0 > stoppedAt })
+    }
+
+    @Test(.longProof) func aPeerThatHasStartedSinceTheLastTurnFindsItInNodeos() {
+        let start = StartRun(StartCell(way: .activate, standing: .several, machines: .witness, evidence: .blocksArrive))
+        start.prepare()
+        for host in start.region.hosts {
+            start.region.group.kill(host)
+            start.region.group.start(host, after: 0)
+        }
+        #expect(start.act() == .refused)
+    }
+
+    @Test(arguments: [.sole, .soleWithDefaultFile] as [StartCell.Standing], [true, false])
+    func aStoppedChainStartsFromASnapshot(standing: StartCell.Standing, isByFiles: Bool) {
+        let cell = StartCell(way: .activate, standing: standing, machines: .witness, evidence: .quiet)
+        let start = StartRun(cell, startsActive: isByFiles)
+        let (chain, snapshot) = (start.run.chain, start.run.chain.network.head)
+        for nodeos in chain.nodes where nodeos !== start.plain {
+            nodeos.stop()
+            nodeos.start(.fromSnapshot, snapshot: snapshot)
+        }
+        start.plain.stop()
+        start.advance(for: milliseconds(3000))
+        if !isByFiles { start.giveCommand() }
+        #expect(start.advance(for: milliseconds(15_000)) { chain.network.head.number > snapshot.number + 10 })
+        #expect(start.run.broken == nil)
+    }
+}
