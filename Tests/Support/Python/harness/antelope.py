@@ -1,6 +1,7 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """Signed transactions with the standard library alone: EOSIO's well-known development key makes
 accounts. Never use that key for anything of value."""
+import functools
 import hashlib
 import hmac
 import json
@@ -98,16 +99,22 @@ def multiply(k: int) -> Point:
     return affine(point)
 
 
-def sign(digest: bytes, secret: int = SECRET) -> str:
-    """A canonical, recoverable signature as nodeos wants it."""
+@functools.lru_cache
+def nonce(seed: bytes) -> tuple[int, Point]:
+    """The inverse of the nonce, and its point."""
+    k = int.from_bytes(seed, 'big') % N
+    return pow(k, -1, N), multiply(k)
+
+
+def sign(digest: bytes, secret: int = SECRET, reuses_nonce: bool = False) -> str:
+    """A canonical, recoverable signature as nodeos wants it. `reuses_nonce` is much faster, and reveals the secret."""
     attempt = 0
     while True:
-        seed = hmac.new(secret.to_bytes(32, 'big'), digest + bytes([attempt]), hashlib.sha256).digest()
-        k = int.from_bytes(seed, 'big') % N
+        seed = hmac.new(secret.to_bytes(32, 'big'), (b'' if reuses_nonce else digest) + bytes([attempt]), hashlib.sha256).digest()
         attempt += 1
-        x, y = multiply(k)
+        inverse, (x, y) = nonce(seed)
         r = x % N
-        s = pow(k, -1, N) * (int.from_bytes(digest, 'big') + r * secret) % N
+        s = inverse * (int.from_bytes(digest, 'big') + r * secret) % N
         odd = y & 1
         if s > N // 2:
             s, odd = N - s, odd ^ 1
@@ -167,10 +174,10 @@ def pack_transaction(block_id: bytes, expiration: int, actions: Sequence[Action]
     return header + b'\0\0\0\0' + bytes([len(actions)]) + b''.join(pack_action(*action) for action in actions) + b'\0'
 
 
-def transaction(chain_id: bytes, block_id: bytes, expiration: int, actions: Sequence[Action]) -> tuple[str, bytes]:
+def transaction(chain_id: bytes, block_id: bytes, expiration: int, actions: Sequence[Action], reuses_nonce: bool = False) -> tuple[str, bytes]:
     """Id and body of push_transaction, for actions as `pack_transaction` takes them."""
     packed = pack_transaction(block_id, expiration, actions)
-    signature = sign(hashlib.sha256(chain_id + packed + bytes(32)).digest())
+    signature = sign(hashlib.sha256(chain_id + packed + bytes(32)).digest(), reuses_nonce=reuses_nonce)
     body = ('{"signatures":["%s"],"compression":"none","packed_context_free_data":"","packed_trx":"%s"}'
             % (signature, packed.hex()))
     return hashlib.sha256(packed).hexdigest(), body.encode()
