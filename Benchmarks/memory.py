@@ -1,112 +1,111 @@
 #!/usr/bin/env python3
-"""Whether the memory of two regions is flat once every window is full.
+"""Whether the memory of a group's peers levels off once their windows of recent blocks and transactions are full.
 
-Each region has two nodeos and a witness, and clients send transactions to both regions and to a queue. The windows of a release take ten hours
-to fill. `shorten` therefore changes them in the sources of a spare checkout; build that with `make static`. `run` waits until they are full,
-and then samples each peer's anonymous memory for as long again. It needs root and rabbitmq-server.
+The group has two nodeos, a witness and the files of `prodha setup`. Its blocks have transactions, and the lead moves at regular heights.
+A window of 20,000 blocks takes nearly three hours to fill, so all peers and nodeos share a fast clock. It needs root and a C compiler.
 """
 import argparse
-import re
-import statistics
+import os
+import random
 import sys
 import time
+from functools import partial
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'Tests/Support/Python'))
-from harness.nodeos import is_spring
-from harness.peer import Peer
-from harness.regions import Deployment, Regions
-from harness.results import require
+from harness import antelope, fast_clock
+from harness.group import Group
+from harness.networks import Switch
+from harness.nodeos import Nodeos
+from harness.slots import SLOT_SECONDS, time_in
 from harness.usage import megabytes
-from harness.waiting import until
+from harness.waiting import eventually, until
 from harness.workspace import Workspace, program
 
-# Enough blocks to fill the windows that are not shortened, such as the 1024 commits of `EventLog`.
-BLOCKS, TRANSACTIONS = 1500, 3000
-# The collections that grow with blocks, transactions or connections for longer than these take: the file, the text before the limit, and the short limit.
-WINDOWS = (
-    ('Core/Transactions/CommittedTransactions.swift', 'public init(limit: Int = ', TRANSACTIONS),
-    ('Core/Transactions/CommittedTransactions.swift', 'blockLimit: Int = ', BLOCKS),
-    ('Core/Transactions/TransactionTracker.swift', 'CommittedTransactions(limit: ', TRANSACTIONS),
-    ('Core/Transactions/TrackerEvents.swift', 'public var expired = ', TRANSACTIONS),
-    ('Core/Transactions/TrackerEvents.swift', 'longestWait = Duration.seconds(', BLOCKS // 3),
-    # The index grows to twice its limit before it is cut.
-    ('Core/ReplicatedState/BlockIndex.swift', 'static let idsKept = ', BLOCKS // 3),
-    ('IO/Networking/Pacing/FairQueue.swift', 'maxAccounts: Int { ', TRANSACTIONS // 12),
-    ('Core/Guard/P2P/CommittedIDs.swift', 'static let most = ', BLOCKS),
-    ('Core/Guard/P2P/PublicBlocks.swift', 'static let capacity = ', BLOCKS),
-    # Only about one block in seven comes back to the leader.
-    ('Core/Guard/P2P/ArrivedBlocks.swift', 'static let capacity = ', BLOCKS // 30),
-    ('Core/Guard/P2P/ArrivedBlocks.swift', 'static let signatureCapacity = ', BLOCKS // 30),
-    ('IO/Gate/P2P/P2PTransactionIDs.swift', 'static let limit = ', TRANSACTIONS),
-    ('Daemon/PeerDaemon/Transactions/QueueService.swift', 'RecentIDs<TransactionID>(limit: ', TRANSACTIONS // 6))
-# The log is cut at twice this length.
-SNAPSHOT_DISTANCE = BLOCKS // 5
-CLIENT_SECONDS = 0.25
-SAMPLES, SAMPLE_SECONDS = 12, 5
+# On the fast clock, each pause of the computer seems as many times longer. The election time-outs and the lease follow from the heartbeat.
+HEARTBEAT_MS = 1000
+TRANSACTION_BYTES, LIFETIME_SECONDS = 100, 120
+# The most transactions in one call to nodeos.
+BATCH = 100
+SAMPLE_BLOCKS, TRANSFER_BLOCKS = 1000, 5000
 
 
-def shorten(checkout: Path) -> None:
-    for name, text, limit in WINDOWS:
-        file = checkout / 'Sources' / name
-        source, count = re.subn(rf'(?<={re.escape(text)})[0-9_]+', str(limit), file.read_text())
-        require(f'{file} has one limit after "{text}"', count == 1)
-        file.write_text(source)
+class Load:
+    """One client sends to the API of any peer, and waits for each answer. The other transactions go straight to the leader's nodeos, which is cheaper."""
+
+    def __init__(self, group: Group, per_block: int) -> None:
+        self.group, self.per_block = group, per_block
+        self.leader = group.leader()
+        self.confirmed = self.accepted = 0
+        self.read_chain()
+
+    def read_chain(self) -> None:
+        node = self.leader.nodeos
+        info = node.info()
+        self.head = info['head_block_num']
+        self.header = (*node.reference(), int(time_in(info['head_block_time'])) + LIFETIME_SECONDS)
+
+    def transaction(self) -> bytes:
+        # The account accepts an action that it does not know.
+        return antelope.transaction(*self.header, [('fill', os.urandom(TRANSACTION_BYTES))], reuses_nonce=True)[1]
+
+    def send_to_peer(self) -> None:
+        self.confirmed += 'block_id' in random.choice(self.group.peers).request('/v1/chain/send_transaction', self.transaction())[1]
+
+    def send_to_nodeos(self) -> None:
+        self.read_chain()
+        if (due := min(BATCH, self.head * self.per_block - self.confirmed - self.accepted)) > 0:
+            answers = self.leader.nodeos.call('chain/push_transactions', b'[%s]' % b','.join(self.transaction() for _ in range(due)))
+            self.accepted += sum('error' not in answer['processed'] for answer in answers)
 
 
-def anonymous_memory(peers: dict[str, Peer]) -> dict[str, float]:
-    samples: dict[str, list[float]] = {name: [] for name in peers}
-    for _ in range(SAMPLES):
-        for name, peer in peers.items():
+def start_group(workspace: Workspace, speed: int) -> Group:
+    group = Group.on_new_machines(workspace, network=Switch(workspace))
+    group[3].is_witness = True
+    plain = Nodeos(group[1].machine)
+    plain.produce_as_eosio()
+    group.setup('--nodeos-config', plain.write_configuration(), '--witness', group[3].machine.host, '--sole-producer', '--yes')
+    clock = fast_clock.library(workspace, speed)
+    for peer in group.peers:
+        peer.file.write_text(f'{peer.file.read_text()}heart_beat_interval_ms: {HEARTBEAT_MS}\n')
+        peer.machine.variables['LD_PRELOAD'] = str(clock)
+    group.start(with_nodeos=True)
+    eventually('the group is activated', lambda: ((result := group[3].prodha('activate', '--yes'))[0] == 0, result), every=1)
+    until('both nodeos have blocks', lambda: all(peer.nodeos.head() > 20 for peer in group.guards()))
+    return group
+
+
+def run(workspace: Workspace, speed: int, blocks: int, per_block: int) -> None:
+    group = start_group(workspace, speed)
+    load, start = Load(group, per_block), time.monotonic()
+    for step in (load.send_to_peer, load.send_to_nodeos):
+        workspace.repeat(step, 2 * SLOT_SECONDS / speed)
+
+    def has_block(height: int) -> bool:
+        for peer in group.peers:
             peer.require_running()
-            samples[name].append(megabytes(peer.pid, 'RssAnon'))
-        time.sleep(SAMPLE_SECONDS)
-    return {name: statistics.median(sizes) for name, sizes in samples.items()}
+        load.leader = group.leader()
+        return load.head >= height
 
-
-class ShortLogs(Regions):
-    def install(self) -> None:
-        super().install()
-        for group in self.groups:
-            for peer in group.peers:
-                peer.file.write_text(f'{peer.file.read_text()}snapshot_distance: {SNAPSHOT_DISTANCE}\n')
-
-
-def run(prodha: Path, nodeos: Path, times: int) -> None:
-    with Workspace(prodha, nodeos) as workspace:
-        deployment = Deployment(is_sole_producer=True, has_witness=True, has_savanna=is_spring(nodeos), has_full_blocks=False)
-        regions = ShortLogs(workspace, deployment, has_queue=True)
-        regions.start()
-        regions.clients.start(CLIENT_SECONDS)
-        everybody = (regions.clients, *regions.other_clients)
-        peers = {f'{group.region}/{peer.id}': peer for group in regions.groups for peer in group.peers}
-        start, first = time.monotonic(), regions.outside.head()
-
-        def confirmed() -> int:
-            return sum(len(clients.confirmations) for clients in everybody)
-
-        print(f'the windows take at least {BLOCKS // 120} minutes to fill', flush=True)
-        until('the windows are full', lambda: regions.outside.head() > first + BLOCKS and confirmed() > TRANSACTIONS, 4 * BLOCKS, every=1)
-        period = time.monotonic() - start
-        print('anonymous memory in MB, as the median of a minute; * marks the peer that produces', flush=True)
-        for number in range(times + 1):
-            time.sleep(max(0, start + (number + 1) * period - time.monotonic()))
-            minute, sizes = (time.monotonic() - start) / 60, anonymous_memory(peers)
-            leader = regions.active.leader()
-            print(f'minute {minute:.0f}, {regions.outside.head() - first} blocks, {confirmed()} transactions: '
-                  + ', '.join(f'{name}{"*" * (peers[name] is leader)} {size:.2f}' for name, size in sizes.items()), flush=True)
-        print('resident at the end: ' + ', '.join(f'{name} {megabytes(peer.pid, "VmRSS"):.0f}' for name, peer in peers.items()))
+    print('anonymous / resident memory in MB; * marks the leader, and peer 3 is the witness', flush=True)
+    for height in range(SAMPLE_BLOCKS, blocks + 1, SAMPLE_BLOCKS):
+        until(f'the chain has block {height}', partial(has_block, height), 2 * SAMPLE_BLOCKS * SLOT_SECONDS, every=2)
+        sizes = (f'{peer.id}{"*" * (peer is load.leader)} {megabytes(peer.pid, "RssAnon"):.1f} / {megabytes(peer.pid, "VmRSS"):.1f}' for peer in group.peers)
+        print(f'minute {(time.monotonic() - start) / 60:.0f}, block {height}, {load.confirmed + load.accepted} transactions ({load.confirmed} through peers): '
+              + ', '.join(sizes), flush=True)
+        if height % TRANSFER_BLOCKS == 0 and height < blocks:
+            code, text = load.leader.prodha('transfer', '--yes')
+            if code:
+                print(f'the transfer exits with {code}: {text}', flush=True)
+    print('peak of the resident memory: ' + ', '.join(f'{peer.id} {megabytes(peer.pid, "VmHWM"):.1f}' for peer in group.peers))
 
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-commands = parser.add_subparsers(dest='command', required=True)
-commands.add_parser('shorten').add_argument('checkout', type=Path)
-runner = commands.add_parser('run')
-runner.add_argument('--prodha', type=program, required=True, help='with short windows')
-runner.add_argument('--nodeos', type=program, required=True, help='with Spring, the chain runs Savanna')
-runner.add_argument('--times', type=int, default=1, help='how many times as long again it runs')
+parser.add_argument('--prodha', type=program, required=True)
+parser.add_argument('--nodeos', type=program, required=True)
+parser.add_argument('--speed', type=int, default=4, help='how many times as fast the clock runs')
+parser.add_argument('--blocks', type=int, default=48_000)
+parser.add_argument('--per-block', type=int, default=13, help='transactions; from 13 on, 20,000 blocks fill the index of 250,000')
 options = parser.parse_args()
-if options.command == 'shorten':
-    shorten(options.checkout)
-else:
-    run(options.prodha, options.nodeos, options.times)
+with Workspace(options.prodha, options.nodeos) as space:
+    run(space, options.speed, options.blocks, options.per_block)
