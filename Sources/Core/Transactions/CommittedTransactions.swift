@@ -104,7 +104,7 @@ public struct CommittedTransaction: Hashable, Sendable {
 /// The transactions of the latest committed blocks by id. It covers all blocks from `first` on, without gaps, and no
 /// others.
 public struct CommittedTransactions: Sendable {
-    /// How many transactions (about 30 MB) and blocks are kept. The oldest blocks are removed first.
+    /// How many transactions and blocks are kept. The oldest blocks are removed first.
     private let limit: Int
     private let blockLimit: Int
 

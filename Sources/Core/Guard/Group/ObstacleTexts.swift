@@ -66,7 +66,7 @@ extension BaseObjection {
             """
             the region cannot start while the producer's blocks arrive from elsewhere, most recently \(height): stop the nodeos \
             that signs them. The chain shows that when six of the producer's slots have stayed empty. If you have stopped it \
-            since its last turn, give --old-producer-stopped to prodha activate, confirm or survive
+            since its last turn, give --old-producer-stopped to prodha activate, confirm or survive before the next one
             """
         case .nodeosIsSilent:
             "the leader's nodeos does not answer, so it cannot show whether the producer's blocks arrive from elsewhere: start it"
