@@ -77,7 +77,8 @@ public struct ActivateAct: Act {
         guard !run.hasProducerEnded, duration >= .milliseconds(Self.searchMS), error.error.name == ErrorKind.busy.name
         else { return nil }
         return run.outcome(
-            .refused, reason: "no_start_block", "nothing was done: \(printable(error.message, limit: 600))")
+            .refused, reason: "no_start_block",
+            "nothing was done: the leader found no block to start at: \(printable(error.message, limit: 600))")
     }
 
     public func outcome(of document: RegionDocument, in region: RegionView, _ run: ActRun, runner: ActRunner)
