@@ -48,11 +48,6 @@ def copy(source, file, target):
     prepare(source, pages.COPY, FILE=file, HOST=target.host)
 
 
-def taken_over(producer):
-    """Surrounds the one restart of a guide that is not slow: `activate --take-over` gives up if the old nodeos needs more than 8 s to return."""
-    return producer.quick_nodeos()
-
-
 class PageReader:
     """Types the commands of pages, and compares the outputs. A subclass has the `machines`."""
 

@@ -7,7 +7,7 @@ import shutil
 import signal
 import subprocess
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from pathlib import Path
 
 from . import boot, ordinary, slow_disk
@@ -185,15 +185,10 @@ class Container(Machine):
         self.write('/opt/mainnet/start.sh', NODEOS_SCRIPT.format(nodeos=self.workspace.nodeos.resolve(), data='/home/eos/data'))
         self.run('useradd -m eos; chmod 700 ~eos; chown -R eos /opt/mainnet; chmod +x /opt/mainnet/start.sh; su - eos -c /opt/mainnet/start.sh')
 
-    def slow_down_nodeos(self, slows_writes: bool = False) -> None:
+    def slow_down_nodeos(self, slows_writes: bool = False, start_seconds: int = slow_disk.START_SECONDS) -> None:
         """Applies `slow_disk` to each nodeos that starts from now on, whoever starts it."""
         library = '/usr/local/lib/slow_disk.so'
-        shutil.copy(slow_disk.library(self.workspace, slows_writes), self.path(library))
+        # Running programs have mapped the former one.
+        shutil.copy(slow_disk.library(self.workspace, slows_writes, start_seconds), self.path(f'{library}.new'))
+        self.path(f'{library}.new').replace(self.path(library))
         self.run(f'echo {library} > {PRELOADED}; chmod 644 {PRELOADED}')
-
-    @contextlib.contextmanager
-    def quick_nodeos(self) -> Iterator[None]:
-        """Suspends `slow_down_nodeos`."""
-        self.run(f'mv {PRELOADED} {PRELOADED}.off')
-        yield
-        self.run(f'mv {PRELOADED}.off {PRELOADED}')
