@@ -96,6 +96,7 @@ test-runbooks: test-packages
 test-rehearsal: test-packages
 	Tests/System/Hosts/rehearsal $(DEPLOYMENTS) $(if $(SPRING),--nodeos "$(SPRING)")
 	$(if $(SPRING),PRODHA_NODEOS="$(SPRING)" Tests/System/Hosts/finality)
+	$(if $(SPRING),PRODHA_NODEOS="$(SPRING)" Tests/System/Hosts/branches gone)
 
 # The test targets under a sanitizer, in a folder of its own; those beside three real nodeos would take hours. A crash
 # would else wait for Swift's own report; a process in which a race is found ends, and so fails its test; XCTest and

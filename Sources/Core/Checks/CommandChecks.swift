@@ -30,6 +30,10 @@ extension Check {
         "no_block_due", .warning, "the producer has had a turn since contact with that region ended")
     public static let noOwnBranch = Check(
         "no_own_branch", .warning, "with --own-branch, a nodeos of the new region is on a branch of its own")
+    public static let finalBranch = Check(
+        "final_branch", .fault, "with Savanna, a forced switch keeps the branch on which the finalizers are locked")
+    public static let noOutsideLink = Check(
+        "no_outside_link", .warning, "the nodeos of a forced switch have a p2p link that leads out of their region")
     public static let survivorSearch = Check("survivor_check", .fault, "the old region has ruled out a survivor")
     public static let denied = Check("denied", .fault, "the peers accept the token")
     public static let unreachable = Check("unreachable", .fault, "both regions answer")

@@ -190,36 +190,15 @@ extension Facts {
         let gone = finalizerKeys(of: outage.peers) + (outage.region.map { $0.finalizerKeys(of: Set($0.members)) } ?? [])
         let left = finalizerKeys(of: Set(members).subtracting(outage.peers))
         guard !gone.isEmpty else { return nil }
-        if !isAmongOthers, let policy = finalizerPolicy {
-            // A key that is not seen here votes elsewhere, unless it is silent, or may be that of a nodeos that is down.
-            func isReached(without silent: [String]) -> Bool {
-                policy.isReached { start in
-                    let isEntry = { (key: String) in key.starts(with: start) }
-                    return left.contains(where: isEntry)
-                        || !(gone + silent).contains(where: isEntry) && (isComplete || outage.region != nil)
-                }
-            }
-            let silent = policy.finalizers.filter { $0.voteLagBlocks ?? 0 > Margin.votes }.map(\.keyStart)
-            guard !isReached(without: silent) else { return nil }
-            guard !isReached(without: []) else {
-                let names = listing(silent.map { printable($0) + "..." })
-                return Dependency(
-                    duty: .finality, text: "the threshold then needs \(names), of which the chain has no recent vote",
-                    remedy: "start the nodeos that has such a finalizer key, and link it to each region")
-            }
-            let ofMachine =
-                "give each nodeos a finalizer key of its own, and set a policy whose threshold the others reach without any one"
-            let ofRegion =
-                "set a policy with the keys of all regions and a finalizer in a third place; prodha setup --add-region "
-                + "prints it, also for a region that exists"
-            return Dependency(
-                duty: .finality,
-                text: "the other finalizer keys do not reach the threshold, and nodeos stops at max-reversible-blocks",
-                remedy: outage.region == nil ? ofMachine : ofRegion)
-        }
         let ids = candidates.map(\.peer.id)
         let canActivate = ofEachPeer.filter { ids.contains($0.status.peer.id) }.allSatisfy {
             $0.status.nodeos?.finalizerActivation != nil && !$0.isFinalizerKeyUnregistered
+        }
+        // Before a restart, the next leader activates its key while the old one still votes.
+        let isReplacedFirst = isAmongOthers && canActivate && outage.machines.isEmpty && outage.region == nil
+        if let policy = finalizerPolicy, !isReplacedFirst {
+            let need = needForThreshold(of: policy, keeping: left, losing: gone, in: outage)
+            if need != nil || !isAmongOthers { return need }
         }
         guard left.isEmpty, !canActivate || !isAmongOthers else { return nil }
         return Dependency(
@@ -227,6 +206,44 @@ extension Facts {
             remedy:
                 "give each nodeos a finalizer key of its own, register it with regfinkey, and set nodeos.finalizer in every file"
         )
+    }
+
+    /// `actfinkey` is no way out, because a new policy takes effect only when its block is irreversible under the old one.
+    private func needForThreshold(
+        of policy: StatusDocument.FinalizerPolicy, keeping left: [String], losing gone: [String], in outage: Outage
+    ) -> Dependency? {
+        // A key that is not seen here votes elsewhere, unless it is silent, or may be that of a nodeos that is down. Among other
+        // producers, the policy has only one key of the group.
+        let areUnseenKeysElsewhere = isAmongOthers || isComplete || outage.region != nil
+        func isReached(without silent: [String]) -> Bool {
+            policy.isReached { start in
+                let isEntry = { (key: String) in key.starts(with: start) }
+                return left.contains(where: isEntry)
+                    || !(gone + silent).contains(where: isEntry) && areUnseenKeysElsewhere
+            }
+        }
+        let silent = policy.finalizers.filter { $0.voteLagBlocks ?? 0 > Margin.votes }.map(\.keyStart)
+        guard !isReached(without: silent) else { return nil }
+        guard !isReached(without: []) else {
+            let names = listing(silent.map { printable($0) + "..." })
+            return Dependency(
+                duty: .finality, text: "the threshold then needs \(names), of which the chain has no recent vote",
+                remedy: isAmongOthers
+                    ? "ask the producers of those keys to start their finalizers"
+                    : "start the nodeos that has such a finalizer key, and link it to each region")
+        }
+        let ofChain =
+            "only more finalizers in the chain's policy end this. Until then, keep a copy of the active finalizer key: "
+            + "another key can be activated only while that one votes"
+        let ofMachine =
+            "give each nodeos a finalizer key of its own, and set a policy whose threshold the others reach without any one"
+        let ofRegion =
+            "set a policy with the keys of all regions and a finalizer in a third place; prodha setup --add-region "
+            + "prints it, also for a region that exists"
+        return Dependency(
+            duty: .finality,
+            text: "the other finalizer keys do not reach the threshold, and nodeos stops at max-reversible-blocks",
+            remedy: isAmongOthers ? ofChain : outage.region == nil ? ofMachine : ofRegion)
     }
 }
 

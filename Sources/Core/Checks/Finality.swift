@@ -29,14 +29,19 @@ extension Check {
         let deadline =
             left == 0 ? "nodeos has stopped producing" : "nodeos stops producing in \(span(Double(left) * slotMS))"
         return .failed(
-            "\(text); \(deadline), at the default of max-reversible-blocks",
-            remedy:
-                "start the finalizers that are down, and link them to this region; if their machines are lost, \(finalityRunbook)"
-        )
+            "\(text); \(deadline), at the default of max-reversible-blocks", remedy: facts.remedyOfMissingVotes)
     }
 }
 
 extension Facts {
+    fileprivate var remedyOfMissingVotes: String {
+        if let final = finalBranch, final.isAbandoned { return final.remedy }
+        let wasForced = status.production.activatedEpoch?.isForced == true
+        return "start the finalizers that are down, and link them to this region; if their machines are lost, "
+            + Check.finalityRunbook
+            + (wasForced ? ". If all run, they may be locked on the branch that was left: \(Check.locksRunbook)" : "")
+    }
+
     /// How many blocks wait for votes, if the group makes all blocks of a chain with Savanna, and more wait than usual. The way
     /// out is then the operator's alone, and has a deadline, so no other finding may hide this one.
     var reversibleBlocks: UInt32? {

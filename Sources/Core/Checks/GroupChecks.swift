@@ -213,7 +213,7 @@ extension Check {
         ) { facts in
             let chains = facts.all.compactMap(\.liveChain)
             guard let age = chains.compactMap(\.headAgeMS).min() else { return .skipped("no nodeos answers") }
-            let isShared = chains.contains(where: \.amongOthers)
+            let isShared = facts.isAmongOthers
             guard isShared || !facts.status.production.paused else { return .skipped("the region is paused") }
             let limit = facts.isInService && !isShared ? Margin.ownHead : Margin.sharedHead
             let witnesses = facts.all.filter { $0.liveChain != nil }.map(\.peer.id)

@@ -38,8 +38,7 @@ extension Check {
         ], bearing: .reportedAmongOthers
     ) { facts in
         facts.withGate { p2p, chain in
-            let members = facts.ownNodes
-            let leadsOutside = { (chain: StatusDocument.Chain) in !members.isSuperset(of: chain.linkedNodes) }
+            let leadsOutside = facts.leadsOutside
             // A private chain may consist of the group alone.
             let hasOutside = chain.amongOthers || facts.all.compactMap(\.evidence?.chain).contains(where: leadsOutside)
             let isAlone = chain.linkedNodes.isEmpty && (chain.expectsLinks || chain.amongOthers)
@@ -167,6 +166,16 @@ extension StatusDocument.Chain {
 }
 
 extension Facts {
+    fileprivate func leadsOutside(_ chain: StatusDocument.Chain) -> Bool { !ownNodes.isSuperset(of: chain.linkedNodes) }
+
+    /// The region's nodeos answer, and reach at most each other.
+    public var lacksOutsideLinks: Bool {
+        let running = all.filter { $0.nodeos?.reachable == true }
+        // Without a gate, a peer does not see the links.
+        return !running.isEmpty
+            && running.allSatisfy { $0.nodeos?.p2p != nil && $0.liveChain.map(leadsOutside) == false }
+    }
+
     fileprivate func withGate(_ check: (StatusDocument.P2P, StatusDocument.Chain) -> Check.Outcome) -> Check.Outcome {
         withChain { nodeos, chain in nodeos.p2p.map { check($0, chain) } ?? .skipped("there is no p2p gate") }
     }

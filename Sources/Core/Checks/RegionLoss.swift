@@ -8,6 +8,7 @@ import Vocabulary
 
 extension Check {
     static let finalityRunbook = "see \"Finality is lost\" in sole-producer.md"
+    public static let locksRunbook = "see \"The final branch is gone\" in sole-producer.md"
 
     public static let regionLoss = Check(
         "region_loss", .warning, label: "needs other region", promise: "the region could serve without any other one",

@@ -4,7 +4,8 @@ import APITypes
 import Vocabulary
 
 // After a forced switch, two regions can have different branches of a sole producer's chain. The epochs say which region was
-// activated last, but not which one the clients have used. So no remedy discards a branch without saying so.
+// activated last, but not which one the clients have used. So no remedy discards a branch without saying so, and none discards a
+// `FinalBranch`.
 
 extension Check {
     /// The command that makes a region continue from its own last block.
@@ -22,7 +23,10 @@ extension Facts {
         status.production.superseded.map { $0.base != $0.head } == true && holdsLastBlock
     }
 
-    private var regions: [Facts] { [self] + (survey?.otherRegions ?? []) }
+    /// A nodeos holds a block as irreversible that another region has left out.
+    public var hasDivergedNodeos: Bool { all.contains { $0.nodeos?.orphanedBy != nil } }
+
+    var regions: [Facts] { [self] + (survey?.otherRegions ?? []) }
 
     private var isAnyRegionActive: Bool {
         regions.contains(where: \.status.production.regionActive)
@@ -38,16 +42,18 @@ extension Facts {
             let loss = orphaned.status.production.superseded
         else { return nil }
         let (one, other) = (orphaned.name, printable(loss.by, limit: 64))
+        let choice =
+            "choose the one that clients and nodes outside have used; prodha history --loss lists what only \(one) has. "
+            + "For \(one): \(Check.ownBranch(of: one)); for \(other): \(Check.ownBranch(of: other))"
         return Symptom(
             .sentence, "no region is active, and \(one) and \(other) have different branches",
-            remedy:
-                "choose the one that clients and nodes outside have used; prodha history --loss lists what only \(one) has. "
-                + "For \(one): \(Check.ownBranch(of: one)); for \(other): \(Check.ownBranch(of: other))",
-            label: "two branches")
+            remedy: finalBranch?.remedy ?? choice, label: "two branches")
     }
 
-    /// Adds the alternative to a remedy that discards a node's branch. Nil unless a region has an orphaned one.
+    /// Adds the alternative to a remedy that discards a node's branch, or replaces it if that branch is the chain. Nil if there
+    /// is no alternative.
     public func caution(before remedy: String) -> String? {
+        if let final = finalBranch { return final.isAbandoned ? final.remedy : nil }
         guard let orphaned = regions.first(where: \.hasOrphanedBranch)?.name else { return nil }
         let keep =
             "clients and nodes outside are on the branch of \(orphaned), keep it: \(Check.ownBranch(of: orphaned))"

@@ -14,6 +14,7 @@ extension NodeosGuard {
         case proof
         case base
         case lastTurn
+        case comparison(height: UInt32)
     }
 
     package enum Action {
@@ -48,6 +49,8 @@ extension NodeosGuard {
         case perform(ReplicaWork)
         /// Propose this change, with which the region becomes standby for a survivor.
         case standBy(RegionChange)
+        /// Report the answer with `answeredByRegion`, if there is one.
+        case askRegion(BranchComparison.Question)
         /// Send `report` to this peer, or else to all.
         case sendReport(to: PeerID?)
         /// Ask `HandOverPolicy`, with `handOverFacts`.

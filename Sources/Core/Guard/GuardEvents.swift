@@ -43,6 +43,8 @@ extension NodeosGuard {
         case turnSettled(start: Int64, dropped: Int)
         /// The record of a loss has found this block of the region in the continued chain.
         case foundInChain(SharedBlock)
+        /// The result of `Action.askRegion`.
+        case answeredByRegion(BranchComparison.Question, BlockID)
     }
 
     package enum NodeosEvent {
@@ -113,6 +115,7 @@ extension NodeosGuard {
         case .survived: noteSurvival(facts)
         case .turnSettled(let start, let dropped): turnWasSettled(beginningAt: start, dropped: dropped, facts)
         case .foundInChain(let block): lastSharedBlock = block
+        case .answeredByRegion(let question, let id): regionHas(id, answering: question, facts)
         }
     }
 
@@ -126,6 +129,7 @@ extension NodeosGuard {
             followGroup(facts)
         case .answered(.base, let result): baseWasFetched(result, facts)
         case .answered(.lastTurn, let result): lastTurnSearchWasAnswered(result, facts)
+        case .answered(.comparison(let height), let result): nodeosHas(result, at: height, facts)
         case .schedule(let schedule):
             guard scheduleWasRead(schedule, at: facts.now) else { break }
             forgiveEarlierSlots(facts)

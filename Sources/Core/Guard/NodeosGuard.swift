@@ -82,6 +82,7 @@ package struct NodeosGuard {
     /// Ids of committed blocks by height, as far as the log has them.
     var committedIDs = CommittedIDs()
     var lastSharedBlock: SharedBlock?
+    var comparison = BranchComparison()
     var proofs = ProofQueue()
     var deferralEndsAt: Instant?
     package internal(set) var publicBlocks = PublicBlockSearch()
@@ -208,6 +209,7 @@ package struct NodeosGuard {
         reviewRecord(facts)
         watchCalm(facts)
         watchSync(facts)
+        compareBranch(facts)
         searchForBase(facts)
         readSchedule(at: facts.now)
         widenLogIfAllAgree(facts)

@@ -51,6 +51,7 @@ extension RegionRules {
             if let (kind, why) = objectionToChoosingBase { throw .objection(kind, why) }
             if chain.nodeos != nil { return .search(change, body.otherSigner) }
         }
+        try requireContinuation(StartMode(forcing: change, in: region), body.otherSigner)
         if let hex = body.base {
             change.base = try parseBase(hex).bytes
         } else if body.switch == nil {

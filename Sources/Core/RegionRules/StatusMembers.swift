@@ -36,6 +36,7 @@ extension StatusDocument.Production {
             reason: obstacle,
             head: replica.state.head.map { .init(blockNum: $0.block.number, blockID: $0.block.id.hex) })
         chainID = replica.state.chainID?.description
+        inheritedBlockNum = region.inherited?.blockNumber
         looksForSurvivor = replica.looksForSurvivor(doesNodeosAnswer: nodeos?.answers ?? false, at: now)
         holdsLastBlock =
             nodeos?.holdsLastBlock ?? (!replica.isWitness && head != nil && replica.state.producers == .sole)
@@ -43,6 +44,14 @@ extension StatusDocument.Production {
 }
 
 extension StatusDocument.Nodeos {
+    /// Overrides the condition of a nodeos that is on an orphaned branch.
+    package mutating func describeBranch(at nodeosGuard: NodeosGuard, _ facts: NodeosGuard.Facts) {
+        guard let region = nodeosGuard.orphaningRegion(facts) else { return }
+        (condition, orphanedBy) = (.diverged, region)
+        // The remedy depends on whether that switch was a mistake, which the check nodeos_branch allows for.
+        problem = "\(region) continued without what is irreversible here, and nodeos never undoes that"
+    }
+
     /// Fills in the members about the producer's blocks from elsewhere.
     package mutating func describeBlocksFromElsewhere(at nodeosGuard: NodeosGuard, _ facts: NodeosGuard.Facts) {
         signedElsewhere = nodeosGuard.elsewhere.finding(at: facts.now).map { BlockReference($0) }

@@ -80,9 +80,10 @@ package struct SwitchFinisher {
 
     private func openSwitch(_ rules: RegionRules) -> OpenSwitch? {
         guard var open = rules.region.openSwitch else {
-            // The command may have ended between the two logs. The rollback then has to fence this region, too.
+            // The command may have ended between the two logs. The rollback then has to fence this region, too. Or a forced
+            // switch has closed it here after the hand-over, and has failed.
             return rules.replica.regions.others.compactMap { report(of: $0, at: rules.now)?.switch }
-                .first { $0.to == rules.name }
+                .first { $0.to == rules.name || $0.from == rules.name && rules.region.activity == .activating }
         }
         // The log still calls it planned, and a planned switch would wait for the lost region.
         if open.kind == .planned, open.to == rules.name, open.record.wasForcedOn(to: rules.region.activatedEpoch) {

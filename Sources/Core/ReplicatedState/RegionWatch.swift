@@ -109,7 +109,7 @@ public struct RegionWatch: Sendable {
     }
 
     /// The region that became active last, if that was after this one.
-    func activated(after state: GroupState) -> RegionReport? {
+    package func activated(after state: GroupState) -> RegionReport? {
         activatedLast { $0.activatedEpoch > state.region.activatedEpoch || Self.hasGoneFurther($0, than: state) }
     }
 

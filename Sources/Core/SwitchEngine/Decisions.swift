@@ -164,6 +164,12 @@ extension RegionSwitch {
             case .active: return .wait(.standDown)
             case .activating where isOpen(from):
                 return deactivate(from, to: .standby, step: .standDown)
+            // A forced switch back has closed this one there, and has then failed because the new region was active. The epoch
+            // still names the hand-over, so a late copy of this request can affect no other switch.
+            case .activating where progress(of: from) == .handedOver && from.openSwitch == nil:
+                return send(
+                    .standDown, .from, .deactivate(.standby, expects: from.epoch, epoch: from.epoch.next, switchID: nil)
+                )
             case .activating, .unknown: return overtaken()
             // Either the reading predates the handover, or the handover never happened and must be fenced off.
             case .standby where progress(of: from) == .stopped && isOpen(from):

@@ -24,7 +24,7 @@ public struct SwitchRequest: Hashable, Sendable {
     /// A change with a `switchID` is refused unless that switch is open in the region.
     public enum Change: Hashable, Sendable {
         case begin(SwitchRecord)
-        case deactivate(RegionActivity, expects: Epoch, epoch: Epoch, switchID: String)
+        case deactivate(RegionActivity, expects: Epoch, epoch: Epoch, switchID: String?)
         /// Raises the epoch of a standby region, which fences off all requests that expect the previous one.
         case seal(expects: Epoch, switchID: String)
         /// The region continues from `base`, or from its own head if that is nil.

@@ -170,8 +170,11 @@ extension StatusDocument {
 
         public var threshold: UInt64
         public var finalizers: [Entry]
+        /// The latest block for which nodeos has seen a quorum certificate since its start. Absent up to version 0.5.0.
+        public var certifiedBlockNum: UInt32?
 
-        public init(threshold: UInt64, finalizers: [Entry]) {
+        public init(threshold: UInt64, finalizers: [Entry], certifiedBlockNum: UInt32? = nil) {
+            self.certifiedBlockNum = certifiedBlockNum
             self.threshold = threshold
             self.finalizers = finalizers
         }

@@ -44,6 +44,9 @@ extension StatusDocument {
         /// Only present while blocks of the producer arrive that this peer's log lacks, and not up to version 0.5.0. The peer
         /// would then refuse to let its region begin.
         public var arrivingBlockNum: UInt32?
+        /// The region that has continued without a block that is irreversible for this nodeos, whose condition is then `diverged`.
+        /// Only present in that case, and not up to version 0.5.0.
+        public var orphanedBy: String?
 
         public init(http: String, reachable: Bool, condition: NodeosCondition = .well, production: String = "unknown") {
             self.http = http

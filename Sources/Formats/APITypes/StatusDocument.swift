@@ -254,6 +254,8 @@ public struct StatusDocument: Document {
         public var looksForSurvivor: Bool?
         /// The group makes all blocks, and this peer could make the one after `head`, even if another region has left that out.
         public var holdsLastBlock: Bool?
+        /// The height of the last block that the region has taken over from another one. Absent up to version 0.5.0.
+        public var inheritedBlockNum: UInt32?
         /// The chain in the group's log. Absent without nodeos, and up to version 0.4.0.
         public var chainID: String?
 

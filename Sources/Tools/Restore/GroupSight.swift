@@ -168,6 +168,13 @@ struct GroupSight {
         }.max() ?? 0
     }
 
+    /// See `RestoreFacts.abandonedFinalBranch`.
+    func abandonedFinalBranch(withStoredOrphans hasStoredOrphans: Bool) -> FinalBranch? {
+        own.region.facts?.finalBranch(withStoredOrphans: hasStoredOrphans).flatMap {
+            $0.isAbandoned && $0.regions.contains(own.status.peer.region) ? $0 : nil
+        }
+    }
+
     var hasLastBlocks: Bool {
         guard let head = own.head, !own.status.production.regionActive, own.region.superseded == nil,
             own.status.nodeos?.condition == .well, view.regions.allSatisfy(\.producers.isEmpty)

@@ -220,7 +220,7 @@ public struct Reinit {
         let orphanedHeights = sight.orphanedHeights(of: [own], inspector)[own.peer] ?? OrphanedHeights()
         let outsideHeight = outside.flatMap { try? RunningNodeos.info(at: $0) }?.irreversible.blockNumber
         var known: [UInt32: [RestoreFacts.Testimony]] = [:]
-        return RestoreFacts(
+        var facts = RestoreFacts(
             nodeos: nodeos, risk: own.region.risk(ofRestartingNodeosOf: own.id),
             hasLastBlocks: !sight.isAmongOthers && sight.hasLastBlocks && !hasEnded, isAmongOthers: sight.isAmongOthers,
             isAlone: !sight.hasActiveRegion && sight.irreversibleHeight == 0 && outside == nil,
@@ -235,6 +235,9 @@ public struct Reinit {
             known[number] = found
             return found
         }
+        let hasStoredOrphans = if case .orphaned = facts.localBranch { true } else { false }
+        facts.abandonedFinalBranch = sight.abandonedFinalBranch(withStoredOrphans: hasStoredOrphans)
+        return facts
     }
 
     /// Those of the stock, and the copy of an earlier run.

@@ -3,6 +3,7 @@
 import APITypes
 import Antelope
 import ChainFiles
+import Checks
 import Operations
 import Vocabulary
 
@@ -94,6 +95,8 @@ struct RestoreFacts {
     var isSuspect = false
     /// A forced switch has superseded this region, and no region is known to be active.
     var isBranchUndecided = false
+    /// Nil unless finality has chosen this region's branch, which the latest activation has left.
+    var abandonedFinalBranch: FinalBranch?
     /// Those of this machine's region.
     var orphanedHeights = OrphanedHeights()
     /// The highest block that the continued chain is known to have.

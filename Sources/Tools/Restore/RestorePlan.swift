@@ -3,6 +3,7 @@
 import APITypes
 import Antelope
 import ChainFiles
+import Checks
 import CommandKit
 import Setup
 import Vocabulary
@@ -65,6 +66,12 @@ struct RestorePlan: Equatable {
         case .healthy where !consent.isForced: return false
         case .healthy: if let risk = facts.risk { throw .refused("the group needs this nodeos: \(risk)") }
         case .writingSnapshot, .faulty, .ended: break
+        }
+        if let final = facts.abandonedFinalBranch {
+            let start = facts.nodeos == .ended(.dirty) ? "start a nodeos of this region on its own block log, and " : ""
+            throw .refused(
+                "a restore could end finality for good, because \(final.reason). To keep that branch, \(start)run: "
+                    + "\(final.command). If it must be given up, \(Check.locksRunbook)")
         }
         // The active region is lost after block 500, which only this standby nodeos has received. A forced switch takes
         // the block from here. After a restore the chain would continue from 499.

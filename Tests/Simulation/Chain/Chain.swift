@@ -25,6 +25,8 @@ final class Chain {
     private(set) var transactions: [Transaction] = []
     private(set) var transactionsByBody: [[UInt8]: Transaction] = [:]
     var finalizerActions: [(transaction: Transaction, key: UInt8)] = []
+    /// Without one, a sole producer's blocks need no votes.
+    var policy: FinalizerPolicy?
     /// The own producer's latest block that no gate has signed.
     var lastBlockOfPlainNodeos: Block?
     private(set) var absentTurns: Set<Turn> = []

@@ -46,8 +46,10 @@ final class Nodeos {
     /// By serial number: the blocks that entered the fork database.
     private var known: [Bool] = []
     private var firstInBlockLog: UInt32
-    /// The blocks for which the other producers have voted, and whether strongly.
+    /// The blocks that have a quorum's votes, and whether those are strong.
     private(set) var certified: [Int: Bool] = [:]
+    /// With a `FinalizerPolicy`: the weights of the votes for each block.
+    private var tallies: [Int: FinalizerPolicy.Tally] = [:]
     private var earlyVotes: [(vote: Vote, port: Port)] = []
     private var isApplyingSoon = false
 
@@ -94,7 +96,7 @@ final class Nodeos {
             root = snapshot ?? chain.latestSnapshot
             firstInBlockLog = root.number + 1
         }
-        if start != .clean { (head, best, known, certified) = (root, root, [], [:]) }
+        if start != .clean { (head, best, known, certified, tallies) = (root, root, [], [:], [:]) }
         note { "starts \(start) at \(head)" }
         isRunning = true
         beginProduction()
@@ -166,6 +168,8 @@ final class Nodeos {
             send(.block(block), over: other)
         }
         if isOwn { setHead(block) }
+        // Spring also votes on a branch that is not its best, if it has applied the certified block (`consider_voting`).
+        if chain.policy != nil, block.claim.map(head.descends) ?? true { vote(for: block) }
         let ready = earlyVotes.filter { $0.vote.block === block }
         earlyVotes.removeAll { $0.vote.block === block || $0.vote.block.number < root.number }
         for (vote, port) in ready { receive(vote, over: port) }
@@ -252,7 +256,7 @@ final class Nodeos {
 
     private func vote(for block: Block) {
         guard chain.hasSavanna, let key = finalizer?.key,
-            key == Vote.keyOfOthers || key == chain.activeFinalizer(at: block),
+            chain.policy != nil || key == Vote.keyOfOthers || key == chain.activeFinalizer(at: block),
             let vote = finalizer?.vote(for: block)
         else { return }
         count(vote, from: nil)
@@ -265,7 +269,13 @@ final class Nodeos {
 
     private func count(_ vote: Vote, from port: Port?) {
         vote.holders |= 1 << UInt32(number)
-        if vote.key == Vote.keyOfOthers { certified[vote.block.serial] = vote.isStrong }
+        if let policy = chain.policy {
+            if let isStrong = policy.count(vote, in: &tallies[vote.block.serial, default: .init()]) {
+                certified[vote.block.serial] = isStrong
+            }
+        } else if vote.key == Vote.keyOfOthers {
+            certified[vote.block.serial] = vote.isStrong
+        }
         production.votes.sawVote(isOwn: vote.key != Vote.keyOfOthers, at: clock)
         for other in ports where other !== port { send(.vote(vote), over: other) }
     }

@@ -129,7 +129,7 @@ extension Nodeos {
             let lag = chain.isSole ? 0 : UInt32(16 * (chain.plan.otherProducers.count + 1))
             return .init(irreversible: head.ancestor(at: head.number - lag))
         }
-        guard !chain.isSole else { return .init(claim: head, irreversible: head.claim) }
+        guard !chain.isSole || chain.policy != nil else { return .init(claim: head, irreversible: head.claim) }
         let unclaimed = sequence(first: head) { $0.parent }.prefix { [head] in $0 !== head.claim }
         guard let claim = unclaimed.first(where: { certified[$0.serial] != nil }) else {
             return .init(claim: head.claim, irreversible: head.irreversible)

@@ -261,6 +261,7 @@ final class Peer {
             run.stoodByForSurvivor()
             after(0) { $0.run.group.propose(.region(change), on: $0.host) }
         case .activationEnded(let id, let outcome): activationEnded(id, outcome)
+        case .askRegion(let question): run.region?.beacon.ask(question, for: self)
         case .sendReport(let peer): sendReport(to: peer)
         case .reviewLeadership: reviewLeadership(facts)
         case .drained(.regionChange): after(0) { $0.drainedForRegionChange() }

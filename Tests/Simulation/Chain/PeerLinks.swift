@@ -62,6 +62,7 @@ extension Peer {
         case .block(let block):
             if block.number > nodeos.best.number { announce(block, over: port) }
             if case .drop(let reason) = judge(incoming: block, over: port) {
+                if reason.endsLink { port.close() }
                 return note { "keeps \(block) out: \(reason.rawValue)" }
             }
             shelve(block)
@@ -76,7 +77,10 @@ extension Peer {
     private func announce(_ head: Block, over port: Port) {
         guard run.plan.gatesDial, let node = port.far?.nodeos else { return }
         links.announcedHeight = max(links.announcedHeight, head.number)
-        handle(.p2p(.announced(.init(height: head.number, by: node.label))))
+        var announced = AnnouncedHead(height: head.number, by: node.label)
+        // Real nodeos end such a link at once.
+        announced.isOnOtherFork = !nodeos.root.descends(from: node.root) && !node.root.descends(from: nodeos.root)
+        handle(.p2p(.announced(announced)))
     }
 
     func passDeferredIn() {

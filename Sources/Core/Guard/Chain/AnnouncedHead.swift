@@ -3,6 +3,7 @@
 import Antelope
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// The head that a listed node has named in a p2p handshake, or has sent. It proves no block, so it can keep the group
 /// from starting, but never lets it start.
@@ -24,6 +25,8 @@ package struct AnnouncedHead: Hashable, Comparable, Sendable {
     package let height: UInt32
     /// For the operator.
     package let source: String
+    /// That node's links have lately ended because it has other irreversible blocks than the local nodeos.
+    package var isOnOtherFork = false
 
     package init(height: UInt32, by source: String) { (self.height, self.source) = (height, source) }
 
@@ -49,6 +52,12 @@ extension NodeosGuard {
     /// Say only peer 3's gate reaches the node that has block 500, and its nodeos has not taken that block yet. If the
     /// report came late, or were forgotten when peer 3 fails, leader 1 would start at 480.
     mutating func noteAnnouncement(_ head: AnnouncedHead, _ facts: Facts) {
+        // Rule "other fork": a region that produces, or has only stopped for a switch, ignores a node on another fork. Say west was
+        // forced from block 20, and is at 40 when a switch stops it. A node outside has east's orphaned 160. If that counted,
+        // the rollback would be refused, and nobody would produce. Any other start may be the one on the wrong fork.
+        if head.isOnOtherFork, facts.isActive || facts.isInSwitchAway, !facts.replica.mustCheckChain {
+            return announced.forget { $0.source == head.source }
+        }
         let known = max(announced.value(at: facts.now)?.height ?? 0, status.head?.blockNumber ?? 0)
         announced.note(head, at: facts.now)
         let isAwaited = headInquiry.occasion != nil || !isAmongOthers && !facts.isActive
@@ -86,5 +95,11 @@ extension NodeosGuard {
 
     private func announcedHead(reportedBy peer: PeerID) -> AnnouncedHead? {
         peers[peer]?.announcedHeight.map { AnnouncedHead(height: $0, by: "a p2p peer of peer \(peer)") }
+    }
+}
+
+extension NodeosGuard.Facts {
+    fileprivate var isInSwitchAway: Bool {
+        state.region.openSwitch.map { replica.regions.others.contains($0.record.to) } ?? false
     }
 }

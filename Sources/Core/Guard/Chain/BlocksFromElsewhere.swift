@@ -29,6 +29,7 @@ package struct BlocksFromElsewhere {
     private var suspects: [BlockID] = []
     /// The log does not show who signed the blocks up to this height.
     private var unknownUpTo: UInt32 = 0
+    private var confirmedAt: LogIndex?
     private var alarm: (id: BlockID, at: Instant)?
     package private(set) var count: UInt64 = 0
 
@@ -46,6 +47,13 @@ package struct BlocksFromElsewhere {
     mutating func excuse(upTo height: UInt32) {
         suspects.removeAll { $0.blockNumber <= height }
         if alarm?.id.blockNumber ?? .max <= height { alarm = nil }
+    }
+
+    /// An operator who confirms the region has said that the signer of the blocks so far has stopped. If that is wrong, its next
+    /// turn raises the alarm.
+    mutating func follow(confirmedAt entry: LogIndex) {
+        guard exchange(&confirmedAt, with: entry) ?? entry != entry, let latest else { return }
+        excuse(upTo: latest.height)
     }
 
     /// - Parameters:
@@ -139,6 +147,7 @@ extension NodeosGuard {
         {
             if let head = other.head { elsewhere.excuse(upTo: head.blockNumber) }
         }
+        elsewhere.follow(confirmedAt: state.region.confirmedAt)
         guard let head = state.head?.block, state.region.activity == .active else { return nil }
         // A leader with a lease has applied everything that was ever committed.
         let completeUpTo = [nil, .askingMembers].contains(facts.groupObstacle) ? .max : head.number

@@ -79,7 +79,8 @@ package enum HeadLag {
 extension NodeosGuard {
     /// The local nodeos's head, unless the group could not build on it.
     func chainHead(_ facts: Facts) -> ChainHead? {
-        guard status.condition == .well, let head = status.head, let slot = status.headTime else { return nil }
+        guard status.condition == .well, let head = status.head, let slot = status.headTime, !isOrphaned(facts)
+        else { return nil }
         // A nodeos that is busy producing may report its head late.
         if status.production == .resumed, let own = facts.state.head?.block, own.number > head.blockNumber {
             return ChainHead(number: own.number, slot: own.slot)

@@ -20,8 +20,10 @@ package enum StartMode: Hashable, CaseIterable, Sendable {
     case namedBase
     /// From the end of the chain as its nodeos or the logs show it: `prodha activate`, edited files, or a new group.
     case byHand
-    /// The same, but the operator orphans the blocks of other regions. The command has judged those that arrive, by the time
-    /// since which it cannot reach their region (`BlockArrival`).
+    /// The same, but the operator orphans the blocks of other regions: the API's `force` without a switch.
+    case forcedByHand
+    /// The command has also judged the blocks that arrive, by the time since which neither it nor any peer has reached their
+    /// region (`BlockArrival`). One peer cannot know that time.
     case forced
     /// From its own last block, and the operator orphans all that another region has made since.
     case ownBranch
@@ -42,6 +44,7 @@ package enum StartMode: Hashable, CaseIterable, Sendable {
                 .chainIsSeen,
             ]
         case .byHand: [.ownBlocks, .otherRegions, .laterBlocks, .blocksFromElsewhere, .chainIsSeen]
+        case .forcedByHand: [.ownBlocks, .blocksFromElsewhere]
         case .forced: [.ownBlocks]
         case .ownBranch: []
         case .confirmation: [.blocksFromElsewhere, .chainIsSeen]
@@ -51,7 +54,13 @@ package enum StartMode: Hashable, CaseIterable, Sendable {
     }
 
     /// The region finds its base itself, so it can take its provisional block instead of refusing.
-    var choosesBase: Bool { self == .byHand || self == .forced }
+    var choosesBase: Bool { self == .byHand || isForced }
+    var isForced: Bool { self == .forcedByHand || self == .forced }
+
+    /// The mode of a forced activation. One of a region that is active already only decides between two that are.
+    package init(forcing change: RegionChange, in region: RegionState) {
+        self = change.switchID == nil && region.activity != .active ? .forcedByHand : .forced
+    }
 }
 
 /// What the operator says about a nodeos outside the group that has the producer's key.
@@ -163,6 +172,8 @@ package enum BaseObjection: Hashable {
     /// nodeos has accepted the producer's block of this height from elsewhere, and such blocks have not stopped.
     case blocksArrive(height: UInt32)
     case nodeosIsSilent
+    /// See `LastTurnSearch`.
+    case readsLastTurn
 }
 
 extension Replica {
@@ -208,7 +219,7 @@ extension Replica {
             // exception below.
             guard let own = state.head?.block.id, base.discards(own) else { return nil }
             let isReplaced = wasOvertaken || base.isFromOutside && base.id.blockNumber == own.blockNumber
-            if mode == .forced, isReplaced { return nil }
+            if mode.isForced, isReplaced { return nil }
             // A failback among other producers. Say this region's block 57 was lost, and west has had no turn since it started
             // at 55. The chain is at 300, so the next block is far above both.
             let hasChainPassed = chain.map { $0.isAmongOthers && $0.head?.blockNumber ?? 0 > own.blockNumber } ?? false
@@ -224,7 +235,7 @@ extension Replica {
         case .laterBlocks: return chain?.laterBlocks(base.id.blockNumber)
         case .blocksFromElsewhere:
             // A sole producer's search has waited for the heads to rest, which proves more.
-            guard let chain, chain.isAmongOthers || !mode.choosesBase else { return nil }
+            guard let chain, chain.isAmongOthers || mode != .byHand else { return nil }
             guard let height = chain.arrivingBlock(otherSigner) else { return nil }
             // The switch has just stopped the old region, whose report may not say so yet.
             let isOfOldRegion =
@@ -319,7 +330,7 @@ extension NodeosGuard {
     private func blindness(at now: Instant) -> BaseObjection? {
         guard status.isReachable, turns.active != nil else { return producers == .all ? nil : .nodeosIsSilent }
         guard isAmongOthers else { return nil }
-        if case .searching = lastTurnSearch { return .nodeosIsSilent }
+        if case .searching = lastTurnSearch { return .readsLastTurn }
         guard let head = announcedHeads(at: now).max() else { return nil }
         return isAhead(head, of: status.head?.blockNumber ?? 0) ? .chainIsLonger(head) : nil
     }

@@ -286,8 +286,9 @@ extension NodeosGuard {
     }
 
     private mutating func judge(_ end: BaseCandidate, _ facts: Facts) -> BaseVerdict {
+        let forced = baseSearch.isForced ? baseSearch.activation?.change : nil
         let verdict = facts.replica.verdict(
-            on: end, for: baseSearch.isForced ? .forced : .byHand,
+            on: end, for: forced.map { StartMode(forcing: $0, in: facts.state.region) } ?? .byHand,
             otherSigner: baseSearch.activation?.otherSigner ?? .unknown,
             chain: chainEvidence(facts), wallClock: facts.wallClock)
         guard let objection = verdict.objection else { return verdict }

@@ -2,13 +2,14 @@
 
 import Antelope
 import Raft
+import Vocabulary
 
 /// What the leader has observed of the chain before the group starts.
 struct BootstrapProgress {
     /// How long all heads must stand still: four slots.
     static let stableTime = Duration.seconds(2)
-    /// The longest time between two blocks of a running producer. It makes the last one of a turn almost a slot early.
-    static let longestGap = Duration.seconds(1)
+    /// The longest time between two blocks of a running producer.
+    static let longestGap = Duration.milliseconds(ArrivedBlock.leadMS)
     /// How long the leader waits for reports of connected peers.
     static let reportWait = Duration.seconds(5)
 

@@ -70,6 +70,7 @@ extension BaseObjection {
             """
         case .nodeosIsSilent:
             "the leader's nodeos does not answer, so it cannot show whether the producer's blocks arrive from elsewhere: start it"
+        case .readsLastTurn: "the leader first asks its nodeos for the blocks of the producer's last turn"
         case .hasLateBlock: Self.lastBlockIsProvisional
         case .nodeosLacksBase: "the region cannot start: nodeos has not come to block \(end.blockNumber)"
         case .nodeosIsAhead(let head):
@@ -101,7 +102,8 @@ extension BaseObjection {
             "\(name(base)), is not on top of the log's block \(height), which may have been published: "
                 + "only a forced switch or a rebase goes back"
         case .nodeosLacksBase: "the nodeos of peer \(leader) has not come to \(name(base))"
-        case .hasLateBlock, .nodeosIsAhead, .chainIsLonger, .blocksArrive, .nodeosIsSilent: text(ofChainEnd: base)
+        case .hasLateBlock, .nodeosIsAhead, .chainIsLonger, .blocksArrive, .nodeosIsSilent, .readsLastTurn:
+            text(ofChainEnd: base)
         }
     }
 }

@@ -33,6 +33,13 @@ struct SurvivorSearch {
         latestReturn = check.latest
     }
 
+    /// One round, or `mostRounds` if somebody has offered a block above this height.
+    mutating func listen(above height: UInt32, at now: Instant) -> BlockFetch.Step {
+        let rounds = offers.hasOffer(above: height, at: now) ? Self.mostRounds : 1
+        // Any later block ends the search, so there is no progress to count.
+        return listening.step(upTo: height, having: height, delay: .zero, timeout: BlockFetch.round * rounds, at: now)
+    }
+
     fileprivate mutating func stopListening() { listening = BlockFetch() }
 }
 
@@ -157,11 +164,7 @@ extension NodeosGuard {
 
     private mutating func hasListened(expecting head: AnnouncedHead?, _ facts: Facts) -> Bool {
         if let head { survivorSearch.offers.wasOffered(height: head.height, at: facts.now) }
-        let height = facts.state.head?.block.number ?? 0
-        let rounds = survivorSearch.offers.hasOffer(above: height, at: facts.now) ? SurvivorSearch.mostRounds : 1
-        // Any later block ends the search, so there is no progress to count.
-        let step = survivorSearch.listening.step(
-            upTo: height, having: height, delay: .zero, timeout: BlockFetch.round * rounds, at: facts.now)
+        let step = survivorSearch.listen(above: facts.state.head?.block.number ?? 0, at: facts.now)
         return !carryOut(step)
     }
 

@@ -13,7 +13,7 @@ public enum P2PIncomingVerdict: Hashable, Sendable {
     case drop(P2PDropReason)
 }
 
-/// Why a block from outside does not reach the local nodeos. The link remains.
+/// Why a block from outside does not reach the local nodeos.
 public enum P2PDropReason: String, Hashable, Sendable, CaseIterable {
     /// The group has committed another block at this height.
     case otherBlockCommitted = "other_block_committed"
@@ -23,6 +23,10 @@ public enum P2PDropReason: String, Hashable, Sendable, CaseIterable {
     case orphaned = "left_behind"
     /// nodeos is not known to be paused. It would drop the block and never accept it over p2p again.
     case nodeosNotPaused = "nodeos_not_paused"
+
+    /// nodeos syncs from the node that announces the highest block, and waits for it. Say a restored nodeos stands at the fork,
+    /// block 13, the west is at 60, and a node outside has east's 159. If that link stayed, nodeos would never ask the west.
+    public var endsLink: Bool { self == .orphaned }
 }
 
 /// What a peer knows from memory about a block that its nodeos wants to send or to name.

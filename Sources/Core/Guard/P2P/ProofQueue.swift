@@ -3,6 +3,7 @@
 import Antelope
 import DequeModule
 import Raft
+import ReplicatedState
 
 /// What the local nodeos has sent and what waits for its proof: runs of blocks, and the ids that votes and notices name.
 /// nodeos is asked one question at a time, whatever other nodes make it send.
@@ -118,8 +119,10 @@ extension NodeosGuard {
         // A node syncs from those that announce the highest block. Say a restored nodeos stands at the fork, block 13, the
         // west is at 60, and two nodeos of the east are at 159. If their gates only held the blocks, it would wait for
         // each of them in turn until the west had passed 159. A run that begins below the fork still delivers that part.
-        if let first = run.blocks.first, record(of: first, facts) == .orphaned {
-            let reason = "the local nodeos has sent its orphaned block \(first.blockNumber)"
+        // A log without those blocks cannot tell which of them are orphaned, so none of such a nodeos's may leave.
+        let isUnknownBranch = contradictingRegion(facts) != nil && facts.state.region.superseded == nil
+        if let first = run.blocks.first, isUnknownBranch || record(of: first, facts) == .orphaned {
+            let reason = "the local nodeos has sent block \(first.blockNumber) of its orphaned branch"
             actions.append(.verdict(.failed(run.ticket, reason: reason)))
             return nil
         }

@@ -20,5 +20,7 @@ package struct RecentMaximum<Value: Comparable> {
         seconds[seconds.count - 1] = (max(new, last.value), now)
     }
 
+    package mutating func forget(where isVoid: (Value) -> Bool) { seconds.removeAll { isVoid($0.value) } }
+
     package func value(at now: Instant) -> Value? { seconds.filter { now - $0.at < length }.map(\.value).max() }
 }

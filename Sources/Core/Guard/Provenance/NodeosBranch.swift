@@ -53,11 +53,15 @@ extension NodeosGuard {
         return needsComparison && !isCompared ? .suspect(.notCompared) : .verified
     }
 
-    /// Another region continued without a block that is irreversible for nodeos, so nodeos cannot return to the chain
+    /// The region that continued without a block that is irreversible for nodeos, so that nodeos cannot return to the chain
     /// by itself.
-    package func isOrphaned(_ facts: Facts) -> Bool {
-        status.irreversible.map { record(of: $0, facts) } == .orphaned
+    package func orphaningRegion(_ facts: Facts) -> String? {
+        if let region = contradictingRegion(facts) { return region }
+        guard let superseder = facts.state.region.superseded?.by.name else { return nil }
+        return status.irreversible.map { record(of: $0, facts) } == .orphaned ? superseder : nil
     }
+
+    package func isOrphaned(_ facts: Facts) -> Bool { orphaningRegion(facts) != nil }
 
     func endsInOrphanedBlocks(_ nodeos: GuardReport.Nodeos, _ facts: Facts) -> Bool {
         nodeos.recentBlocks.contains {

@@ -18,7 +18,8 @@ package struct Provenance: Hashable, Sendable {
         /// At or below the committed head, but the log cannot tell: it has no block of this height, or one that another
         /// region may have replaced.
         case unknown
-        /// The log has this block, but another region continued without it, so it is not part of the chain.
+        /// Another region continued without this block, so it is not part of the chain. The log has it, or `BranchComparison` has
+        /// found it.
         case orphaned
         /// Another region may have continued without the log's block of this height, or the log no longer has that.
         case maybeOrphaned

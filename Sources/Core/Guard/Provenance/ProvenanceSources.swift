@@ -57,7 +57,8 @@ extension NodeosGuard {
     // MARK: - The log
 
     func record(of id: BlockID, _ facts: Facts) -> Provenance.Record {
-        .of(id, in: committedIDs, facts.state, ofAllProducers: !isAmongOthers, shared: lastSharedBlock)
+        if id == comparison.firstOrphan, facts.state.region.activity != .active { return .orphaned }
+        return .of(id, in: committedIDs, facts.state, ofAllProducers: !isAmongOthers, shared: lastSharedBlock)
     }
 
     /// Rule "may be orphaned": a block's arrival from outside is no proof if the region may have orphaned that block,

@@ -6,8 +6,6 @@ import Configuration
 import HTTP
 import Logging
 import NIOCore
-import NIOHTTP1
-import NodeosAPI
 import Raft
 import ReplicatedState
 import Transactions
@@ -18,8 +16,6 @@ import Vocabulary
 final class LossComparer {
     /// After so many blocks, a round ends and the next one checks the peer's state again.
     private static let blocksOfRound = 500
-    private static let reportTimeout = TimeAmount.seconds(3)
-    private static let blockTimeout = TimeAmount.seconds(30)
     /// Between two rounds, unless the first has failed.
     private static let interval = Duration.milliseconds(500)
 
@@ -109,7 +105,7 @@ final class LossComparer {
 
     private func compare(at source: Source, _ sources: ChainSources, _ beacon: RegionBeacon) -> EventLoopFuture<Void> {
         let peer = ChainPeer(api: source.peer.api, http: beacon.forwardingClient, loop: group.eventLoop)
-        let finalHeight = peer.get(Endpoints.region, within: Self.reportTimeout).flatMapThrowing { report in
+        let finalHeight = peer.get(Endpoints.region, within: ChainPeer.reportTimeout).flatMapThrowing { report in
             guard sources.accepts(report, for: source.region) else { throw PlainError("it is not up to date") }
             return report.head?.blockNum ?? 0
         }.flatMap { sources.isOfSoleProducer ? peer.loop.makeSucceededFuture($0) : peer.irreversibleHeight() }
@@ -120,67 +116,12 @@ final class LossComparer {
                 guard count < Self.blocksOfRound, !loss.isDiscarded, let height = loss.record.nextHeight(of: chain)
                 else { return nil }
                 count += 1
-                let block = peer.block(at: height, triesLog: sources.isOfSoleProducer, within: Self.blockTimeout)
+                let block = peer.block(at: height, triesLog: sources.isOfSoleProducer)
                 return block.assumeIsolated().flatMapThrowing { [self] in
                     try loss.record.compare(with: $0, of: chain)
                     (loss.isChanged, hasAdvanced) = (true, true)
                 }.nonisolated()
             }
         }.nonisolated()
-    }
-}
-
-/// The API of a peer of any region. Results arrive on `loop`.
-private struct ChainPeer: Sendable {
-    /// An outline takes 67 bytes for a transaction, and a block at least 10.
-    private static let maxAnswerBytes = 8 << 20
-
-    let api: ServiceURL
-    let http: HTTPClient
-    let loop: any EventLoop
-
-    /// The peer passes these calls to a nodeos that shows only committed and public blocks.
-    private var nodeos: NodeosClient { NodeosClient(url: api, http: http) }
-
-    func get<Answer: Document>(_ endpoint: ReadEndpoint<Answer>, query: String? = nil, within timeout: TimeAmount)
-        -> EventLoopFuture<Answer>
-    {
-        let call = HTTPCall(
-            .GET, api.appending(endpoint.path(query: query)), timeout: timeout, maxAnswerBytes: Self.maxAnswerBytes)
-        return http.send(call).flatMap { answer in
-            Workers.forLosses(on: loop) {
-                guard answer.status == .ok else { throw PlainError("HTTP \(answer.status.code)") }
-                return try Answer(json: answer.body.readableBytesView)
-            }
-        }.hop(to: loop)
-    }
-
-    private static func answer<Answer>(in response: NodeosResponse<Answer>) throws -> Answer {
-        guard !response.isBusy else { throw PlainError("no follower's nodeos answers there; see prodha status") }
-        return try response.answer()
-    }
-
-    func irreversibleHeight() -> EventLoopFuture<UInt32> {
-        nodeos.response(to: .info).flatMapThrowing { try Self.answer(in: $0).irreversible.blockNumber }.hop(to: loop)
-    }
-
-    /// Only a sole producer's log is the chain. It needs no nodeos, but ends after two hours, and peers up to 0.3.0
-    /// serve no outlines.
-    func block(at height: UInt32, triesLog: Bool, within timeout: TimeAmount) -> EventLoopFuture<ContinuedChain.Block> {
-        @Sendable func checked(_ block: ContinuedChain.Block?) throws -> ContinuedChain.Block {
-            guard let block, block.id.blockNumber == height else { throw PlainError("its answer cannot be read") }
-            return block
-        }
-        @Sendable func fromNodeos() -> EventLoopFuture<ContinuedChain.Block> {
-            nodeos.response(to: NodeosCall.rawBlock(at: height).within(timeout)).flatMap { response in
-                Workers.forLosses(on: loop) {
-                    try checked(ContinuedChain.Block(packed: Self.answer(in: response).bytes))
-                }
-            }.flatMapErrorThrowing { throw PlainError("block \(height): \($0)") }.hop(to: loop)
-        }
-        guard triesLog else { return fromNodeos() }
-        return get(Endpoints.regionOutline, query: "num=\(height)", within: timeout).flatMap { outline in
-            Workers.forLosses(on: loop) { try checked(ContinuedChain.Block(outline)) }
-        }.flatMapError { _ in fromNodeos() }
     }
 }

@@ -63,12 +63,7 @@ extension NodeosAttachment {
                 "another nodeos votes with the finalizer key \(shared.publicKey), too: two nodes with one key can vote against each "
                 + "other; give each nodeos a key of its own"
         }
-        if isOrphaned, let superseder = group.replica.state.region.superseded?.by {
-            document.condition = .diverged
-            // The remedy depends on whether that switch was a mistake, which the check nodeos_branch allows for.
-            document.problem =
-                "\(superseder.name) continued without what is irreversible here, and nodeos never undoes that"
-        }
+        document.describeBranch(at: nodeosGuard, facts)
         if nodeosGuard.isHeadStampedAhead(facts) {
             document.problem =
                 "its last block is stamped ahead of this machine's clock by 7 s or more: set nodeos's clock"

@@ -170,6 +170,7 @@ final class NodeosAttachment {
             // Within a step of the replica, the work is only queued.
             group.eventLoop.assumeIsolated().execute { [weak self] in self?.handle(.group(.performed(work))) }
         case .standBy(let change): observer?.standBy(change)
+        case .askRegion(let question): observer?.askRegion(question)
         case .sendReport(let peer): observer?.sendReport(to: peer)
         case .reviewLeadership: observer?.reviewLeadership()
         case .drained(let purpose):

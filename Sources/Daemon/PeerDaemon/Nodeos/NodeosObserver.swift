@@ -15,6 +15,7 @@ protocol NodeosObserver: AnyObject {
 
     // The actions and notices of `NodeosGuard` with these names.
     func standBy(_ change: RegionChange)
+    func askRegion(_ question: BranchComparison.Question)
     func sendReport(to peer: PeerID?)
     func reviewLeadership()
     func activationEnded(_ id: Activation.ID, _ outcome: Activation.Outcome)

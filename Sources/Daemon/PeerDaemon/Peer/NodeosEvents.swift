@@ -21,6 +21,12 @@ extension RunningPeer: NodeosObserver {
         regions.change(change)
     }
 
+    func askRegion(_ question: BranchComparison.Question) {
+        regions.beacon?.blockID(for: question)?.assumeIsolated().whenSuccess { [weak self] id in
+            self?.attachment?.handle(.group(.answeredByRegion(question, id)))
+        }
+    }
+
     func sendReport(to peer: PeerID?) { reports.sendReport(to: peer) }
 
     func reviewLeadership() { handOvers.consider(at: Clock.now()) }

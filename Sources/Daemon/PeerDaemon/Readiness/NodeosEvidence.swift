@@ -54,7 +54,7 @@ extension FinalizerInfo {
                 weight: finalizer.weight,
                 voteLagBlocks: newest.map { newest in lastVotes[finalizer.publicKey].map { newest - $0 } ?? .max })
         }
-        return entries.isEmpty ? nil : .init(threshold: threshold, finalizers: entries)
+        return entries.isEmpty ? nil : .init(threshold: threshold, finalizers: entries, certifiedBlockNum: newest)
     }
 
     func hasFinalizers(besides own: GuardedProducers) -> Bool {

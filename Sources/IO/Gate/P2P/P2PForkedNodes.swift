@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import NIOCore
 import Raft
 import Vocabulary
 
@@ -39,6 +40,9 @@ struct P2PForkedNodes {
 }
 
 extension P2PLink {
+    /// nodeos finds a fork in the first handshakes.
+    var isLasting: Bool { upSince.map { .now() - $0 > .seconds(3) } ?? false }
+
     /// How `P2PForkedNodes` calls the other node. The port of one that dials in differs each time.
     var nodeName: String {
         peer?.description ?? String(outsideAddress[..<(outsideAddress.lastIndex(of: ":") ?? outsideAddress.endIndex)])

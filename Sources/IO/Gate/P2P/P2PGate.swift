@@ -69,8 +69,7 @@ final class P2PGate {
     private var uncheckedBytes = 0
     /// From the local nodeos's last handshake.
     var localNodeID: P2PNodeID?
-    /// Keeps announced heads long enough for the owner to read them, even if their links end at once.
-    var announced = RecentMaximum<AnnouncedHead>(over: .seconds(3))
+    var announced = P2PAnnouncements()
     var forkedNodes = P2PForkedNodes()
     var rejectedBlock = P2PRejectedBlock()
     var counters = StatusDocument.P2P()
@@ -249,7 +248,11 @@ final class P2PGate {
         let wasUp = link.isUp
         let address = link.outsideAddress
         let reason = link.isForked ? "it is on another fork than the local nodeos" : reason
-        if link.isForked { forkedNodes.insert(link.nodeName, isListed: link.peer != nil, at: now()) }
+        if link.isForked {
+            forkedNodes.insert(link.nodeName, isListed: link.peer != nil, at: now())
+            link.announcedHead?.isOnOtherFork = true
+            if let head = link.announcedHead { announced.note(head, at: now()) }
+        }
         guard link.shut(by: cause) else { return }
         links.removeAll { $0 === link }
         refusals = [:]

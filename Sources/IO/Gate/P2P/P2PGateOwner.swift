@@ -45,8 +45,8 @@ package protocol P2PGateOwner: AnyObject {
     /// A block got the verdict `hold`. Called once for each id, as far as the last `P2PLimits.maxRememberedBlocks` ids
     /// are concerned. Only `P2PGateHandle.release` sends the block.
     func held(block: SignedBlockView)
-    /// The highest head that a dialled node has announced or sent, if its link lasts or has ended a short time ago. Called
-    /// with each of the gate's reports.
+    /// The highest head that a dialled node has announced or sent, if its link lasts or has ended a short time ago, and that of
+    /// each node on another fork. Called with each of the gate's reports.
     func announced(_ head: AnnouncedHead)
     /// Whether a listed node has accepted a connection, or is about to be dialled, and has not sent its handshake. Called when
     /// that changes, after `announced`.

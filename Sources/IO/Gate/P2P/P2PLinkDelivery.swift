@@ -35,7 +35,7 @@ extension P2PLink {
         switch item {
         case .block(let block, let frame) where side == .local: carryOut(ruling, onOutgoing: block, frame)
         case .frames(let frame), .block(_, let frame), .transaction(_, let frame):
-            if case .drop(let reason) = ruling { gate.counters.dropped[reason.rawValue, default: 0] += 1 }
+            if case .drop(let reason) = ruling { dropBlock(because: reason) }
             guard ruling == .pass else { break }
             if case .block(let block, _) = item, block.header.previous == gate.facts.nodeosHead {
                 lastChildOfHead = (block.header.previous, .now())
@@ -51,6 +51,13 @@ extension P2PLink {
         case .garbage(let error): fail(side, "sent garbage: \(error)")
         case .unexamined: preconditionFailure("link \(number) delivers a frame that was not examined")
         }
+    }
+
+    private func dropBlock(because reason: P2PDropReason) {
+        gate.counters.dropped[reason.rawValue, default: 0] += 1
+        guard reason.endsLink else { return }
+        isForked = true
+        fail(.outside, "has sent an orphaned block")
     }
 
     private func carryOut(_ ruling: P2PRuling, onOutgoing block: SignedBlockView, _ frame: ByteBuffer) {

@@ -153,7 +153,8 @@ extension P2PLink {
     }
 
     private func announce(height: UInt32) {
-        let head = AnnouncedHead(height: height, by: outsideAddress)
+        var head = AnnouncedHead(height: height, by: outsideAddress)
+        head.isOnOtherFork = !isLasting && gate.forkedNodes.names(at: gate.now(), besides: []).contains(nodeName)
         announcedHead = head
         gate.announced.note(head, at: gate.now())
     }

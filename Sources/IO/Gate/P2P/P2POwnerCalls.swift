@@ -50,7 +50,7 @@ final class P2POwnerCalls {
     func take(_ report: P2PReport, latestVotes: LatestVotes) {
         let wasPending = self.report.awaitsHandshake
         (self.report, self.latestVotes) = (report, latestVotes)
-        if let head = report.announcedHead { owner?.announced(head) }
+        for head in report.announcedHeads { owner?.announced(head) }
         if report.awaitsHandshake != wasPending { owner?.handshakes(arePending: report.awaitsHandshake) }
     }
 

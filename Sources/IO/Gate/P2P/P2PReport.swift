@@ -19,7 +19,7 @@ struct P2PReport: Sendable {
     var linkEvidence = P2PLinkEvidence()
     var finalizers: [StatusDocument.Finalizer] = []
     var ownFinalizerKeys: [FinalizerKey] = []
-    var announcedHead: AnnouncedHead?
+    var announcedHeads: [AnnouncedHead] = []
     var awaitsHandshake = false
 }
 
@@ -43,9 +43,7 @@ extension P2PGate {
         let working = links.filter {
             $0.isUp && $0.traffic.carries(.signedBlock) && $0.outside?.isUnresponsive == false
         }
-        // nodeos finds a fork in the first handshakes.
-        let lasting = working.filter { $0.upSince.map { .now() - $0 > .seconds(3) } == true }
-        let heads = links.map(\.announcedHead) + [announced.value(at: now())]
+        let lasting = working.filter(\.isLasting)
         return P2PReport(
             status: status, turnedAway: turnedAway, nodeosClockOffset: nodeosClockOffset, localNode: localNodeID?.short,
             outsideNodes: (links.compactMap(\.outsideNodeID?.short), working.compactMap(\.outsideNodeID?.short)),
@@ -60,7 +58,7 @@ extension P2PGate {
                 rejectedHeight: rejectedBlock.height(whileHeadIs: facts.nodeosHead)
             ),
             finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),
-            announcedHead: heads.compactMap(\.self).max(),
+            announcedHeads: announced.heads(with: links.compactMap(\.announcedHead), at: now()),
             awaitsHandshake: settings.node != nil && peers.contains(where: \.awaitsHandshake))
     }
 }

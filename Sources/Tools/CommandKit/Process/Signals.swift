@@ -49,6 +49,20 @@ public enum Interruptions {
     }
 }
 
+/// As long as this exists, a closed terminal does not end the process.
+public final class IgnoredHangUp: Sendable {
+    private let former: sigaction
+
+    public init() {
+        var former = sigaction()
+        sigaction(SIGHUP, nil, &former)
+        self.former = former
+        signal(SIGHUP, SIG_IGN)
+    }
+
+    deinit { withUnsafePointer(to: former) { _ = sigaction(SIGHUP, $0, nil) } }
+}
+
 /// Hides the cursor during a watch, and restores it when a signal ends or suspends the process.
 public enum Cursor {
     nonisolated(unsafe) private static var exitCode: Int32 = 0

@@ -19,6 +19,8 @@ public struct ActRun {
     var handOvers = 0
     /// When the nodeos that is taken over has ended.
     var producerEndedAt: ContinuousClock.Instant?
+    /// From then on, only this command can start production.
+    var hangUp: IgnoredHangUp?
     var hasProducerEnded: Bool { producerEndedAt != nil }
     /// What the take-over has said about its wait since, without the heights and times.
     var toldObstacles: Set<String> = []

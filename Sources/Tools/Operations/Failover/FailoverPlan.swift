@@ -55,7 +55,7 @@ extension FailoverPlan {
             describePlanned(record, new, isAmongOthers: preflight.from?.isAmongOthers == true)
         }
         outline = Self.outline(record, isTieBreak: kind == .forced && new.isActive == true)
-        if preflight.isOnOwnBranch, new.isActive != true, let head = new.head {
+        if preflight.isOnOwnBranch, preflight.needsOnlyActivation, new.isActive != true, let head = new.head {
             outline = [
                 "\(to) continues its own branch from block \(head.blockNum), and that of \(record.from) is given up."
             ]

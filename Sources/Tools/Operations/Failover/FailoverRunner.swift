@@ -79,10 +79,66 @@ public final class FailoverRunner {
         }
     }
 
-    private func begin(_ request: FailoverRequest, _ view: ClusterView) -> FailoverOutcome {
+    /// A switch that has passed its checks.
+    private struct Checked {
+        var preflight: Preflight
+        var to: RegionView
+        var job: SwitchJob
+        /// That of a dry run.
+        var outcome: FailoverOutcome
+        var at: Int64
+    }
+
+    private enum Verdict {
+        case passed(Checked)
+        case ended(FailoverOutcome)
+    }
+
+    private func begin(_ asked: FailoverRequest, _ view: ClusterView) -> FailoverOutcome {
+        let region = asked.region ?? ""
+        var checked: Checked
+        switch check(asked, view) {
+        case .ended(let outcome): return outcome
+        case .passed(let passed): checked = passed
+        }
+        var request = asked
+        if request.purpose != .drill { request.purpose = checked.preflight.kind == .forced ? .forced : .planned }
+        if request.isDryRun {
+            var outcome = checked.outcome
+            if request.purpose != .forced, let objection = SwitchRun(checked.job, by: self).objection() {
+                (outcome.kind, outcome.reason, outcome.message) = (objection.kind, objection.reason, objection.message)
+            }
+            return outcome
+        }
+        for line in checked.outcome.preview(isVerbose: isVerbose) { progress(line) }
+        if let objection = confirm(request, region) { return objection }
+        // The question may have been open for long. Say another operator restores east's nodeos meanwhile: the switch to its own
+        // branch would stop west for a branch that nobody has.
+        if request.confirmation != region {
+            switch check(asked, viewOfDisaster(for: asked) ?? inspector.clusterView(), firstCheckedAt: checked.at) {
+            case .ended(let outcome): return outcome
+            case .passed(let again) where again.preflight.isSameSwitch(as: checked.preflight): checked = again
+            case .passed:
+                return FailoverOutcome(
+                    .refused, reason: "refused",
+                    "nothing was done: the regions have changed since the plan was shown; see prodha status, and repeat the "
+                        + "command for a new plan", region: region)
+            }
+        }
+        var job = checked.job
+        willBegin(request.purpose == .drill ? nil : job.record.id)
+        // A region records a drill when a switch of that kind is done, so only the way back has it.
+        if request.purpose == .drill { job.record.kind = .planned }
+        var ended = request.purpose == .forced ? force(job, to: checked.to, after: checked.preflight) : carryOut(job)
+        ended.findings = checked.outcome.findings
+        if request.purpose != .forced { ended.plan = checked.outcome.plan }
+        return request.purpose == .drill && ended.kind == .done ? switchBack(ended, isNow: request.isNow) : ended
+    }
+
+    /// - Parameter firstCheckedAt: since then the command has known that it cannot reach a lost region.
+    private func check(_ request: FailoverRequest, _ view: ClusterView, firstCheckedAt: Int64? = nil) -> Verdict {
         let region = request.region ?? ""
-        var (request, view) = (request, view)
-        var preflight = Preflight(view.regions, for: request)
+        var (view, preflight) = (view, Preflight(view.regions, for: request))
         let start = timing.now()
         while timing.now() - start < preflight.patienceMS {
             timing.pause(500)
@@ -90,50 +146,27 @@ public final class FailoverRunner {
             if Invocation.current.isStopped { break }
             (view, preflight) = (next, Preflight(next.regions, for: request))
         }
-        let checkedAt = timing.now()
+        let checkedAt = firstCheckedAt ?? timing.now()
         askChain(&preflight, checkedAt: checkedAt)
-        if request.purpose != .drill { request.purpose = preflight.kind == .forced ? .forced : .planned }
         guard let to = preflight.to else {
-            return FailoverOutcome(
-                .usage, reason: "unknown_region", preflight.refusals.map(\.text).joined())
+            return .ended(FailoverOutcome(.usage, reason: "unknown_region", preflight.refusals.map(\.text).joined()))
         }
         if preflight.isActiveAlready {
             var rest = to.openSwitch.map { "; \($0.text) has not ended: prodha failover --resume ends it" } ?? ""
-            if request.purpose == .forced, view.regions.contains(where: { $0.isActive == nil }) {
+            if preflight.kind == .forced, view.regions.contains(where: { $0.isActive == nil }) {
                 rest += ". To take back a switch that was forced to a silent region: \(Check.ownBranch(of: region))"
             }
-            return FailoverOutcome(
-                .unchanged,
-                "\(region) is active already (epoch \(to.epoch ?? .unset)); nothing was done\(rest)",
-                region: region)
+            let message = "\(region) is active already (epoch \(to.epoch ?? .unset)); nothing was done\(rest)"
+            return .ended(FailoverOutcome(.unchanged, message, region: region))
         }
-        var outcome = FailoverOutcome(
-            .wouldBegin, "Dry run: all checks passed. Nothing was changed.", region: region)
+        var outcome = FailoverOutcome(.wouldBegin, "Dry run: all checks passed. Nothing was changed.", region: region)
         outcome.findings = preflight.findings
         outcome.plan = FailoverPlan(preflight, view.regions)
-        guard preflight.passes else { return outcome.refused(by: preflight) }
-        var job = SwitchJob(
+        guard preflight.passes else { return .ended(outcome.refused(by: preflight)) }
+        let job = SwitchJob(
             record: preflight.record(id: newID()), regions: view.regions, isNow: request.isNow,
             givenUp: preflight.givenUp)
-        if request.isDryRun {
-            guard request.purpose != .forced, let objection = SwitchRun(job, by: self).objection() else {
-                return outcome
-            }
-            (outcome.kind, outcome.reason, outcome.message) = (objection.kind, objection.reason, objection.message)
-            return outcome
-        }
-        for line in outcome.preview(isVerbose: isVerbose) { progress(line) }
-        if let objection = confirm(request, region) { return objection }
-        // The operator may have waited at the question until the chain could tell.
-        if request.confirmation == nil { askChain(&preflight, checkedAt: checkedAt) }
-        guard preflight.passes else { return outcome.refused(by: preflight) }
-        willBegin(request.purpose == .drill ? nil : job.record.id)
-        // A region records a drill when a switch of that kind is done, so only the way back has it.
-        if request.purpose == .drill { job.record.kind = .planned }
-        var ended = request.purpose == .forced ? force(job, to: to, after: preflight) : carryOut(job)
-        ended.findings = outcome.findings
-        if request.purpose != .forced { ended.plan = outcome.plan }
-        return request.purpose == .drill && ended.kind == .done ? switchBack(ended, isNow: request.isNow) : ended
+        return .passed(Checked(preflight: preflight, to: to, job: job, outcome: outcome, at: checkedAt))
     }
 
     /// Returns nil if the operator confirms, and otherwise the outcome to report.

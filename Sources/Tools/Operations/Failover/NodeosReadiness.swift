@@ -25,7 +25,11 @@ struct NodeosReadiness {
         // On a chain at rest, no new block makes a nodeos ask for those that it has missed. The switch brings only the last one.
         let reach = old.map { $0.isSeenProducing || $0.isAmongOthers } ?? true ? Self.reach : 1
         let sound = attached.filter { peer, _ in !faults.contains { $0.peer == peer.id } }
-        let gaps = sound.map { (peer: $0.peer, gap: $0.nodeos.gap(to: old?.leaderStatus?.chainHeight, reach: reach)) }
+        let gaps = sound.map { peer, nodeos in
+            let isOnOtherBranch = old.map { peer.status?.isOnOtherBranch(than: $0) == true } ?? false
+            let gap = nodeos.gap(to: old?.leaderStatus?.chainHeight, reach: reach)
+            return (peer: peer, gap: isOnOtherBranch ? "nodeos is on another branch" : gap)
+        }
         distant = gaps.compactMap { peer, gap in gap.map { "\(peer.name)'s \($0)" } }
         troubles = distant + faults.map(\.sentence)
         ready = gaps.filter { $0.gap == nil }.map(\.peer)
@@ -50,6 +54,16 @@ extension RegionView {
 }
 
 extension StatusDocument {
+    /// With Savanna, a nodeos can stay on an orphaned branch that is not irreversible, and so has not diverged.
+    fileprivate func isOnOtherBranch(than old: RegionView) -> Bool {
+        guard !old.isAmongOthers, let theirs = old.head, let own = nodeos?.usableHead, own != theirs else {
+            return false
+        }
+        let isAtOrphanedBlock = production.superseded.map { $0.head != $0.base && $0.head?.blockNum == own.blockNum }
+        return isAtOrphanedBlock == true && production.holdsLastBlock == true
+            || Int64(own.blockNum) - Int64(theirs.blockNum) > NodeosReadiness.reach
+    }
+
     /// How far the chain has come. Among other producers, the log's last block can be minutes old.
     var chainHeight: UInt32? {
         let ofChain = nodeos?.scheduled == nil ? nil : nodeos?.usableHead?.blockNum

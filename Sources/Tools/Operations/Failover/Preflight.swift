@@ -16,7 +16,7 @@ public struct Preflight: Sendable {
     /// The name of the region that is to take over.
     public let target: String
     public let kind: SwitchKind
-    /// The switch is forced, and the region continues from its own last block.
+    /// The switch is forced, and the region continues from its own last block, or the branch on which all its nodeos have diverged.
     public let isOnOwnBranch: Bool
     private let acceptsFaults: Bool
     /// The operator has given `--old-region-stopped`.
@@ -77,6 +77,11 @@ public struct Preflight: Sendable {
         compare(new, others)
         addFaults(of: new)
         warnOfDependencies(of: new)
+    }
+
+    /// Whether an operator who has confirmed the other one has confirmed this one, too.
+    func isSameSwitch(as other: Preflight) -> Bool {
+        (kind, isOnOwnBranch, from?.name) == (other.kind, other.isOnOwnBranch, other.from?.name)
     }
 
     /// The record with which this switch begins.
@@ -147,7 +152,8 @@ public struct Preflight: Sendable {
             } else if ([new] + others).contains(where: { $0.facts?.hasOrphanedBranch == true }) {
                 add(
                     .noneActive, nil, "no region is active, and the regions have different branches",
-                    "if clients and nodes outside are on that of \(target): \(Check.ownBranch(of: target))")
+                    new.facts?.finalBranch?.remedy
+                        ?? "if clients and nodes outside are on that of \(target): \(Check.ownBranch(of: target))")
             } else {
                 add(
                     .noneActive, nil, "no region is active, so there is none to take over from",
@@ -212,8 +218,15 @@ public struct Preflight: Sendable {
                 "no region has been active yet, so a plain nodeos may still produce, and this would sign beside it"
             add(.noneActive, nil, what, remedy, as: .warning)
         }
+        checkFinalBranch(new)
         checkNodeos(new, nil)
         if !isOnOwnBranch { checkAnnouncements(new) }
+        if new.facts?.lacksOutsideLinks == true {
+            add(
+                .noOutsideLink, new,
+                "the nodeos of \(target) have no p2p link to the outside, so \(target) may be the region that is cut off",
+                "check its network first: its blocks would reach no other node")
+        }
         guard let old = others.max(by: { $0.lastActivated(new) < $1.lastActivated(new) }) else { return nil }
         let heard = (others + [new]).flatMap(\.heardEverywhere).filter { $0.name == old.name }
         let epoch = heard.compactMap(\.report?.epoch).reduce(old.epoch ?? .unset, max)
@@ -222,6 +235,24 @@ public struct Preflight: Sendable {
         asksChain = areOthersStandby || !isOnOwnBranch && others.contains { $0.isActive != false && !$0.hasLiveLeader }
         _ = checkChainAgain(new.answers.map(\.status), of: old, elapsedMS: 0)
         return old
+    }
+
+    private mutating func checkFinalBranch(_ new: RegionView) {
+        guard let final = new.facts?.finalBranch else { return }
+        let hasOnlyOwnBranch = new.answers.allSatisfy {
+            $0.status.nodeos?.usableHead == nil || $0.status.production.holdsLastBlock == true
+        }
+        let discardsIt =
+            final.isAbandoned
+            ? !(isOnOwnBranch && final.regions.contains(target))
+            : final.rivals.contains(target) && (isOnOwnBranch || hasOnlyOwnBranch)
+        guard discardsIt else { return }
+        let remedy =
+            final.isAbandoned
+            ? "continue that branch: \(final.command)" : "restore the nodeos of \(target) with prodha reinit"
+        add(
+            .finalBranch, new, "this switch could end finality for good, because \(final.reason)",
+            "\(remedy); if that branch must be given up, \(Check.locksRunbook)")
     }
 
     /// Asks again whether the old region's blocks arrive. The statuses of the checks are from before the wait for its answer.
@@ -381,12 +412,16 @@ public struct Preflight: Sendable {
         let isAccepted = acceptsFaults && !ready.isEmpty
         let repair =
             "bring them up and let them catch up; one that does not, or is on another branch, must be restored with prodha reinit"
+        let orKeep =
+            kind == .forced && new.hasOnlyDivergedNodeos
+            ? "; only if no other region can continue the chain, continue their branch: \(Check.ownBranch(of: target))"
+            : ""
         add(
             .nodeosNotReady, new,
             troubles.count == 1 && readiness.attached.count >= quorum
                 ? "\(new.label): \(troubles[0])"
                 : "\(counted(ready.count, "nodeos", "nodeos")) of \(new.label) stand ready, and the quorum is \(quorum)\(why)",
-            (new.facts?.caution(before: repair) ?? repair)
+            (new.facts?.caution(before: repair) ?? repair + orKeep)
                 + (isAccepted || ready.isEmpty ? "" : "; to switch without a spare, give --accept-faults"),
             as: isAccepted ? .warning : .fault)
     }

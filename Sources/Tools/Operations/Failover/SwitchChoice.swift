@@ -14,7 +14,7 @@ extension Preflight {
     /// Only an operator ends these.
     private static let lasting: [Check] = [
         .unknownRegion, .oneRegion, .denied, .unreachable, .reachable, .noneActive, .paused, .configurationDiffers,
-        .noNodeos, .noKey, .chainsDiffer, .noOwnBranch,
+        .noNodeos, .noKey, .chainsDiffer, .noOwnBranch, .finalBranch,
     ]
 
     /// The checks of the switch that `request` begins.
@@ -32,7 +32,7 @@ extension Preflight {
             return
         }
         let others = regions.filter { $0.name != target }
-        let hasOwnBranch = new.mayHaveForked(from: others)
+        let hasOwnBranch = new.mayHaveForked(from: others) || new.hasOnlyDivergedNodeos
         let canHandOver = !hasOwnBranch && others.contains { $0.isActive == true && $0.hasLiveLeader }
         self = checks(canHandOver ? .planned : .forced, isOnOwnBranch: hasOwnBranch)
         if new.answers.contains(where: { $0.status.production.holdsLastBlock == nil }) {
@@ -61,10 +61,16 @@ extension Preflight {
         return request
     }
 
-    var needsOnlyActivation: Bool { kind == .forced && (isOnOwnBranch || to?.isActive == true) }
+    /// A branch that only the region's nodeos have is not in its log, so the switch must search for the base.
+    var needsOnlyActivation: Bool {
+        kind == .forced && (to?.isActive == true || isOnOwnBranch && to?.facts?.holdsLastBlock == true)
+    }
 }
 
 extension RegionView {
+    /// They have followed a region whose branch was left.
+    var hasOnlyDivergedNodeos: Bool { facts?.hasDivergedNodeos == true && highestNodeos == nil }
+
     /// Whether it can continue a branch that may differ from another region's.
     fileprivate func mayHaveForked(from others: [RegionView]) -> Bool {
         guard isActive != true else {

@@ -26,7 +26,8 @@ public struct SwitchReadiness: Hashable, Sendable {
             "it cannot serve without \(printable($0.region ?? ""))"
         }
         let obstacles = refusals.isEmpty ? needs : refusals.map(\.text)
-        let ready = kind == .forced ? "ready for a forced switch" : "ready"
+        let caveat = region.facts?.lacksOutsideLinks == true ? " (but it has no p2p link to the outside)" : ""
+        let ready = kind == .forced ? "ready for a forced switch\(caveat)" : "ready"
         isReady = obstacles.isEmpty
         text = isReady ? "\(ready), \(Self.lastDrill(of: region))" : "not ready: " + obstacles.joined(separator: "; ")
     }

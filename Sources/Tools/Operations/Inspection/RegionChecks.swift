@@ -15,7 +15,7 @@ extension RegionView {
     }
 
     /// Nil if no peer answered.
-    var facts: Facts? {
+    package var facts: Facts? {
         let producer = answers.first(where: \.status.production.canProduce)
         guard let first = producer ?? respondents.first?.report.answer else { return nil }
         // A peer that was removed and still runs proves nothing about the group.

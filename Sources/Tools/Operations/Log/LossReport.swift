@@ -47,9 +47,12 @@ extension Inspector {
             let answers = lossDocuments(of: region)
             // A peer with a shorter log lists fewer blocks.
             let best = answers.max { $0.document.rank < $1.document.rank }
-            let isUndecided = region.facts?.hasOrphanedBranch == true && !view.regions.contains { $0.isActive == true }
+            let isFinal = region.facts?.finalBranch?.isAbandoned == true
+            let isUndecided =
+                region.facts?.hasOrphanedBranch == true && (isFinal || !view.regions.contains { $0.isActive == true })
             let caution =
-                "No region is known to be active, so \(region.label) may still continue from its own branch, with all these "
+                (isFinal ? "Finality has chosen the branch that was left" : "No region is known to be active")
+                + ", so \(region.label) may still continue from its own branch, with all these "
                 + "transactions. Sign none of them anew until a branch is chosen; see prodha status."
             return RegionLoss(
                 region: region.name, peerID: best?.peer.id, document: best?.document,

@@ -1,11 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Antelope
 import Guard
 import Raft
 import RegionRules
 import ReplicatedState
 import Simulation
+import Vocabulary
 
 /// Stands in for the `RegionBeacon` and the `LossKeeper` of each peer of a region. It belongs to no `Peer`, because a
 /// witness has them, too.
@@ -18,7 +20,8 @@ final class Beacon {
 
     private var group: SimulatedGroup { region.group }
     private var timeline: Timeline { region.run.timeline }
-    private var isConnected: Bool { region.reachesOtherAPIs }
+
+    private func reaches(_ other: Region) -> Bool { region.reachedRegions.contains { $0 === other } }
 
     func begin() {
         let chain = region.run.chain
@@ -29,14 +32,27 @@ final class Beacon {
         }
     }
 
-    /// The peer asks each peer of the other region.
-    func ask(from host: Int) {
-        guard isConnected, group.isRunning(host) else { return }
+    /// The peer asks each peer of the other regions.
+    func ask(from host: Int) { for other in region.reachedRegions { ask(other, from: host) } }
+
+    /// The other region's leader answers from its log or its nodeos.
+    func ask(_ question: BranchComparison.Question, for peer: Peer) {
+        guard let other = region.reachedRegions.first(where: { $0.name == question.region }),
+            let leader = other.group.leader, let answer = answer(of: leader, in: other), answer.current,
+            answer.activatedEpoch == question.activatedEpoch,
+            let head = answer.head.flatMap({ BlockID(hex: $0.blockID) }).flatMap(region.run.chain.block),
+            case let block = head.ancestor(at: question.height), block.number == question.height
+        else { return }
+        peer.after(2 * region.distance) { $0.handle(.group(.answeredByRegion(question, block.id))) }
+    }
+
+    private func ask(_ other: Region, from host: Int) {
+        guard group.isRunning(host) else { return }
         let (askedAt, asked) = (timeline.time, group.now(on: host))
         timeline.after(region.distance) { [self] in
-            let answers = region.other.hosts.compactMap(answer)
+            let answers = other.hosts.compactMap { answer(of: $0, in: other) }
             timeline.after(region.distance) { [self] in
-                guard isConnected, group.isRunning(host) else { return }
+                guard reaches(other), group.isRunning(host) else { return }
                 for answer in answers {
                     guard let report = report(answer, asHeardBy: host) else { continue }
                     if report.isCurrent { region.mustAsk = false }
@@ -49,8 +65,7 @@ final class Beacon {
         }
     }
 
-    private func answer(of host: Int) -> RegionReportDocument? {
-        let other = region.other
+    private func answer(of host: Int, in other: Region) -> RegionReportDocument? {
         guard other.group.isRunning(host), let replica = other.group.hosts[host].replica else { return nil }
         return RegionReportDocument(of: replica, named: other.name, at: other.group.now(on: host))
     }
@@ -63,6 +78,7 @@ final class Beacon {
     private func compareLoss(with report: RegionReport, on host: Int) {
         let chain = region.run.chain
         guard chain.isSole, report.isCurrent, let loss = group.hosts[host].replica?.state.region.superseded,
+            loss.by.name == report.name,
             let last = loss.head.flatMap(chain.block), let theirs = report.head.flatMap(chain.block),
             let shared = sequence(first: last, next: \.parent).first(where: theirs.descends)
         else { return }

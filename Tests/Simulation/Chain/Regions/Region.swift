@@ -7,16 +7,16 @@ import ReplicatedState
 import Simulation
 import Vocabulary
 
-/// One of two regions: its machines, how they fail together, and what must hold of a region that was lost.
+/// One of two or three regions: its machines, how they fail together, and what must hold of a region that was lost.
 final class Region {
     let name: String
     let run: GuardedRun
     /// One way to the other region.
     let distance: Time
-    private weak var otherRegion: Region?
+    private weak var story: TwoRegionRun?
     private(set) lazy var beacon = Beacon(of: self)
 
-    /// Its peers and those of the other region do not reach each other.
+    /// Its peers and those of the other regions do not reach each other.
     var isCutOff = false
     /// It has been without a quorum for longer than the return gate. Since then it has neither had an answer of the other
     /// region, nor has an operator confirmed it.
@@ -25,7 +25,9 @@ final class Region {
     private(set) var isGivenUp = false
     /// Its epoch of activation when it was given up.
     private var givenUpEpoch: Epoch?
-    private var blocks: [Block] = []
+    /// Either of two branches may become the chain, so the audience judges neither.
+    var isInDispute = false
+    private(set) var blocks: [Block] = []
 
     init(_ run: GuardedRun, named name: String, distance: Time) {
         (self.run, self.name, self.distance) = (run, name, distance)
@@ -33,12 +35,11 @@ final class Region {
         for machine in machines { machine.region = self }
     }
 
-    func pair(with other: Region) { (otherRegion, other.otherRegion) = (other, self) }
+    func join(_ story: TwoRegionRun) { self.story = story }
 
-    var other: Region {
-        guard let otherRegion else { preconditionFailure("the regions were not paired") }
-        return otherRegion
-    }
+    var others: [Region] { story?.regions.filter { $0 !== self } ?? [] }
+    /// For the episodes of two regions.
+    var other: Region { others[0] }
 
     var group: SimulatedGroup { run.group }
     var hosts: Range<Int> { group.hosts.indices }
@@ -46,7 +47,7 @@ final class Region {
     var leader: Machine? { group.leader.flatMap { run.machines[$0] } }
     /// As its leader has it.
     var state: RegionState? { group.leader.flatMap { group.hosts[$0].replica?.state.region } }
-    var reachesOtherAPIs: Bool { !isCutOff && !other.isCutOff }
+    var reachedRegions: [Region] { isCutOff ? [] : others.filter { !$0.isCutOff } }
     private var chain: Chain { run.chain }
 
     func begin() {
@@ -88,7 +89,7 @@ final class Region {
     var hasClients: Bool { state?.activity == .active }
 
     /// A client that has lost its answer asks any region that it can reach.
-    var machinesForRepeats: [Machine?] { reachesOtherAPIs ? run.machines + other.run.machines : run.machines }
+    var machinesForRepeats: [Machine?] { run.machines + reachedRegions.flatMap(\.run.machines) }
 
     // MARK: - Faults
 
@@ -167,7 +168,7 @@ final class Region {
 
     /// Call this before the block's signers are updated. Both regions can make the same empty block.
     func made(_ block: Block) {
-        block.isOrphaned = isGivenUp && (block.isOrphaned || !block.signers.gate)
+        block.isOrphaned = isInDispute || isGivenUp && (block.isOrphaned || !block.signers.gate)
         blocks.append(block)
     }
 
@@ -192,6 +193,7 @@ final class Region {
         guard block.isOrphaned, !chain.network.has(block), let state = group.hosts[host].replica?.state.region else {
             return
         }
+        if isInDispute, state.superseded == nil || !blocks.contains(where: { $0 === block }) { return }
         let knowsLoss =
             givenUpEpoch.map { state.superseded != nil || state.activatedEpoch > $0 }
             ?? (chain.isSole && state.activatedEpoch > other.givenUpEpoch ?? .largest)

@@ -16,9 +16,10 @@ import Vocabulary
 extension Region {
     /// What a command on a machine of this region finds.
     var view: ClusterView {
-        let replies = [self, other].flatMap { region in
+        let replies = ([self] + others).flatMap { region in
             region.hosts.map { host in
-                let status = region === self || reachesOtherAPIs ? region.status(of: host) : nil
+                let status =
+                    region === self || reachedRegions.contains { $0 === region } ? region.status(of: host) : nil
                 return StatusReply(
                     target: PeerTarget(region: region.name, id: host + 1, api: nil, origin: .file),
                     outcome: status.map { .success(PeerAnswer(status: $0, at: timeOfDay, roundTrip: 1)) }
@@ -70,7 +71,7 @@ extension Region {
                 obstacle: peer.map { $0.nodeosGuard.visibleObstacle($0.facts) } ?? replica.obstacle(at: now),
                 nodeos: peer.map { ($0.nodeosGuard.status.isReachable, $0.nodeosGuard.holdsLastBlock($0.facts)) },
                 at: now),
-            regions: [.init(other.name, asHeardBy: replica, at: now)], nodeos: peer?.nodeosDocument)
+            regions: others.map { .init($0.name, asHeardBy: replica, at: now) }, nodeos: peer?.nodeosDocument)
         let committedAt = replica.state.head.flatMap { run.chain.block($0.block.id)?.committedAt }
         status.production.head?.committedAt = committedAt.map { UTCInstant(unixMilliseconds: $0.unixMilliseconds) }
         status.evidence = .init(service: "prodha")
@@ -84,7 +85,9 @@ extension Peer {
     var nodeosDocument: StatusDocument.Nodeos {
         let (status, facts) = (nodeosGuard.status, facts)
         var document = StatusDocument.Nodeos(http: "", reachable: status.isReachable)
-        document.condition = nodeosGuard.isOrphaned(facts) ? .diverged : status.condition.name
+        document.condition = status.condition.name
+        document.describeBranch(at: nodeosGuard, facts)
+        document.lastIrreversibleBlockNum = status.irreversible?.blockNumber
         document.head = status.head.map { head in
             let isShown = nodeosGuard.mayShow(head, madeBy: status.headProducer, at: status.headTime, facts)
             return BlockReference(blockNum: head.blockNumber, blockID: isShown ? head.hex : "")
@@ -103,6 +106,9 @@ extension Peer {
         chain.obstacle = nodeosGuard.obstacle(facts)
         chain.headAgeMS = nodeosGuard.status.headTime.map { Milliseconds(.nanoseconds(max(0, time - $0.time))) }
         chain.amongOthers = nodeosGuard.showsOtherProducers(facts)
+        chain.finalizerPolicy = run.chain.policy.map {
+            .init(threshold: UInt64($0.threshold), finalizers: [], certifiedBlockNum: nodeos.head.claim?.number)
+        }
         guard chain.amongOthers, nodeosGuard.isScheduled == true else { return chain }
         let slot = run.plan.nextOwnSlot(after: time)
         chain.nextTurnInMS = slot == BlockTimestamp(at: time).next ? 0 : Milliseconds(.nanoseconds(slot.time - time))

@@ -36,7 +36,8 @@ final class SwitchCommand {
 
     /// - Parameter known: the highest epoch that its checks have seen.
     init(_ record: SwitchRecord, to new: Region, known: Epoch, waitsForTurn: Bool, lives: Int) {
-        (old, self.new, self.waitsForTurn, self.lives) = (new.other, new, waitsForTurn, lives)
+        old = new.others.first { $0.name == record.from } ?? new.other
+        (self.new, self.waitsForTurn, self.lives) = (new, waitsForTurn, lives)
         neededNodeos = max(1, min(new.run.plan.group.quorum, new.machines.count { $0.peer?.usableHead != nil }))
         engine = RegionSwitch(record, known: known, timeOfDay: new.run.timeline.time.unixMilliseconds)
         read()

@@ -1,11 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-// Two regions of whole peers on one chain. A seed draws a deployment and a story; an operator acts the story out, and demands
+// Two regions of whole peers on one chain, and in one episode three. A seed draws a deployment and a story; an operator acts the story out, and demands
 // that each step succeeds.
 //
 // Read in this order: TwoRegionPlan (what a seed decides), Region (one group with its machines, and what must hold of it),
 // Beacon and RegionCalls (what the daemon does between regions), Statuses, Commands and SwitchCommand (`prodha status` and
-// `prodha failover`), Script, TwoRegionRun, Switchovers, Outages and Mishaps (the episodes), SlotDemand (which slots must have a block).
+// `prodha failover`), Script, TwoRegionRun, Switchovers, Outages, Mishaps and RivalBranches (the episodes), SlotDemand (which slots must have a block).
 
 import Antelope
 import Raft
@@ -31,6 +31,7 @@ public struct TwoRegionPlan: Sendable {
         case killedCommand(afterRequests: Int, Sequel)
         case partialPartition([Link])
         case mistake(Mistake)
+        case rivalBranches(Rivalry)
     }
 
     /// What follows the death of a planned switch's command.
@@ -126,7 +127,7 @@ public struct TwoRegionPlan: Sendable {
             loss: .power, lastBlocks: .everywhere, disturbances: [], returnsUnheard: false, hasOldSnapshot: false)
     }
 
-    static let names = ["east", "west"]
+    static let names = ["east", "west", "north"]
     /// The default of `return_gate_ms`.
     static let returnGate = milliseconds(10_000)
 
@@ -140,9 +141,11 @@ public struct TwoRegionPlan: Sendable {
     var distance: Time
     /// Each nodeos has p2p links to those of the other region, besides that to the network.
     var areNodeosLinked: Bool
+    /// See `FinalizerPolicy`.
+    var hasFinalizerPolicy = false
     var story: [Episode] = []
 
-    public init(seed: UInt64) {
+    public init(seed: UInt64, mayHaveRivalry: Bool = true) {
         self.seed = seed
         var random = SplitMix64(seed: seed &* 0xA076_1D64_78BD_642F)
         // A round of 21 producers takes two minutes, so those runs are the most expensive.
@@ -158,15 +161,21 @@ public struct TwoRegionPlan: Sendable {
         // Each nodeos needs a finalizer key of its own, or a region could not vote without the other one.
         if chain.hasSavanna, !chain.isSole { chain.finalizerDelay = milliseconds(random.pick([10_000, 600_000])) }
         let witnesses = random.pick([0, 1])
-        for (index, name) in Self.names.enumerated() {
+        drawRegions(2, witnesses: witnesses, &random)
+        drawStory(&random)
+        if mayHaveRivalry, standing == .sole, random.chance(1, in: 3) { drawRivalry(&random) }
+    }
+
+    mutating func drawRegions(_ count: Int, witnesses: Int, _ random: inout SplitMix64) {
+        let names = Self.names.prefix(count)
+        regions = names.map { [chain] name in
             var group = chain.group
             (group.seed, group.witnesses) = (random.next(), witnesses)
             group.region = Plan.Region(
-                name: name, others: [Self.names[1 - index]], startsActive: index == 0,
+                name: name, others: names.filter { $0 != name }, startsActive: name == names.first,
                 returnGate: .nanoseconds(Self.returnGate))
-            regions.append(group)
+            return group
         }
-        drawStory(&random)
     }
 
     var hasWitnesses: Bool { regions[0].witnesses > 0 }
@@ -256,6 +265,7 @@ extension TwoRegionPlan: CustomStringConvertible {
         let software = "\(chain.software)\(chain.hasSavanna ? " with Savanna" : "")"
         let episodes = "\(story)".replacing(/ChainSimulation\.(TwoRegionPlan\.)?(\w+\.)?/, with: "")
         return "\(software)\(chain.hasBlockLog ? "" : " without a block log"), \(standing), "
-            + "\(hasWitnesses ? "witnesses" : "three nodeos")\(areNodeosLinked ? ", linked" : ""); \(episodes)"
+            + "\(hasWitnesses ? "witnesses" : "three nodeos")\(areNodeosLinked ? ", linked" : ""), \(regions.count) regions; "
+            + episodes
     }
 }

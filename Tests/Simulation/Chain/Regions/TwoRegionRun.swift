@@ -20,7 +20,7 @@ final class TwoRegionRun {
     let checkers: ChainCheckers
     let script: Script
     private let audience = ChainAudience()
-    private let regions: [Region]
+    let regions: [Region]
     /// The region that should produce at this point of the story.
     var active: Region
     var demand = SlotDemand()
@@ -42,16 +42,21 @@ final class TwoRegionRun {
             return Region(run, named: name, distance: plan.distance)
         }
         active = regions[0]
-        regions[0].pair(with: regions[1])
-        for east in regions[0].machines where plan.areNodeosLinked {
-            for west in regions[1].machines { Port.link(east.nodeos, west.nodeos, delay: plan.distance) }
+        for (index, region) in regions.enumerated() {
+            region.join(self)
+            for here in region.machines where plan.areNodeosLinked {
+                for there in regions[(index + 1)...].flatMap(\.machines) {
+                    Port.link(here.nodeos, there.nodeos, delay: plan.distance)
+                }
+            }
         }
+        if plan.hasFinalizerPolicy { chain.policy = FinalizerPolicy(on: chain) }
     }
 
     var now: Time { timeline.time }
 
     var broken: (checker: String, facts: String)? {
-        audience.broken ?? checkers.broken ?? regions[0].group.broken ?? regions[1].group.broken
+        audience.broken ?? checkers.broken ?? regions.lazy.compactMap(\.group.broken).first
     }
 
     func begin() {
@@ -92,6 +97,7 @@ final class TwoRegionRun {
                 case .killedCommand(let lives, let sequel): playKilledCommand(afterRequests: lives, then: sequel)
                 case .partialPartition(let links): playPartialPartition(of: links)
                 case .mistake(let mistake): play(mistake)
+                case .rivalBranches(let rivalry): play(rivalry)
                 }
             }
             expectHealth()
@@ -180,6 +186,7 @@ extension TwoRegionPlan {
         ),
         (Sequel.allCases.map(\.rawValue) + Link.allCases.map(\.rawValue), 0.01),
         (Mistake.Ending.allCases.map(\.rawValue), 0.01),
+        (Rivalry.Partition.allCases.map(\.rawValue) + Rivalry.counts, 0.005),
         (
             [
                 "switches that the peers rolled back", "switches that the peers completed", "remedies followed",

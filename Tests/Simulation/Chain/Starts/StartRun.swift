@@ -35,7 +35,7 @@ final class StartRun {
 
     /// - Parameter startsActive: whether east's files say so.
     init(_ cell: StartCell, startsActive: Bool = true, isPrinted: Bool = false) {
-        var plan = TwoRegionPlan(seed: 1)
+        var plan = TwoRegionPlan(seed: 1, mayHaveRivalry: false)
         let others = ChainPlan.names(ofOthers: cell.standing == .several ? 2 : 0)
         (plan.story, plan.areNodeosLinked, plan.distance) = ([], false, milliseconds(5))
         (plan.chain.otherProducers, plan.chain.schedules) = (
@@ -52,7 +52,8 @@ final class StartRun {
         self.cell = cell
         run = TwoRegionRun(plan, isPrinted: isPrinted)
         plain = run.chain.addOwnNodeos("plain nodeos")
-        let isWest = [.activate, .takeOver, .files, .namedBase, .plannedSwitch, .forcedSwitch].contains(cell.way)
+        let isWest = [.activate, .takeOver, .files, .namedBase, .plannedSwitch, .forcedActivation, .forcedSwitch]
+            .contains(cell.way)
         region = isWest && startsActive ? run.active.other : run.active
         for region in [region, region.other] { region.run.keepsRegionStandby = true }
         run.begin()
@@ -110,7 +111,8 @@ final class StartRun {
     private func stopProduction() {
         let east = run.active
         switch cell.way {
-        case .activate, .takeOver, .files, .namedBase, .ownBranch: send(.state(.deactivate, RegionRequest()), to: east)
+        case .activate, .takeOver, .files, .namedBase, .forcedActivation, .ownBranch:
+            send(.state(.deactivate, RegionRequest()), to: east)
         // The switch would stop east before the blocks from elsewhere begin.
         case .plannedSwitch: send(.state(.pause, RegionRequest()), to: east)
         case .forcedSwitch: east.lose(by: .power)
@@ -180,6 +182,9 @@ final class StartRun {
                 (region.leader?.peer?.nodeosGuard.status.head.flatMap(chain.block) ?? chain.first).bytes)
             send(.state(.activate, request), to: region)
         case .plannedSwitch: switchOver(FailoverRequest(.planned, region: region.name, acceptsFaults: true))
+        case .forcedActivation:
+            request.force = true
+            send(.state(.activate, request), to: region)
         case .forcedSwitch:
             var force = FailoverRequest.force(region)
             force.hasSeenStop = saysStopped

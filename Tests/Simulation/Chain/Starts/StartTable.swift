@@ -15,6 +15,8 @@ public struct StartCell: Hashable, Sendable, CustomStringConvertible {
         case namedBase
         case plannedSwitch
         case rollback
+        /// The API's `force` without a switch.
+        case forcedActivation
         case forcedSwitch
         case ownBranch
         case confirm
@@ -29,6 +31,7 @@ public struct StartCell: Hashable, Sendable, CustomStringConvertible {
             case .namedBase: [.namedBase]
             case .plannedSwitch: [.plannedSwitch]
             case .rollback: [.rollback]
+            case .forcedByHand: [.forcedActivation]
             case .forced: [.forcedSwitch]
             case .ownBranch: [.ownBranch]
             case .confirmation: [.confirm]
@@ -141,7 +144,7 @@ extension StartCell.Way {
                 [.starts, .refused, .refused, .refused]
             )
         // Announced blocks are given up if they cannot be fetched.
-        case .forcedSwitch:
+        case .forcedActivation, .forcedSwitch:
             (
                 [.starts, .refused, .starts, .starts], [.starts, .refused, .starts, .starts],
                 [.starts, .refused, .starts, .starts]

@@ -1,5 +1,5 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-"""Two regions with real nodeos and the unchanged files of `prodha setup`, on a chain with a node outside."""
+"""Regions with real nodeos and the unchanged files of `prodha setup`, on a chain with a node outside."""
 import contextlib
 import itertools
 import json
@@ -39,6 +39,8 @@ FULL_BLOCK_BYTES = 40_000
 SMALL_TRANSACTION_BYTES, SMALL_TRANSACTION_SECONDS = 8, 2
 # Shorter than a planned switch, so that some of their transactions meet it.
 OTHER_CLIENTS_SECONDS = 0.7
+# Until the peers of a region that is cut off call their links dead.
+NEW_BRANCH_SECONDS = 20
 # The exit code of a command that has changed nothing.
 REFUSED = 3
 # That of `prodha run`. On a shared computer, six busy peers would otherwise keep nodeos from making its blocks.
@@ -58,18 +60,19 @@ class Deployment:
 class Regions:
     """The east is activated first. `distance` is the round trip between the regions and to the node outside, in ms."""
 
-    def __init__(self, workspace: Workspace, deployment: Deployment, distance: float = 0, has_queue: bool = False) -> None:
+    def __init__(self, workspace: Workspace, deployment: Deployment, distance: float = 0, has_queue: bool = False,
+                 count: int = 2) -> None:
         self.workspace, self.deployment = workspace, deployment
         self.network = Sites(workspace, distance / 2000) if distance else Switch(workspace)
         self.groups = [
             Group((Peer(Machine(workspace, first + offset, self.network, name), 1 + offset) for offset in range(3)), name)
-            for name, first in (('east', 1), ('west', 4))]
+            for name, first in (('east', 1), ('west', 4), ('north', 11))[:count]]
         for group in self.groups:
             group[3].is_witness = deployment.has_witness
             for peer in group.peers:
                 peer.machine.limit_unsent_data()
         # As the operator last saw them. Clients are sent to the active region.
-        self.active, self.standby = self.groups
+        self.active, self.standby = self.groups[:2]
         self.producer = 'eosio' if deployment.is_sole_producer else 'yourbp'
         self.outside = Nodeos(Machine(workspace, 9, self.network, 'outside', name='outside'))
         for node in (self.outside, *(peer.nodeos for peer in self.guards)):
@@ -142,13 +145,14 @@ class Regions:
         return plain.write_configuration()
 
     def install(self) -> None:
-        east, west = self.groups
+        east, *others = self.groups
         options = ['--sole-producer'] if self.deployment.is_sole_producer else []
-        for peer in east.peers + west.peers:
+        for peer in (peer for group in self.groups for peer in group.peers):
             options += ['--witness', peer.machine.host] if peer.is_witness else ['--nodeos-config', str(self.old_configuration(peer))]
         (east[1].machine.folder / 'bin/spring-util').symlink_to(PROJECT / 'Tests/Support/Python/spring-util')
-        self.folder = east.setup(west.setup_argument(), *options, *(self.broker.setup_options() if self.broker else []))
-        west.unpack(self.folder)
+        self.folder = east.setup(*map(Group.setup_argument, others), *options, *(self.broker.setup_options() if self.broker else []))
+        for group in others:
+            group.unpack(self.folder)
 
     def begin_public_chain(self) -> None:
         """The other producers reach finality without the group, of whose finalizer keys the chain counts one."""
@@ -279,6 +283,29 @@ class Regions:
             yield
         finally:
             change('del')
+
+    def force_by_mistake(self, seconds: float = 0) -> None:
+        """Cuts the standby off, and forces it when the active region has continued for so long. Returns when that has heard of it."""
+        right, wrong = self.active, self.standby
+        self.network.lose(wrong.region)
+        self.wait_for_blocks(time.time() + max(seconds, NEW_BRANCH_SECONDS))
+        words = ('failover', '--region', wrong.region, '--force', '--accept-loss', '--confirm', wrong.region)
+        text = eventually('the switch is forced', lambda: (
+            result[1] if (result := self.prodha(wrong, *words))[0] == 0 else '', result), PATIENCE, every=1)
+        require('the plan says that the region may be cut off', 'no p2p link to the outside' in ' '.join(text.split()), text)
+        self.network.restore(wrong.region)
+        eventually(f'the {right.region} is standby', lambda: ((status := right.status()).get('active') is False, status), PATIENCE, every=1)
+        self.active, self.standby = wrong, right
+
+    def screen(self, group: Group) -> str:
+        """All of `prodha status`, on one line."""
+        return ' '.join(self.prodha(group, 'status', '--all')[1].split())
+
+    @staticmethod
+    def reinit(peer: Peer, *options: str) -> tuple[int, str]:
+        """Only for plans and refusals, because the test starts each nodeos itself."""
+        code, text = peer.prodha('reinit', '--nodeos-config', str(peer.nodeos.folder / 'config.ini'), '--restart', 'true', *options)
+        return code, ' '.join(text.split())
 
     @staticmethod
     def kill(*peers: Peer) -> None:

@@ -122,6 +122,16 @@ import Vocabulary
         #expect(risk(Group { $0.everywhere { $0.evidence?.services = services } }) == nil)
     }
 
+    @Test(arguments: [(3, 3, false), (4, 3, true), (21, 15, true)] as [(Int, UInt64, Bool)])
+    func amongOtherProducersALossIsSurvivedOnlyIfTheThresholdIs(finalizers: Int, threshold: UInt64, isSurvived: Bool) {
+        let keys = [Group.finalizerKey] + (1..<finalizers).map { "OTHER\($0)." }
+        let policy = StatusDocument.FinalizerPolicy(
+            threshold: threshold, finalizers: keys.map { .init(publicKey: $0, weight: 1, voteLagBlocks: 0) })
+        let group = Group { $0.everywhere { $0.evidence?.chain?.finalizerPolicy = policy } }
+        #expect(losses(group) == ["survives", isSurvived ? "survives" : "blocks continue, finality stops", "survives"])
+        #expect(group.view.regions[0].risk(ofRestartingNodeosOf: 2) == nil, "the key moves before a restart")
+    }
+
     @Test func anUnknownOutcomeIsFalseAndUncertainInJSON() {
         let unknown = Group { $0.everywhere { $0.evidence?.services = [.init(.keosd, at: "wallet.example:8900")] } }
         for (group, value) in [(unknown, false), (Group(), true)] {

@@ -31,6 +31,14 @@ import Testing
         #expect(steps(heights: Array(109...119), delay: .zero, timeout: .seconds(4)).firstIndex(of: .over) == 5)
     }
 
+    @Test(arguments: [(nil, 1), (100, 1), (101, SurvivorSearch.mostRounds)] as [(UInt32?, Int)])
+    func blocksAboveTheLogProlongTheListeningOfAReturnWithinABound(offered: UInt32?, rounds: Int) {
+        var search = SurvivorSearch()
+        if let offered { search.offers.wasOffered(height: offered, at: start) }
+        let steps = (0...3 * rounds).map { search.listen(above: 100, at: start + .seconds($0)) }
+        #expect(relinks(steps).count == rounds && steps.firstIndex(of: .over) == 3 * rounds)
+    }
+
     @Test func anUnlistedNodesHigherOfferDoesNotShortenTheLifeOfARealOne() {
         var offers = OfferedBlocks()
         offers.wasOffered(height: .max, at: start)

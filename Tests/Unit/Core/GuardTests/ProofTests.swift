@@ -175,7 +175,9 @@ import Vocabulary
         #expect(peer.advanceProofs() == [.judged(ticket, [.pass, .pass, .pass, .hold, .hold, .hold])])
         // The node that has reached the fork must ask elsewhere.
         let rest = peer.submit(outgoing: Array(blocks[3...]))
-        #expect(peer.advanceProofs() == [.failed(rest, reason: "the local nodeos has sent its orphaned block 97")])
+        #expect(
+            peer.advanceProofs() == [.failed(rest, reason: "the local nodeos has sent block 97 of its orphaned branch")]
+        )
     }
 
     @Test(arguments: [false, true], [false, true])

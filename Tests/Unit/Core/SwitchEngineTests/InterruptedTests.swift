@@ -101,6 +101,20 @@ private struct Interruption: CustomStringConvertible {
         check(world, "gap")
     }
 
+    @Test func aSwitchThatAFailedForceHasClosedInTheOldRegionStillEnds() {
+        var world = World()
+        var late: [(SwitchRequest, after: Int)] = []
+        let record = world.newRecord("s", from: "east", to: "west")
+        var engine = Self.engine(record, .forward)
+        _ = Self.run(&engine, "first", in: &world, late: &late, until: Interruption(after: 5, fate: .delivered))
+        #expect(world.east.activity == .activating && world.west.activity == .active)
+        world.east.openSwitch = nil
+        engine = Self.engine(record, .forward)
+        _ = Self.run(&engine, "second", in: &world, late: &late)
+        #expect(world.east.activity == .standby && world.active == ["west"] && world.openRecord == nil)
+        check(world, "closed")
+    }
+
     /// The engine is killed after each request in turn, with every fate of that request. A second engine resumes or
     /// rolls back, and may be killed in the same way.
     @Test(arguments: [SwitchKind.planned, .forced])

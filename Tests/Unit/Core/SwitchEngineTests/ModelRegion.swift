@@ -67,9 +67,9 @@ struct ModelRegion: Hashable {
     }
 
     private func refusal(
-        _ record: String, _ expects: Epoch, _ epoch: Epoch, _ rules: Rules, _ rule: Rules
+        _ record: String?, _ expects: Epoch, _ epoch: Epoch, _ rules: Rules, _ rule: Rules
     ) -> Answer? {
-        if record != openSwitch?.id, rules.contains(.changesNeedTheirSwitch) {
+        if let record, record != openSwitch?.id, rules.contains(.changesNeedTheirSwitch) {
             return .refused("no_such_switch")
         }
         if !rules.contains(rule) { return nil }

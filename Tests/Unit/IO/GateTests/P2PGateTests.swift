@@ -205,6 +205,18 @@ import Testing
         await node.stop()
     }
 
+    @Test func aNodeThatBringsAnOrphanedBlockLosesItsLinkAndIsNamed() async throws {
+        let (node, listed) = (try await FakeNode.start(), try await FakeNode.start())
+        try await TestGate.run(node: node.port, peers: [listed.port]) { gate in
+            let (dialled, local) = (try await listed.wire(0), try await node.wire(0))
+            gate.owner.state.withLockedValue { $0.drop = { _ in .orphaned } }
+            try await dialled.send(Frames.handshake(0, asUnlisted: false) + Frames.block(5))
+            try await local.closes()
+            #expect(try await gate.on { $0.report.linkEvidence.forkedNodes } == ["127.0.0.1:\(listed.port)"])
+        }
+        for fake in [node, listed] { await fake.stop() }
+    }
+
     @Test func aBlockViewMatchesTheParsedBlock() async throws {
         for (index, packed) in Frames.blocks.enumerated() {
             let block = try SignedBlock(parsing: packed)

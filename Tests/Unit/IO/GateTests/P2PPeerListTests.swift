@@ -40,7 +40,7 @@ import Vocabulary
             try await eventually("both have greeted") {
                 try await gate.on { $0.links.count(where: \.sawOutsideHandshake) } == 2
             }
-            #expect(try await gate.on { $0.report.announcedHead } == nil)
+            #expect(try await gate.on { $0.report.announcedHeads } == [])
             try await dialled.send(Frames.handshake(1, asUnlisted: false))
             try await eventually("the owner knows it") {
                 gate.owner.state.withLockedValue(\.announcedHeight) == 0x0101_0101
@@ -56,10 +56,12 @@ import Vocabulary
             let (dialled, local) = (try await listed.wire(0), try await node.wire(0))
             let start = try await gate.on { $0.now() }
             try await dialled.send(Frames.handshake(0, asUnlisted: false) + Frames.block(5))
-            try await eventually("the block counts") { try await gate.on { $0.report.announcedHead?.height } == height }
+            try await eventually("the block counts") {
+                try await gate.on { $0.report.announcedHeads.last?.height } == height
+            }
             await dialled.close()
             try await local.closes()
-            #expect(try await gate.on { $0.announced.value(at: start)?.height } == height)
+            #expect(try await gate.on { $0.announced.heads(with: [], at: start).last?.height } == height)
         }
         for fake in [node, listed] { await fake.stop() }
     }

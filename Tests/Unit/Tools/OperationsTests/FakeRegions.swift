@@ -50,6 +50,8 @@ final class FakeRegions: Sendable {
         var operations: Set<String> = []
         var leader = 1
         var isSilent = false
+        /// It becomes silent after so many further requests.
+        var answersLeft = Int.max
         var givesReport = true
         var isUnconfirmed = false
         var makesBlocks = true
@@ -156,7 +158,8 @@ final class FakeRegions: Sendable {
         let body = Array(request.body.readableBytesView)
         return change { world in
             guard let state = world.regions[region] else { return .text(.notFound, "") }
-            if state.isSilent { return .text(.badGateway, "<html>nobody is there</html>") }
+            world.regions[region]?.answersLeft -= 1
+            if state.isSilent || state.answersLeft <= 0 { return .text(.badGateway, "<html>nobody is there</html>") }
             guard request.method == .POST else { return Self.read(request, region, id, &world) }
             return Self.post(request.path, body, region, id, &world)
         }

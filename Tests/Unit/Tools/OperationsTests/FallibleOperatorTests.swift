@@ -199,8 +199,11 @@ import Vocabulary
     // MARK: - A mistaken force
 
     /// West was forced from block 990 and deactivated, and east has heard of it.
-    private func afterMistake(isWestLost: Bool = false) -> ClusterView {
+    private func afterMistake(isWestLost: Bool = false, _ change: (inout StatusDocument) -> Void = { _ in })
+        -> ClusterView
+    {
         view(without: isWestLost ? "west" : nil) { status in
+            defer { change(&status) }
             status.regions?[0].report?.state = .standby
             guard status.peer.region == "east" else {
                 status.production.activatedEpoch = 5_000_000
@@ -237,6 +240,88 @@ import Vocabulary
             .refusals
         #expect(refusals.map(\.check) == [.nodeosNotReady] && refusals[0].remedy.contains("--own-branch"))
         #expect(!screen(view).contains("--force") && screen(view).contains(Check.ownBranch(of: "east")))
+    }
+
+    /// With Savanna. Each region has the heights of its last irreversible block and of its last certified one.
+    private func afterMistake(east: (UInt32, UInt32?), west: (UInt32, UInt32?), isWestActive: Bool) -> ClusterView {
+        afterMistake { status in
+            let isEast = status.peer.region == "east"
+            let (irreversible, certified) = isEast ? east : west
+            status.nodeos?.lastIrreversibleBlockNum = irreversible
+            status.evidence?.chain?.finalizerPolicy = .init(threshold: 4, finalizers: [], certifiedBlockNum: certified)
+            guard isWestActive else { return }
+            if isEast { status.regions?[0].report?.state = .active }
+            if !isEast { (status.production.regionActive, status.production.state) = (true, .active) }
+        }
+    }
+
+    @Test(arguments: [false, true]) func finalityChoosesTheBranch(isWestActive: Bool) {
+        let rows: [(east: (UInt32, UInt32?), west: (UInt32, UInt32?), chain: String?)] = [
+            ((999, 1000), (988, 989), "east"), ((988, 989), (999, 1000), "west"),
+            // Locks without finality, also at a nodeos that has restarted.
+            ((989, 991), (988, 989), "east"), ((990, nil), (988, 989), "east"), ((989, 991), (999, 1000), "west"),
+            ((988, 990), (988, 989), nil), ((999, 1000), (999, 1000), nil),
+        ]
+        for (east, west, chain) in rows {
+            let view = afterMistake(east: east, west: west, isWestActive: isWestActive)
+            #expect(view.region(named: "east")?.facts?.finalBranch?.regions.first == chain, "\(east), \(west)")
+            let request = FailoverRequest(.planned, region: "east", acceptsLoss: true, keepsOwnBranch: true)
+            #expect(
+                Preflight(view.regions, for: request).refusals.map(\.check) == (chain == "west" ? [.finalBranch] : []))
+            #expect(screen(view).contains(Check.ownBranch(of: "east")) == (chain != "west"), "\(screen(view))")
+            #expect(screen(view).contains("prodha reinit") == (isWestActive && chain != "east"), "\(screen(view))")
+        }
+    }
+
+    @Test func aNodeosOnAReversibleOrphanedBranchIsNotReady() {
+        let view = afterMistake { status in
+            status.nodeos?.condition = .well
+            status.evidence?.chain?.steady = true
+            guard status.peer.region == "west" else { return }
+            (status.production.regionActive, status.production.state) = (true, .active)
+            status.production.head?.blockNum += 10
+        }
+        let refusals = Preflight(view.regions, to: "east", kind: .planned).refusals
+        #expect(refusals.contains { $0.check == .nodeosNotReady && $0.text.contains("on another branch") })
+    }
+
+    @Test func aRegionWithoutFinalityDoesNotContinueItsBranch() {
+        let view = afterMistake(east: (999, 1000), west: (988, 989), isWestActive: false)
+        let request = FailoverRequest(.planned, region: "west", acceptsLoss: true, keepsOwnBranch: true)
+        #expect(Preflight(view.regions, for: request).refusals.map(\.check) == [.finalBranch])
+        #expect(!screen(view).contains(Check.ownBranch(of: "west")))
+    }
+
+    @Test func aBlockLogShowsTheFinalBranchOfANodeosThatCannotStart() throws {
+        let view = afterMistake(east: (988, nil), west: (988, 989), isWestActive: true)
+        let facts = try #require(view.region(named: "east")?.facts)
+        #expect(facts.finalBranch == nil && facts.finalBranch(withStoredOrphans: true)?.isAbandoned == true)
+    }
+
+    @Test func aRegionWhoseNodeosHaveDivergedIsForcedOnlyOnTheirOwnBranch() {
+        let view = view(without: "east") {
+            $0.nodeos?.condition = .diverged
+            $0.nodeos?.orphanedBy = "east"
+            $0.evidence?.chain?.steady = false
+            $0.production.holdsLastBlock = false
+        }
+        let refusals = Preflight(view.regions, for: Self.force).refusals
+        #expect(refusals.map(\.check) == [.nodeosNotReady] && refusals[0].remedy.contains("--own-branch"))
+        let own = Preflight(
+            view.regions, for: FailoverRequest(.planned, region: "west", acceptsLoss: true, keepsOwnBranch: true))
+        #expect(own.passes && own.kind == .forced && own.soleRequest(above: 5, timeOfDay: 0) == nil)
+    }
+
+    @Test(arguments: [false, true]) func aForcedPlanSaysThatTheRegionMayBeCutOff(hasLink: Bool) {
+        let view = view(without: "east") {
+            $0.nodeos?.p2p = .init()
+            let name = "node\($0.peer.id)"
+            $0.evidence?.chain?.nodeID = name
+            $0.evidence?.chain?.linkedNodes = ["node1", "node2"] + (hasLink ? ["outside"] : [])
+        }
+        let preflight = Preflight(view.regions, for: Self.force)
+        #expect(preflight.passes && preflight.findings.contains { $0.check == .noOutsideLink } == !hasLink)
+        #expect(screen(view).contains("no p2p link to the outside") == !hasLink)
     }
 
     @Test func withoutAForkTheOptionLosesNothing() {

@@ -36,6 +36,16 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         #expect(!told.contains("the logs"), "\(told)")
     }
 
+    @Test func allChecksAreRepeatedAfterTheQuestion() async throws {
+        let fakes = try await FakeRegions()
+        fakes.change { $0.regions["east"]?.isSilent = true }
+        var alice = Operator(fakes)
+        alice.typed = ["west", "accept loss"]
+        alice.onProgress = { fakes.change { $0.regions["east"]?.isSilent = false } }
+        let outcome = try await alice(FailoverRequest(.forced, region: "west", acceptsLoss: true))
+        #expect(outcome.reason == "reachable" && fakes.world.changes.isEmpty, "\(outcome.message)")
+    }
+
     /// The new region's head may be older than its activation.
     @Test func withoutABaseNoBlockProvesAForcedSwitch() async throws {
         let fakes = try await FakeRegions()
@@ -122,7 +132,8 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         }
         var alice = Operator(fakes)
         alice.typed = ["west", "accept loss"]
-        alice.onProgress = { fakes.change { $0.regions["west"]?.isSilent = true } }
+        // Its peers still answer the checks that follow the question.
+        alice.onProgress = { fakes.change { $0.regions["west"]?.answersLeft = 3 } }
         let outcome = try await alice(FailoverRequest(.forced, region: "west", acceptsLoss: true))
         #expect(outcome.kind == .refused && outcome.message.contains("blocks still arrive"), "\(outcome.message)")
     }

@@ -8,6 +8,7 @@ import Operations
 import Testing
 import Vocabulary
 
+@testable import Checks
 @testable import Restore
 @testable import Setup
 
@@ -81,6 +82,17 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         #expect(refusal(facts).contains("busy with a snapshot"))
         (facts.nodeos, facts.risk, facts.hasLastBlocks) = (.healthy, nil, true)
         #expect(refusal(facts, .init(isForced: true)).contains("last blocks"))
+    }
+
+    @Test func theBranchThatFinalityHasChosenIsNeverDiscarded() {
+        var facts = facts()
+        facts.abandonedFinalBranch = FinalBranch(
+            regions: ["east"], rivals: ["west"], isAbandoned: true, progress: .irreversible)
+        for nodeos in [RestoreFacts.Nodeos.ended(.dirty), .faulty("diverged"), .healthy] {
+            facts.nodeos = nodeos
+            #expect(
+                refusal(facts, .init(isForced: true, replacesBlockLog: true)).contains("--region east --own-branch"))
+        }
     }
 
     @Test func aSnapshotThatKeepsTheBlockLogComesBeforeANewerOne() throws {

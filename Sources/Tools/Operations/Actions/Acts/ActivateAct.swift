@@ -69,6 +69,8 @@ public struct ActivateAct: Act {
         guard watch.waitUntilClosed() else { return run.stopped() }
         run.producerEndedAt = runner.clock.now
         run.deadline = runner.clock.now + Self.longestTakeOver
+        // Not earlier: a command that waits unseen would activate the group at some later restart of a plain producer.
+        run.hangUp = IgnoredHangUp()
         return nil
     }
 

@@ -1,6 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
+import Vocabulary
 
 /// `prodha deactivate`.
 public struct DeactivateAct: Act {
@@ -20,6 +22,21 @@ public struct DeactivateAct: Act {
     public func outcome(of document: RegionDocument, in region: RegionView, _ run: ActRun, runner: ActRunner)
         -> ActOutcome
     {
-        run.changedActivity(of: region, to: document)
+        var outcome = run.changedActivity(of: region, to: document)
+        if let other = region.regionLeftByForce {
+            outcome.message +=
+                ". This does not take the forced switch back: \(other) stops as well when it hears of it. To continue the "
+                + "branch of \(other), run there: \(Check.ownBranch(of: other))"
+        }
+        return outcome
+    }
+}
+
+extension RegionView {
+    /// The region that was active before this one was forced. A peer that has just started may not know which one that was.
+    fileprivate var regionLeftByForce: String? {
+        guard activatedEpoch?.isForced == true else { return nil }
+        return heard?.max { $0.report?.activatedEpoch ?? .unset < $1.report?.activatedEpoch ?? .unset }
+            .map { printable($0.name, limit: 64) }
     }
 }
