@@ -58,7 +58,10 @@ extension Facts {
         }
         guard let best = rivals.map(\.progress).max() else { return nil }
         let fork = rivals.map { $0.region.fork(from: latest) }.max() ?? 0
-        let own = Self.progress(of: continued?.peersOnOwnBranch ?? [], beyond: fork)
+        let witnesses = continued?.peersOnOwnBranch.filter { $0.nodeos?.usableHead != nil } ?? []
+        // Only one branch can be irreversible, but both can have certificates.
+        guard !witnesses.isEmpty || best == .irreversible else { return nil }
+        let own = Self.progress(of: witnesses, beyond: fork)
         guard own != best else { return nil }
         let names = rivals.filter { $0.progress == best }.sorted {
             $0.region.holdsLastBlock && !$1.region.holdsLastBlock
@@ -72,7 +75,9 @@ extension Facts {
     }
 
     /// A region that has taken a switch back still names the block at which it first began, so the later of both beginnings counts.
-    private func fork(from latest: Activation) -> UInt32 { max(latest.base, status.production.inheritedBlockNum ?? 0) }
+    private func fork(from latest: Activation) -> UInt32 {
+        max(latest.base, status.production.inheritedBlockNum ?? latest.bases[status.peer.region] ?? 0)
+    }
 
     /// Nil unless a nodeos of this region is on a branch that the activation has left.
     private func progress(beside latest: Activation) -> FinalBranch.Progress? {
@@ -108,6 +113,8 @@ private struct Activation {
     let epoch: Epoch
     /// The height of the last block that the region has taken over.
     let base: UInt32
+    /// The same for each region, from its reports to the others. The status of version 0.5.0 does not have its own.
+    var bases: [String: UInt32] = [:]
 }
 
 extension Activation {
@@ -131,5 +138,6 @@ extension Activation {
             return nil
         }
         self = latest
+        bases = Dictionary(known.map { ($0.region, $0.base) }, uniquingKeysWith: max)
     }
 }

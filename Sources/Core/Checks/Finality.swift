@@ -39,7 +39,9 @@ extension Facts {
         let wasForced = status.production.activatedEpoch?.isForced == true
         return "start the finalizers that are down, and link them to this region; if their machines are lost, "
             + Check.finalityRunbook
-            + (wasForced ? ". If all run, they may be locked on the branch that was left: \(Check.locksRunbook)" : "")
+            + (wasForced
+                ? ". If all run, they may be locked on the branch that was left: let the regions hear each other, and look again; only if that branch is lost, \(Check.locksRunbook)"
+                : "")
     }
 
     /// How many blocks wait for votes, if the group makes all blocks of a chain with Savanna, and more wait than usual. The way

@@ -115,7 +115,8 @@ extension Check {
         "p2p_fork", .warning, label: "forked node", promise: "no node has other irreversible blocks than nodeos",
         remedy:
             "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. "
-            + "If prodha guards it, run there: prodha reinit; otherwise start it from a snapshot of this chain",
+            + "If prodha guards it, run there: prodha reinit; otherwise start it from a snapshot of this chain. "
+            + "After a forced switch, first see in prodha status which branch is the chain",
         alert: Alert("ProdhaNodeForked"),
         explainedBy: [.own("nodeos_branch"), .eachInvolved("nodeos_branch"), .twoBranches]
     ) { facts in

@@ -93,12 +93,15 @@ public struct RegionWatch: Sendable {
         heard[report.name] = new
     }
 
+    /// A peer of that region that is up to date has just said so.
+    package func saysItIsActive(_ region: String, at now: Instant) -> Bool {
+        guard let heard = heard[region], let at = heard.currentAt else { return false }
+        return heard.report.activity == .active && now.passed(since: at) <= Self.reportAge
+    }
+
     /// The chain of the regions that have just said that they are active; nil unless they name exactly one.
     func chainOfActiveRegion(at now: Instant) -> Checksum256? {
-        let active = heard.values.filter {
-            $0.report.activity == .active && $0.currentAt.map { now.passed(since: $0) <= Self.reportAge } == true
-        }
-        let chains = Set(active.compactMap(\.chainID))
+        let chains = Set(heard.filter { saysItIsActive($0.key, at: now) }.compactMap(\.value.chainID))
         return chains.count == 1 ? chains.first : nil
     }
 

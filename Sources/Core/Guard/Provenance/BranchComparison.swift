@@ -67,8 +67,9 @@ extension NodeosGuard {
             comparison = BranchComparison()
             comparison.authority = (latest.name, latest.activatedEpoch)
         }
-        // A plain nodeos may have replaced the last block of a region that has stopped.
-        guard latest.activity == .active, let head = latest.head, status.isReachable, turns.active != nil,
+        // A plain nodeos may have replaced the last block of a region that has stopped, and so may a region that is not heard.
+        guard facts.replica.regions.saysItIsActive(latest.name, at: facts.now), let head = latest.head,
+            status.isReachable, turns.active != nil,
             facts.replica.regions.heard[latest.name]?.chainID ?? status.chainID == status.chainID,
             let irreversible = status.irreversible
         else { return }
@@ -77,17 +78,23 @@ extension NodeosGuard {
             (comparison.orphanedEnd, comparison.inquiry) = (nil, nil)
             return
         }
+        let isDue = comparison.nextTry.map { facts.now >= $0 } ?? true
+        if let open = comparison.inquiry, open.isBisecting {
+            if isDue { begin(open, at: facts.now) }
+            return
+        }
         // A nodeos that catches up will come to that head, so the region need not be asked.
         let isLower = irreversible.blockNumber < head.blockNumber
         let known = isLower ? irreversible : head
-        guard !isLower || isAtRest, irreversible != comparison.orphanedEnd, known != comparison.lastMatch,
-            comparison.nextTry.map({ facts.now >= $0 }) ?? true
+        guard !isLower || isAtRest, irreversible != comparison.orphanedEnd, known != comparison.lastMatch, isDue
         else { return }
+        // A region that has taken a switch back has inherited its own blocks, so the fork can be lower.
+        let inherited = latest.inherited?.blockNumber ?? 0
         let question = BranchComparison.Question(
             region: latest.name, activatedEpoch: latest.activatedEpoch, height: known.blockNumber)
         begin(
             .init(
-                question: question, irreversible: irreversible, shared: latest.inherited?.blockNumber ?? 0,
+                question: question, irreversible: irreversible, shared: inherited < known.blockNumber ? inherited : 0,
                 isBisecting: false, own: known.blockNumber == irreversible.blockNumber ? irreversible : nil,
                 theirs: isLower ? nil : head), at: facts.now)
     }

@@ -246,10 +246,19 @@ public struct Preflight: Sendable {
             final.isAbandoned
             ? !(isOnOwnBranch && final.regions.contains(target))
             : final.rivals.contains(target) && (isOnOwnBranch || hasOnlyOwnBranch)
-        guard discardsIt else { return }
+        // Otherwise the switch would continue from the nodeos that have not diverged.
+        let isMixed =
+            final.isAbandoned && new.facts?.holdsLastBlock != true && new.facts?.hasDivergedNodeos == true
+            && !new.hasOnlyDivergedNodeos
+        guard discardsIt || isMixed else { return }
         let remedy =
-            final.isAbandoned
-            ? "continue that branch: \(final.command)" : "restore the nodeos of \(target) with prodha reinit"
+            if !discardsIt {
+                "stop the nodeos of \(target) that have not diverged, and repeat this"
+            } else if final.isAbandoned {
+                "continue that branch: \(final.command)"
+            } else {
+                "restore the nodeos of \(target) with prodha reinit"
+            }
         add(
             .finalBranch, new, "this switch could end finality for good, because \(final.reason)",
             "\(remedy); if that branch must be given up, \(Check.locksRunbook)")

@@ -35,7 +35,9 @@ import Vocabulary
     /// Lets some seconds pass with this nodeos, and answers the guard's questions.
     /// - Returns: how often a region was asked.
     @discardableResult
-    private func compare(head: UInt32, ofEast: Bool, doesRegionAnswer: Bool = true) -> Int {
+    private func compare(head: UInt32, ofEast: Bool, doesRegionAnswer: Bool = true, doesRegionReport: Bool = true)
+        -> Int
+    {
         peer.nodeosStatus.head = Self.block(head, ofEast: ofEast)
         peer.nodeosStatus.irreversible = Self.block(head - 1, ofEast: ofEast)
         peer.nodeosStatus.headTime = BlockTimestamp(slot: head)
@@ -43,6 +45,11 @@ import Vocabulary
         var questions = 0
         for _ in 0..<10 {
             peer.facts.now = peer.facts.now + .seconds(1)
+            if doesRegionReport {
+                for heard in peer.facts.replica.regions.heard.values {
+                    peer.facts.replica.regions.hear(heard.report, from: PeerID(1), at: peer.facts.now)
+                }
+            }
             peer.value.compareBranch(peer.facts)
             while let action = peer.value.actions.popLast() {
                 switch action {
@@ -82,6 +89,13 @@ import Vocabulary
         #expect(verdict == nil)
         let first = [120, 121].map { peer.value.record(of: Self.block($0, ofEast: true), peer.facts) }
         #expect(first == [.aboveTheHead, .orphaned], "the gate must not lead it onto that branch again")
+    }
+
+    @Test func anOldReportIsNoGroundForAVerdict() {
+        hear("west", epoch: 1_000_000, head: 140)
+        peer.facts.now = peer.facts.now + .seconds(10)
+        compare(head: 160, ofEast: true, doesRegionReport: false)
+        #expect(verdict == nil)
     }
 
     @Test func aSwitchThatIsTakenBackEndsTheVerdict() {
