@@ -206,9 +206,19 @@ public struct HandOverPolicy: Sendable {
 
     private func isRetryAfterDropsDue(at now: Instant) -> Bool { drops.hasHeld(for: retryAfterDrops.length, at: now) }
 
+    /// A standby's leader makes the first block after a switch. But while no region is active, a switch may be under way, and the
+    /// peer that `Reason.regionStart` has chosen must not hand back.
+    private static func needsReadyLeader(_ replica: Replica, at now: Instant) -> Bool {
+        switch replica.state.region.activity {
+        case .active: true
+        case .standby: replica.regions.others.contains { replica.regions.saysItIsActive($0, at: now) }
+        case .activating, .unknown: false
+        }
+    }
+
     private func choice(forFaultOf nodeos: Diagnosis, _ replica: Replica, at now: Instant) -> Choice? {
-        // A new group needs a healthy nodeos to begin. A standby region needs none.
-        let needsNodeos = replica.state.region.activity == .active || replica.state.region.epoch == .unset
+        // A new group needs a healthy nodeos to begin.
+        let needsNodeos = Self.needsReadyLeader(replica, at: now) || replica.state.region.epoch == .unset
         guard nodeos.fault != nil, needsNodeos else { return nil }
         guard !overload.excuses(nodeos, at: now) else { return .stay(.allAreSlow) }
         let healthy = replica.peersWithHealthyNodeos
@@ -225,7 +235,7 @@ public struct HandOverPolicy: Sendable {
         -> Choice?
     {
         // A fault of nodeos is a reason of its own, which an overload may excuse.
-        guard nodeos.failedCheck != nil, nodeos.fault == nil, replica.state.region.activity == .active else {
+        guard nodeos.failedCheck != nil, nodeos.fault == nil, Self.needsReadyLeader(replica, at: now) else {
             return nil
         }
         // While its blocks come, a hand-over could only cost one. Between two turns it costs none.

@@ -121,6 +121,21 @@ import Vocabulary
         #expect(decide(faulty.value.handOverFacts(faulty.facts)) == one)
     }
 
+    @Test(arguments: ["signer", "nodeos_answers"], [RegionActivity.active, .standby])
+    func theLeaderOfAStandbyHandsOverUnlessASwitchMayBeUnderWay(name: String, other: RegionActivity) {
+        var state = leader.state
+        (state.region.activity, state.region.epoch) = (.standby, 1)
+        trio.replicas[0] = Replica(
+            raft: leader.raft, state: state, blocks: BlockIndex(), lastSnapshot: 1, options: leader.options)
+        trio.replicas[0].regions = RegionWatch(others: ["east"])
+        let report = RegionReport(
+            name: "east", epoch: 2, activity: other, activatedEpoch: 2, isCurrent: true, head: nil)
+        trio.replicas[0].regions.hear(report, from: one, at: trio.now)
+        for peer in [one, two] { hear(faulty, as: peer) }
+        #expect(giveGuardFault(name))
+        #expect(decide(faulty.value.handOverFacts(faulty.facts)) == (other == .active ? one : nil))
+    }
+
     @Test func aFaultOfAllPeersMovesNothingButLeavesTheOperatorATransfer() {
         report("p2p_links")
         for peer in [one, two] { hear(faulty, as: peer) }
