@@ -134,11 +134,11 @@ public struct RegionSwitch: Sendable {
     /// Whether a refusal is permanent. Those that the next reading of the region resolves are not.
     private mutating func isFinal(_ name: String) -> Bool {
         switch name {
-        case ErrorKind.notLeader.name, ErrorKind.noQuorum.name, ErrorKind.epochChanged.name, ErrorKind.busy.name,
-            ErrorKind.switchRunning.name, ErrorKind.noSuchSwitch.name, ErrorKind.overloaded.name,
-            CanProduceReason.termNotApplied.rawValue, CanProduceReason.leaseExpired.rawValue,
+        case _ where ErrorKind.isTemporary(name): return false
+        case ErrorKind.noQuorum.name, ErrorKind.epochChanged.name, ErrorKind.switchRunning.name,
+            ErrorKind.noSuchSwitch.name, CanProduceReason.leaseExpired.rawValue,
             // The peer's report of the other region may be a second old.
-            ErrorKind.otherRegionActive.name, ErrorKind.tooManyConnections.name:
+            ErrorKind.otherRegionActive.name:
             return false
         case ErrorKind.baseRefused.name:
             refusedBases += 1

@@ -102,6 +102,12 @@ extension ErrorKind {
             outcomeUnknown, internalError, overloaded, tooManyConnections, noActiveRegion, unhealthy, peerUnreachable,
             peerSilent,
         ] + CommitBlockReason.known.map(\.error)
+
+    /// Whether nothing was done, and the same request to the leader may soon succeed without anybody's help.
+    public static func isTemporary(_ name: String) -> Bool {
+        [notLeader, busy, overloaded, tooManyConnections].contains { $0.name == name }
+            || name == CanProduceReason.termNotApplied.rawValue
+    }
 }
 
 /// An error in nodeos's form.

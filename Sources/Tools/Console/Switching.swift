@@ -135,9 +135,9 @@ extension Session {
     /// - Returns: false after ^C.
     private func showStates(_ inspector: Inspector, until hasEnded: (ClusterView) -> Bool) -> Bool {
         var last = ""
-        while !isStopped {
+        let outcome = Poll(every: .milliseconds(500), progress: { _ in }).run { () -> Poll.Step<Void> in
             let view = inspector.clusterView()
-            if isStopped { break }
+            if isStopped { return .waiting(last) }
             let states = view.regions.map { region in
                 let epoch = region.epoch.map { " (epoch \($0))" } ?? ""
                 return "\(region.label) "
@@ -145,10 +145,9 @@ extension Session {
             }.joined(separator: ", ")
             if states != last { note(states) }
             last = states
-            if hasEnded(view) { return true }
-            Pause.until(.now + .milliseconds(500))
+            return .unless(hasEnded(view) ? nil : states)
         }
-        Invocation.current.sink.conclude(Self.continuation)
-        return false
+        if outcome.value == nil { Invocation.current.sink.conclude(Self.continuation) }
+        return outcome.value != nil
     }
 }

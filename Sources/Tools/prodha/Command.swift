@@ -20,8 +20,10 @@ extension Command {
     var codesOfDenial: [ExitCode] { [.unreachable, .denied] }
 
     func run() throws {
+        var invocation = Invocation.current
+        invocation.printsErrorsAsJSON = printsErrorsAsJSON
         do {
-            try execute()
+            try Invocation.$current.withValue(invocation) { try execute() }
         } catch let error as CommandError {
             let code = ExitCode(error.report(isJSON: printsErrorsAsJSON))
             throw error.namesDenial ? code : explained(code)

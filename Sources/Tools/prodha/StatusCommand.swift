@@ -59,12 +59,11 @@ struct StatusCommand: ClientCommand, SessionCommand {
 
     /// Also waits while no peer answers, since the peers may be starting. Waiting does not help against a refused token.
     private func survey(_ inspector: Inspector, untilWellWithin limit: Duration) -> ClusterView {
-        let deadline = ContinuousClock.now + limit
-        var view = inspector.survey()
-        while view.verdict != .well, !view.isDenied, .now < deadline {
-            Pause.until(min(.now + .seconds(1), deadline))
-            if Invocation.current.isStopped { break }
-            view = inspector.survey()
+        var (view, isFirst) = (inspector.survey(), true)
+        Poll(every: .seconds(1), timeout: limit, progress: { _ in }).run { () -> Poll.Step<Void> in
+            if !isFirst { view = inspector.survey() }
+            isFirst = false
+            return .unless(view.verdict == .well || view.isDenied ? nil : "the group is not healthy")
         }
         return view
     }

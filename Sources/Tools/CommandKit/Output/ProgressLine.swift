@@ -44,7 +44,7 @@ package final class Waiting {
         if Invocation.current.errorTerminal.kind == .full { return line.show(timed) }
         guard ContinuousClock.now >= nextLine else { return }
         times = (begun, .now + Self.lineInterval)
-        Invocation.current.sink.writeError(line: "... \(timed)")
+        Invocation.current.narrate("... \(timed)")
     }
 
     /// Call this before any other output.

@@ -38,6 +38,8 @@ public struct Invocation: Sendable {
     public var defaultTimeout = Duration.seconds(2)
     /// False in the console, which handles signals itself.
     public var ownsProcess = true
+    /// A program reads standard error as JSON, so no other text may go there.
+    public var printsErrorsAsJSON = false
     public var sink: any OutputSink = StandardStreams()
     /// Prompts the operator and returns the answer. Nil if the command is not interactive.
     public var ask: (@Sendable (String) -> String?)?
@@ -96,6 +98,11 @@ public struct Invocation: Sendable {
     public func note(_ text: String, isJSON: Bool) {
         let document: Tree = ["schema_version": 1, "note": text]
         sink.writeError(line: isJSON ? document.json(.oneLine) : text)
+    }
+
+    /// Writes a line about the command's work to standard error, unless a program reads that as JSON.
+    package func narrate(_ line: String) {
+        if !printsErrorsAsJSON { sink.writeError(line: line) }
     }
 
     /// Call this when a command has ended with a usage error.

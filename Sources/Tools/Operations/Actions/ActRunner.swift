@@ -3,7 +3,6 @@ import APITypes
 import CommandKit
 import HTTP
 import NIOCore
-import NIOHTTP1
 import Vocabulary
 
 /// Finds the leader of a group and sends it an act. It blocks the calling thread.
@@ -16,7 +15,7 @@ public final class ActRunner: Sendable {
     private static let shortestTimeoutMS: Int64 = 100
     /// The timeout of one request. The leader itself stops waiting for a quorum after five seconds.
     private static let answerMS: Int64 = 6_000
-    static let pauseMS = 150
+    static let interval = Duration.milliseconds(150)
 
     let inspector: Inspector
     let clock = ContinuousClock()
@@ -60,21 +59,22 @@ public final class ActRunner: Sendable {
             isConfirmed: ask == nil || isConfirmed, isNow: isNow, waits: isNow ? TurnWait.maxWaits : 0)
         var regionName = regionName
         progress("asking the peers who leads")
-        while true {
+        // A question to the operator or a turn moves the deadline, so the run keeps it.
+        let result = Poll(every: Self.interval, progress: progress).run { () -> Poll.Step<ActOutcome> in
             let view = inspector.clusterView()
-            if Invocation.current.isStopped { return run.stopped() }
+            if Invocation.current.isStopped { return .done(run.stopped()) }
             // A rejected token would be rejected again.
-            if view.isDenied { return run.giveUp(view) }
-            do { regionName = try view.regionName(of: act.namedPeer, given: regionName) } catch {
-                return run.outcome(.usage, reason: error.name, "\(error)")
+            if view.isDenied { return .done(run.giveUp(view)) }
+            do throws(CommandError) { regionName = try view.regionName(of: act.namedPeer, given: regionName) } catch {
+                return .done(run.outcome(.usage, reason: error.name, "\(error)"))
             }
-            if let outcome = attempt(act, at: view, regionName, &run) { return outcome }
-            guard clock.now < run.deadline else { return run.giveUp(view) }
-            progress(
+            if let outcome = attempt(act, at: view, regionName, &run) { return .done(outcome) }
+            guard clock.now < run.deadline else { return .done(run.giveUp(view)) }
+            return .waiting(
                 run.mayBeApplied ? "finding out whether it was done" : "waiting: \(run.obstacle?.text ?? view.synopsis)"
             )
-            Pause.until(clock.now + .milliseconds(Self.pauseMS))
         }
+        return result.value ?? run.stopped()
     }
 
     // MARK: - One attempt
@@ -184,58 +184,47 @@ public final class ActRunner: Sendable {
         let rest = min(longest, Int64(Milliseconds(run.deadline - clock.now).value))
         // A request just before the deadline could not be answered in time, and would leave the outcome unknown.
         guard rest >= Self.shortestTimeoutMS else { return nil }
-        do {
-            let answer = try inspector.wait(
-                for: inspector.send(call.endpoint, to: target, body: body, timeoutMS: rest))
-            return interpret(answer, after: clock.now - sentAt, to: act, from: target, region, &run)
-        } catch is Inspector.Stopped {
-            run.mayBeApplied = true
-            return run.stopped()
-        } catch let error as HTTPClientError where error.conclusion == .outcomeUnknown {
-            run.mayBeApplied = true
-        } catch {
-            run.obstacle = ("unreachable", "\(target.name) leads, and \(error)")
+        let reply = PeerReply {
+            try inspector.wait(for: inspector.send(call.endpoint, to: target, body: body, timeoutMS: rest))
         }
-        return nil
+        if let error = reply.error, let failure = act.finalFailure(error, after: clock.now - sentAt, run) {
+            return failure
+        }
+        // The other region's report and the epoch change by themselves once the old producer has ended.
+        let isTakeOverStep =
+            run.hasProducerEnded
+            && [ErrorKind.otherRegionSilent.name, ErrorKind.epochChanged.name].contains(reply.name)
+        switch isTakeOverStep ? .postponed : reply.kind {
+        case .done: return outcome(of: reply, to: act, from: target, region, run)
+        case .unknown:
+            run.mayBeApplied = true
+            return Invocation.current.isStopped ? run.stopped() : nil
+        case .notSent:
+            run.obstacle = ("unreachable", "\(target.name) leads, and \(reply.text)")
+            return nil
+        case .postponed:
+            // The leader may be busy with an earlier attempt of this same request.
+            let obstacle = "\(target.name): \(reply.text)"
+            // A take-over can wait for minutes, and a script's log has no progress line.
+            if run.hasProducerEnded, run.toldObstacles.insert(obstacle.filter { !$0.isNumber }).inserted {
+                Invocation.current.sink.writeError(line: "Still waiting: \(obstacle)")
+            }
+            run.obstacle = (reply.name, obstacle)
+            return nil
+        case .denied:
+            return run.outcome(
+                .denied, reason: reply.name, "\(target.name): \(clause(reply.text)); \(CredentialChoice.hint)")
+        case .failed:
+            let text = reply.error == nil ? "\(target.name) answered \(reply.text) and no reason" : reply.text
+            return run.outcome(.failed, reason: reply.name, text)
+        case .refused: return run.outcome(.refused, reason: reply.name, reply.text)
+        }
     }
 
-    private func interpret<Sent: Act>(
-        _ answer: HTTPAnswer, after duration: Duration, to act: Sent, from target: PeerTarget, _ region: RegionView,
-        _ run: inout ActRun
-    ) -> ActOutcome? {
-        let bytes = answer.body.readableBytesView
-        guard answer.status == .ok else {
-            guard let error = try? ErrorDocument(json: bytes) else {
-                return run.outcome(
-                    .failed, reason: "http_error", "\(target.name) answered HTTP \(answer.status.code) and no reason")
-            }
-            if let failure = act.finalFailure(error, after: duration, run) { return failure }
-            switch error.error.name {
-            case ErrorKind.outcomeUnknown.name:
-                run.mayBeApplied = true
-                return nil
-            case ErrorKind.notLeader.name, CanProduceReason.termNotApplied.rawValue, ErrorKind.overloaded.name,
-                ErrorKind.busy.name,
-                ErrorKind.otherRegionSilent.name where run.hasProducerEnded,
-                ErrorKind.epochChanged.name where run.hasProducerEnded:
-                // The leader may be busy with an earlier attempt of this same request.
-                let obstacle = "\(target.name): \(printable(error.message, limit: 600))"
-                // A take-over can wait for minutes, and a script's log has no progress line.
-                if run.hasProducerEnded, run.toldObstacles.insert(obstacle.filter { !$0.isNumber }).inserted {
-                    Invocation.current.sink.writeError(line: "Still waiting: \(obstacle)")
-                }
-                run.obstacle = (error.error.name, obstacle)
-                return nil
-            case ErrorKind.unauthorized.name, ErrorKind.forbidden.name:
-                return run.outcome(
-                    .denied, reason: error.error.name,
-                    "\(target.name): \(clause(printable(error.message, limit: 400))); \(CredentialChoice.hint)")
-            case ErrorKind.transferFailed.name:
-                return run.outcome(.failed, reason: error.error.name, printable(error.message, limit: 400))
-            default:
-                return run.outcome(.refused, reason: error.error.name, printable(error.message, limit: 600))
-            }
-        }
+    private func outcome<Sent: Act>(
+        of reply: PeerReply, to act: Sent, from target: PeerTarget, _ region: RegionView, _ run: ActRun
+    ) -> ActOutcome {
+        let bytes = (reply.answer?.body ?? ByteBuffer()).readableBytesView
         do {
             return act.outcome(of: try Sent.Answer(json: bytes), in: region, run, runner: self)
         } catch {

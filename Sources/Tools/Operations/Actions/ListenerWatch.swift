@@ -43,20 +43,22 @@ struct ListenerWatch {
 
     /// Returns false after ^C.
     func waitUntilClosed() -> Bool {
-        var attempt = inspector.eventLoop.makeSucceededFuture(first)
+        var (attempt, isFirst) = (inspector.eventLoop.makeSucceededFuture(first), true)
         defer { attempt.whenSuccess { $0.close(promise: nil) } }
-        while !Invocation.current.isStopped {
+        let outcome = Poll(every: Self.interval, progress: { _ in }).run { () -> Poll.Step<Void> in
+            if !isFirst {
+                attempt = ClientBootstrap(group: inspector.eventLoop).connectTimeout(Self.connectTimeout).connect(
+                    to: address)
+            }
+            isFirst = false
             do {
                 // An open connection shows the end at once, and spares the listener a stream of new ones.
                 try inspector.wait(for: attempt.flatMap { $0.closeFuture })
             } catch {
-                if error.isRefusedConnection { return true }
-                if error is Inspector.Stopped { return false }
+                if error.isRefusedConnection { return .done(()) }
             }
-            Pause.until(.now + Self.interval)
-            attempt = ClientBootstrap(group: inspector.eventLoop).connectTimeout(Self.connectTimeout).connect(
-                to: address)
+            return .waiting("it still listens")
         }
-        return false
+        return outcome.value != nil
     }
 }

@@ -4,7 +4,6 @@ import APITypes
 import CommandKit
 import HTTP
 import NIOCore
-import NIOHTTP1
 import Vocabulary
 
 // What `survive`, `rejoin` and `discard-loss` have in common. They concern single peers, and need no leader.
@@ -45,37 +44,31 @@ extension ActRunner {
         _ endpoint: OperatorEndpoint<Change, Answer>, _ change: Change, of peer: PeerView, _ metadata: RequestMetadata
     ) throws(CommandError) {
         let body = metadata.body(requesting: change)
-        let deadline = clock.now + .milliseconds(patienceMS)
-        while true {
-            let request = inspector.send(endpoint, to: peer.report.target, body: body)
-            let answer: HTTPAnswer
-            do { answer = try inspector.wait(for: request) } catch {
-                throw CommandError(
-                    "whether it was done is unknown, see prodha status: \(peer.name): \(error)",
-                    name: "outcome_unknown", exitCode: 5)
-            }
-            guard answer.status != .ok else { return }
-            let error = try? ErrorDocument(json: answer.body.readableBytesView)
-            guard error?.error.name == ErrorKind.busy.name, clock.now < deadline, !Invocation.current.isStopped else {
-                let isDenied = [401, 403].contains(answer.status.code)
-                throw CommandError(
-                    "\(peer.name): \(printable(error?.message ?? "HTTP \(answer.status.code)", limit: 600))",
-                    name: error?.error.name ?? "http_error", exitCode: isDenied ? 77 : 3)
-            }
-            Pause.until(clock.now + .milliseconds(Self.pauseMS))
+        let reply = inspector.reply(repeatingFor: .milliseconds(patienceMS)) {
+            inspector.send(endpoint, to: peer.report.target, body: body)
+        }
+        let text = "\(peer.name): \(reply.text)"
+        switch reply.kind {
+        case .done: return
+        case .notSent: throw .unreachable(text)
+        case .unknown:
+            throw CommandError(
+                "whether it was done is unknown, see prodha status: \(text)", name: ErrorKind.outcomeUnknown.name,
+                exitCode: OutcomeKind.unknown.exitCode)
+        case .denied: throw CommandError(text, name: reply.name, exitCode: OutcomeKind.denied.exitCode)
+        case .postponed, .refused, .failed:
+            throw CommandError(text, name: reply.name, exitCode: OutcomeKind.refused.exitCode)
         }
     }
 
     func waitUntil(_ name: String?, atMost limit: Int64? = nil, _ isDone: (RegionView) -> Bool) -> Bool {
-        let deadline = clock.now + .milliseconds(limit ?? patienceMS)
-        while clock.now < deadline, !Invocation.current.isStopped {
-            if let region = inspector.clusterView().region(named: name) {
-                if isDone(region) { return true }
-                progress("waiting: \(region.synopsis)")
-            }
-            Pause.until(clock.now + .milliseconds(Self.pauseMS))
+        let poll = Poll(every: Self.interval, timeout: .milliseconds(limit ?? patienceMS), progress: progress)
+        let outcome = poll.run { () -> Poll.Step<Void> in
+            let view = inspector.clusterView()
+            guard let region = view.region(named: name) else { return .waiting("waiting: \(view.synopsis)") }
+            return .unless(isDone(region) ? nil : "waiting: \(region.synopsis)")
         }
-        return false
+        return outcome.value != nil
     }
 }
 

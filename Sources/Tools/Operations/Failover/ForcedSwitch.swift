@@ -154,13 +154,10 @@ extension FailoverRunner {
             if let (target, status) = look.leader {
                 if isDone(status.production) { return .done(status.production) }
                 let call = OperatorCall(endpoint, change(status.production))
-                let reply = group.send(call, metadata(operation), to: target)
-                switch reply {
-                case .denied(let why) where !hasSent: return .denied(why)
-                case .done, .refused, .unknown: hasSent = true
-                case .denied, .notSent: break
-                }
-                last = reply.text
+                let (reply, why) = group.send(call, metadata(operation), to: target)
+                if reply.kind == .denied, !hasSent { return .denied(why) }
+                if ![.denied, .notSent].contains(reply.kind) { hasSent = true }
+                last = why
             } else {
                 last = look.trouble
             }

@@ -58,23 +58,6 @@ struct RegionGroup: Sendable {
         }
     }
 
-    /// The result of a request. A reply may be stale, so callers read the region again even after a refusal.
-    enum Reply: Sendable {
-        case done
-        case refused(name: String, message: String)
-        /// It may have been carried out.
-        case unknown(String)
-        case notSent(String)
-        case denied(String)
-
-        var text: String {
-            switch self {
-            case .done: "done"
-            case .refused(_, let text), .unknown(let text), .notSent(let text), .denied(let text): text
-            }
-        }
-    }
-
     let name: String
     private let targets: [PeerTarget]
     private let inspector: Inspector
@@ -137,26 +120,16 @@ struct RegionGroup: Sendable {
         _ = inspector.send(call.endpoint, to: target, body: call.body(with: metadata), timeoutMS: limits.answerMS)
     }
 
-    /// Requests a change of the region.
-    func send(_ call: OperatorCall, _ metadata: RequestMetadata, to target: PeerTarget) -> Reply {
+    /// Requests a change of the region. A reply may be stale, so callers read the region again even after a refusal.
+    /// `text` is its reason, with the peer's name.
+    func send(_ call: OperatorCall, _ metadata: RequestMetadata, to target: PeerTarget) -> (
+        reply: PeerReply, text: String
+    ) {
         let body = call.body(with: metadata)
-        do {
-            let answer = try inspector.send(call.endpoint, to: target, body: body, timeoutMS: limits.answerMS).wait()
-            if answer.status == .ok { return .done }
-            guard let error = try? ErrorDocument(json: answer.body.readableBytesView) else {
-                return .unknown("\(target.name) of \(name) answered HTTP \(answer.status.code) and no reason")
-            }
-            let message = "\(target.name) of \(name): \(printable(error.message, limit: 400))"
-            switch error.error.name {
-            case ErrorKind.unauthorized.name, ErrorKind.forbidden.name: return .denied(message)
-            case ErrorKind.outcomeUnknown.name: return .unknown(message)
-            default: return .refused(name: error.error.name, message: message)
-            }
-        } catch let error as HTTPClientError where error.conclusion == .outcomeUnknown {
-            return .unknown("\(target.name) of \(name): \(error)")
-        } catch {
-            return .notSent("\(target.name) of \(name): \(error)")
+        let reply = PeerReply {
+            try inspector.send(call.endpoint, to: target, body: body, timeoutMS: limits.answerMS).wait()
         }
+        return (reply, reply.kind == .done ? "done" : "\(target.name) of \(name): \(reply.text)")
     }
 
     /// Fetches the block with this number and id.

@@ -171,20 +171,17 @@ final class SwitchRun {
             return note("no peer of \(record.from) gives block \(base.blockNum), which is to be the base")
         }
         let call = request.call(packedBase: packedBase, givenUp: job.givenUp)
-        switch group.send(OperatorCall(call), runner.metadata(request.operation), to: leader.target) {
-        case .done: mayHaveChanged = true
-        case .unknown(let why):
-            mayHaveChanged = true
-            note(why)
-        case .notSent(let why): note(why)
-        case .denied(let why):
+        let (reply, why) = group.send(OperatorCall(call), runner.metadata(request.operation), to: leader.target)
+        if [.done, .unknown, .failed].contains(reply.kind) { mayHaveChanged = true }
+        switch reply.kind {
+        case .done: break
+        case .unknown, .notSent: note(why)
+        case .denied:
             denial = why
             engine.refused(request, because: why)
-        case .refused(let name, let why):
-            // The peer may have made the change before it failed.
-            if name == ErrorKind.internalError.name { mayHaveChanged = true }
+        case .postponed, .refused, .failed:
             note(why)
-            engine.refused(request, with: name, because: why)
+            engine.refused(request, with: reply.name, because: why)
         }
     }
 

@@ -5,7 +5,6 @@ import Antelope
 import CommandKit
 import HTTP
 import NIOCore
-import NIOHTTP1
 import Vocabulary
 
 /// The calls with which `prodha reinit` and `prodha snapshot` reach the peers. They block like `wait(for:)`.
@@ -14,7 +13,7 @@ extension Inspector {
     private static let questionTimeoutMS: Int64 = 10_000
 
     package func snapshots(of peer: PeerTarget) throws(CommandError) -> SnapshotsDocument {
-        try answer(of: peer, send(Endpoints.snapshots, to: peer, timeoutMS: Self.questionTimeoutMS))
+        try answer(of: peer) { send(Endpoints.snapshots, to: peer, timeoutMS: Self.questionTimeoutMS) }
     }
 
     /// Asks the peers side by side, and returns the answers in their order.
@@ -23,7 +22,7 @@ extension Inspector {
     {
         let calls = peers.map { send(endpoint, query: query, to: $0, timeoutMS: Self.questionTimeoutMS) }
         return zip(peers, calls).map { peer, call in
-            Result { () throws(CommandError) -> Answer in try answer(of: peer, call) }
+            Result { () throws(CommandError) -> Answer in try PeerReply { try wait(for: call) }.document(of: peer) }
         }
     }
 
@@ -31,24 +30,32 @@ extension Inspector {
         _ endpoint: OperatorEndpoint<Change, Result>, _ change: Change, at peer: PeerTarget, who: String
     ) throws(CommandError) -> Result {
         let body = RequestMetadata(who: who).body(requesting: change)
-        return try answer(of: peer, send(endpoint, to: peer, body: body, timeoutMS: Self.questionTimeoutMS))
+        return try answer(of: peer) { send(endpoint, to: peer, body: body, timeoutMS: Self.questionTimeoutMS) }
     }
 
-    private func answer<Result: Document>(of peer: PeerTarget, _ call: EventLoopFuture<HTTPAnswer>)
+    private func answer<Result: Document>(of peer: PeerTarget, to send: () -> EventLoopFuture<HTTPAnswer>)
         throws(CommandError) -> Result
     {
-        let json = try success(of: peer, call).body.readableBytesView
+        try reply(repeatingFor: .milliseconds(Self.questionTimeoutMS), to: send).document(of: peer)
+    }
+}
+
+extension PeerReply {
+    fileprivate func document<Result: Document>(of peer: PeerTarget) throws(CommandError) -> Result {
+        let json = try success(of: peer).body.readableBytesView
         do { return try Result(json: json) } catch { throw .unreachable("\(peer.name) gives a bad answer: \(error)") }
     }
 
-    func success(of peer: PeerTarget, _ call: EventLoopFuture<HTTPAnswer>) throws(CommandError) -> HTTPAnswer {
-        let answer: HTTPAnswer
-        do { answer = try wait(for: call) } catch { throw .unreachable("\(peer.name) does not answer: \(error)") }
-        if answer.status == .ok { return answer }
-        let message = (try? ErrorDocument(json: answer.body.readableBytesView))?.message ?? answer.status.reasonPhrase
-        let text = "\(peer.name): \(printable(message, limit: 1000))"
-        if [.unauthorized, .forbidden].contains(answer.status) { throw .denied("\(text); \(CredentialChoice.remedy)") }
-        guard answer.status.code < 500 else { throw .unreachable(text) }
-        throw CommandError(text, name: OutcomeKind.refused.rawValue, exitCode: OutcomeKind.refused.exitCode)
+    /// Whatever another attempt or another peer may overcome is reported as `unreachable`.
+    func success(of peer: PeerTarget) throws(CommandError) -> HTTPAnswer {
+        guard let answer else { throw .unreachable("\(peer.name) does not answer: \(text)") }
+        let message = "\(peer.name): \(text)"
+        switch kind {
+        case .done: return answer
+        case .denied: throw .denied("\(message); \(CredentialChoice.remedy)")
+        case .postponed, .failed, .unknown, .notSent: throw .unreachable(message)
+        case .refused:
+            throw CommandError(message, name: OutcomeKind.refused.rawValue, exitCode: OutcomeKind.refused.exitCode)
+        }
     }
 }

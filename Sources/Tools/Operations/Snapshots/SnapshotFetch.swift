@@ -52,7 +52,8 @@ extension Inspector {
             window += offsets.dropFirst(window.count).map(request)
             let answer: HTTPAnswer
             do {
-                answer = try success(of: peer, window.removeFirst())
+                let call = window.removeFirst()
+                answer = try PeerReply { try wait(for: call) }.success(of: peer)
             } catch {
                 failures += 1
                 guard failures < Self.mostAttempts, error.exitCode == OutcomeKind.unreachable.exitCode else {

@@ -67,7 +67,7 @@ extension ActRunner {
     /// How long to wait for a new member to get its vote.
     public static let joiningMS: Int64 = 300_000
 
-    private static let pollIntervalMS = 500
+    private static let joiningInterval = Duration.milliseconds(500)
 
     /// How many polls in a row may miss the member. A new leader may not have applied the latest change yet.
     private static let maxMissingPolls = 6
@@ -80,24 +80,23 @@ extension ActRunner {
     ) -> ActOutcome {
         var outcome = carryOut(AddMemberAct(member, replacing: old), region: region, metadata)
         guard outcome.kind.exitCode == 0 else { return outcome }
-        let deadline = clock.now + .milliseconds(waitMS)
-        var hasShownLines = false
-        var unknown = 0
-        while true {
+        var (hasShownLines, unknown, text) = (false, 0, "")
+        let poll = Poll(every: Self.joiningInterval, timeout: .milliseconds(waitMS), progress: progress)
+        let result = poll.run { () -> Poll.Step<Void> in
             let region = inspector.clusterView().region(named: outcome.region)
-            var text = region?.synopsis ?? "no peer answers"
+            text = region?.synopsis ?? "no peer answers"
             if let region, let status = region.leaderStatus {
                 let members = MembersDocument(status)
                 switch members.members.first(where: { $0.id == member.id })?.voter {
                 case true?:
                     // The peer had its vote before this command.
-                    if outcome.kind == .unchanged, outcome.hasVote { return outcome }
+                    if outcome.kind == .unchanged, outcome.hasVote { return .done(()) }
                     outcome.kind = .done
                     outcome.message =
                         "peer \(member.id) of \(outcome.region ?? "the group") has its vote; \(members.text). "
                         + "If the other peers' files lack it, prodha setup --update adds it, or prodha validate --live prints the lines"
                     outcome.hasVote = true
-                    return outcome
+                    return .done(())
                 case false?:
                     if !hasShownLines { show(MemberLines(members: members, new: (region.label, member.id))) }
                     hasShownLines = true
@@ -108,21 +107,19 @@ extension ActRunner {
                     outcome.kind = .failed
                     outcome.reason = "member_removed"
                     outcome.message = "peer \(member.id) was removed from the group meanwhile"
-                    return outcome
+                    return .done(())
                 }
             } else {
                 unknown = 0
             }
-            guard clock.now < deadline, !Invocation.current.isStopped else {
-                outcome.message =
-                    "peer \(member.id) is a member of \(outcome.region ?? "the group"), and gets its vote by itself once it runs and has caught up. "
-                    + "It has none yet: \(text)"
-                outcome.hasVote = false
-                return outcome
-            }
-            progress("waiting: \(text)")
-            Pause.until(min(deadline, clock.now + .milliseconds(Self.pollIntervalMS)))
+            return .waiting("waiting: \(text)")
         }
+        guard result.value == nil else { return outcome }
+        outcome.message =
+            "peer \(member.id) is a member of \(outcome.region ?? "the group"), and gets its vote by itself once it runs and has caught up. "
+            + "It has none yet: \(text)"
+        outcome.hasVote = false
+        return outcome
     }
 
     /// What the leader knows about a newcomer that does not get on.

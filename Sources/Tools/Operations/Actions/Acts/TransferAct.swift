@@ -84,16 +84,17 @@ extension ActRunner {
     /// Waits for the first block of a new leader. Nil if none arrives.
     fileprivate func firstBlock(of term: UInt64, at target: PeerTarget) -> (LogEntryDocument, log: [LogEntryDocument])?
     {
-        let deadline = clock.now + .milliseconds(3000)
-        repeat {
+        let poll = Poll(every: Self.interval, timeout: .seconds(3), progress: progress)
+        return poll.run { () -> Poll.Step<(LogEntryDocument, log: [LogEntryDocument])> in
             // The last block of the former leader shows where the gap began.
             let read = try? inspector.newestLogEntries(Self.entriesAroundATransfer, of: target) { page in
                 page.contains { $0.block != nil && $0.term < term }
             }
             let log = read ?? []
-            if let first = log.first(where: { $0.block != nil && $0.term >= term }) { return (first, log) }
-            Pause.until(clock.now + .milliseconds(Self.pauseMS))
-        } while clock.now < deadline && !Invocation.current.isStopped
-        return nil
+            guard let first = log.first(where: { $0.block != nil && $0.term >= term }) else {
+                return .waiting("waiting for the first block of the new leader")
+            }
+            return .done((first, log))
+        }.value
     }
 }
