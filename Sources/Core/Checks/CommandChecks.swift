@@ -81,5 +81,6 @@ extension Check {
         "file_timings", .warning, "the peer runs with the timings of the file, and they fit the network")
     public static let fileSettings = Check(
         "file_settings", .warning, "the peers run with the settings of the file and of each other")
+    public static let fileNodeos = Check("file_nodeos", .warning, "this machine's nodeos has read its config.ini")
     public static let fileActivity = Check("file_activity", .warning, "is_active_raft_cluster fits the region's state")
 }

@@ -105,8 +105,11 @@ extension Check {
         remedy: "prodha maintenance off {peer}{region}", alert: Alert("ProdhaMaintenance", "info", after: "12h"),
         bearing: .observed
     ) { facts in
-        facts.isInMaintenance(facts.status.peer.id)
-            ? .failed(Symptom(.it, "is in maintenance", plural: "are in maintenance", isExpected: true)) : .passed
+        guard facts.isInMaintenance(facts.status.peer.id) else { return .passed }
+        return .failed(
+            Symptom(
+                .it, "is in maintenance", plural: "are in maintenance", remedy: facts.remedyForUnfinishedCommand,
+                isExpected: true))
     }
 
     public static let spareQuorum = Check(
@@ -143,9 +146,15 @@ extension Check {
         explainedBy: [.own("snapshot_pause", "disk_space", "state_space")], bearing: .observed
     ) { facts in
         guard let nodeos = facts.status.nodeos else { return .skipped("no nodeos is attached") }
-        return nodeos.reachable
-            ? .passed
-            : .failed(Symptom(.its, "nodeos does not answer", isExpected: facts.isInMaintenance(facts.status.peer.id)))
+        guard !nodeos.reachable else { return .passed }
+        // A nodeos that cannot start with its state is a common reason why such a command has not finished.
+        let remedy = facts.remedyForUnfinishedCommand.map {
+            "\($0). If nodeos cannot start with its state, first run: prodha reinit{config}"
+        }
+        return .failed(
+            Symptom(
+                .its, "nodeos does not answer", remedy: remedy, isExpected: facts.isInMaintenance(facts.status.peer.id))
+        )
     }
 
     public static let nodeosBranch = Check(
