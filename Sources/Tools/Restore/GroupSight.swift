@@ -15,7 +15,6 @@ struct GroupSight {
     static let liveHead = Milliseconds(30_000)
     /// A busy nodeos falls behind for a moment, which is no reason to restore it, nor to do without it.
     static let settleTime = Duration.seconds(10)
-    private static let interval = Duration.milliseconds(250)
 
     struct Member {
         var peer: RestoreFacts.Peer
@@ -25,26 +24,10 @@ struct GroupSight {
         /// No blocks are made until an operator resumes the sole producer.
         var isChainPaused: Bool
 
-        /// Why it could not take over, apart from what only its operator or its turn can change.
-        var faults: [Finding] {
-            region.findings.filter {
-                $0.peer == id && $0.severity >= .fault && ![Check.maintenance, .productionTest].contains($0.check)
-            }
-        }
-
-        /// Nil if its nodeos is at the head of the chain.
-        var nodeosFault: String? {
-            if let finding = faults.first(where: { $0.check.inSwitch == .nodeosNotReady }) {
-                return finding.sentence
-            }
-            return status.nodeos?.condition == .well ? nil : "nodeos is not at the head of the chain"
-        }
-
-        var otherFault: String? { faults.first { $0.check.inSwitch != .nodeosNotReady }?.sentence }
-
+        var nodeosFault: String? { region.nodeosFault(of: status) }
         var isOffTheChain: Bool { [.diverged, .wrongChain].contains(status.nodeos?.condition) }
         var isLive: Bool { status.liveChain?.headAgeMS.map { $0 < GroupSight.liveHead } ?? false }
-        var head: UInt32? { status.nodeos?.reachable == true ? status.nodeos?.head?.blockNum : nil }
+        var head: UInt32? { status.reachableHead }
 
         /// Why its nodeos could not make a snapshot of the chain. nodeos finishes one when its block is irreversible.
         var obstacleToSnapshot: String? {
@@ -103,18 +86,17 @@ struct GroupSight {
     }
 
     /// Looks until `fault` is nil, or has lasted for `settleTime`.
-    static func settled(
-        _ inspector: Inspector, _ configuration: Configuration, _ waiting: Waiting, fault: (Self) -> String?
-    )
+    static func settled(_ inspector: Inspector, _ configuration: Configuration, fault: (Self) -> String?)
         throws(CommandError) -> Self
     {
-        let deadline = ContinuousClock.now + settleTime
-        while true {
+        var last: Self?
+        try Poll(timeout: settleTime).run { () throws(CommandError) -> Poll.Step<Void> in
             let sight = try Self(inspector, configuration)
-            guard let fault = fault(sight), ContinuousClock.now < deadline else { return sight }
-            waiting.show("watching whether this lasts: \(fault)")
-            Pause.until(.now + interval)
+            last = sight
+            return .unless(fault(sight).map { "watching whether this lasts: \($0)" })
         }
+        if let last { return last }
+        return try Self(inspector, configuration)
     }
 
     /// Why no other nodeos than the leader's could make a snapshot, although one answers.

@@ -117,17 +117,17 @@ public struct KeptSnapshots {
 
     /// Waits for the end of another run on this machine.
     private static func awaitClaim(on store: SnapshotStore, as account: Account) throws(CommandError) -> Int32 {
-        let waiting = Waiting()
-        defer { waiting.end() }
-        while true {
-            do {
-                if let claim = try account.perform(store.claim) { return claim }
+        let outcome = try Poll().run { () throws(CommandError) -> Poll.Step<Int32> in
+            do throws(CommandError) {
+                if let claim = try account.perform(store.claim) { return .done(claim) }
             } catch {
                 let command: ShellCommand = "install -d -m 750 -o \(account.name) \(store.folder)"
                 throw .cannotWrite("\(error). The folder must belong to the peer's user: \(command)")
             }
-            waiting.show("another snapshot is being made on this machine")
+            return .waiting("another snapshot is being made on this machine")
         }
+        guard let claim = outcome.value else { throw .refused("the command was interrupted") }
+        return claim
     }
 
     /// Waits until no other snapshot is being made in the region, which could leave it without a successor. Each command
@@ -136,12 +136,11 @@ public struct KeptSnapshots {
         on store: SnapshotStore, as account: Account, isForced: Bool, _ configuration: Configuration,
         _ inspector: Inspector
     ) throws(CommandError) -> Int32 {
-        let (deadline, waiting) = (ContinuousClock.now + longestWait, Waiting())
-        defer { waiting.end() }
-        while true {
+        let poll = Poll(every: .milliseconds(Int.random(in: backOff)), timeout: longestWait)
+        let outcome = try poll.run { () throws(CommandError) -> Poll.Step<Int32> in
             close(try awaitClaim(on: store, as: account))
             // This peer may have become the leader meanwhile.
-            let sight = try GroupSight.settled(inspector, configuration, waiting) { $0.own.nodeosFault }
+            let sight = try GroupSight.settled(inspector, configuration) { $0.own.nodeosFault }
             guard let maker = sight.own.maker else { throw .refused(sight.own.obstacleToSnapshot ?? "") }
             let cost = isForced ? nil : RestorePlan.cost(of: maker)
             // A spare may be needed only because another one is writing.
@@ -150,14 +149,14 @@ public struct KeptSnapshots {
             }
             let claim = try awaitClaim(on: store, as: account)
             let writer = isForced ? nil : sight.snapshotWriter(inspector)
-            if cost == nil, writer == nil { return claim }
+            if cost == nil, writer == nil { return .done(claim) }
             close(claim)
-            let obstacle = "the nodeos of \(writer?.peer.name ?? "another peer") is writing a snapshot"
-            guard ContinuousClock.now < deadline, !Invocation.current.isStopped else {
-                throw .refused("\(obstacle). Repeat this after its end, or give --force")
-            }
-            waiting.show("waiting, because \(obstacle)")
-            Pause.until(.now + .milliseconds(Int.random(in: backOff)))
+            return .waiting("the nodeos of \(writer?.peer.name ?? "another peer") is writing a snapshot")
+        }
+        switch outcome {
+        case .done(let claim): return claim
+        case .timedOut(let obstacle), .interrupted(let obstacle):
+            throw .refused("\(obstacle). Repeat this after its end, or give --force")
         }
     }
 

@@ -77,6 +77,7 @@ public struct Reinit {
     let who: String
     let options: Options
     let waiting = Waiting()
+    let nodeos: NodeosRestart
     private let outside: ServiceURL?
 
     public init(file: String, options: Options, inspector: Inspector, who: String) throws(CommandError) {
@@ -85,6 +86,7 @@ public struct Reinit {
             throw .usage("--nodeos-url: \(error)")
         }
         (self.options, self.inspector, self.who) = (options, inspector, who)
+        nodeos = NodeosRestart(files, wait: options.wait)
     }
 
     var pending: PendingRestore? { PendingRestore.read(in: files.folder) }
@@ -106,35 +108,35 @@ public struct Reinit {
             waiting.end()
         }
         let site = try Site(self)
-        guard let start = options.restart.map({ [ShellCommand(stringLiteral: $0)] }) ?? files.service?.laterRestart
-        else {
-            throw .usage("give --restart the command that starts the nodeos of \(files.nodeos.name)")
+        let commands = try files.commands(stop: options.stop, restart: options.restart)
+        // Its restart policy would start a container again in the middle of the restore.
+        if commands.stop.isEmpty, files.isInContainer {
+            throw .usage("nodeos runs in a container; give --stop the command that stops that")
         }
-        let stop = options.stop.map { [ShellCommand(stringLiteral: $0)] } ?? files.service?.halt ?? []
         let heading = "This is the nodeos of \(files.configuration.machineText)."
         if let rest = try unfinishedSteps(site) {
             guard let confirm else { return ReinitReport(outcome: .wouldBegin, lines: [heading, rest]) }
             try confirm([heading, rest])
-            return try finish(site, start: start, ReinitReport(outcome: .done, lines: []))
+            return try finish(site, commands, ReinitReport(outcome: .done, lines: []))
         }
         // A snapshot that was read from a pipe is the only thing that a dry run has written.
         let hadCopy = site.folder.offer() != nil
         defer { if confirm == nil, !hadCopy, site.folder.offer() != nil { site.folder.remove() } }
         var (failed, failure) = (Set<RestorePlan.Source>(), CommandError?.none)
         for attempt in 0..<Self.attempts {
-            let sight = try GroupSight.settled(inspector, files.configuration, waiting) {
+            let sight = try GroupSight.settled(inspector, files.configuration) {
                 (answers ? $0.own.nodeosFault : nil) ?? (namedFile == nil ? $0.faultOfSpares : nil)
             }
-            waiting.end()
             guard try RestorePlan.isNeeded(facts(sight, site), consent) else {
                 if confirm != nil {
                     PendingRestore.remove(in: files.folder)
                     site.folder.remove()
                 }
                 let line = "nodeos is healthy, so nothing was changed; --force restores it all the same"
-                return ReinitReport(outcome: .unchanged, lines: [heading, line], isReady: sight.own.faults.isEmpty)
+                let isReady = sight.own.region.isReady(sight.own.id)
+                return ReinitReport(outcome: .unchanged, lines: [heading, line], isReady: isReady)
             }
-            if attempt == 0 { try requireLoadable(site) }
+            if attempt == 0 { try requireLoadable(site, commands) }
             var stock = try supply.stock(sight, from: namedFile == nil ? options.from : nil, outside: outside)
             if let file = namedFile {
                 if let failure { throw failure }
@@ -151,11 +153,12 @@ public struct Reinit {
                     "; without that source, \(error.description.trimmingPrefix(CommandError.unchanged))"
                 throw failure ?? error
             }
-            var lines = plan.lines(facts, dataFolder: site.launch.dataFolder, stop: stop, start: start)
+            var lines = plan.lines(
+                facts, dataFolder: site.launch.dataFolder, stop: commands.stop, start: commands.start)
             if isLeftByFailedLoad(site) { lines[0] = "An earlier run has not loaded its snapshot." }
             guard let confirm else { return ReinitReport(outcome: .wouldBegin, plan: plan, lines: [heading] + lines) }
             try confirm([heading] + lines)
-            if options.restart == nil { try MachineShell.run(files.service?.precondition ?? []) }
+            try MachineShell.run(commands.precondition)
             let fetched: (offer: RestoreFacts.Offer, note: String?)
             do throws(CommandError) {
                 defer { waiting.end() }
@@ -163,7 +166,7 @@ public struct Reinit {
             } catch {
                 // What has arrived from a peer that no longer answers is kept for the next run.
                 if error.exitCode != OutcomeKind.unreachable.exitCode { site.folder.remove() }
-                Invocation.current.sink.writeError(line: "this source has failed: \(error)")
+                Invocation.current.narrate("this source has failed: \(error)")
                 if case .existing(let offer) = plan.source {
                     failed.insert(.existing(offer.withoutCopy))
                 } else {
@@ -172,10 +175,10 @@ public struct Reinit {
                 failure = error
                 continue
             }
-            let done = try replace(with: fetched.offer, of: stock.chain, site, stop: stop, confirmed: plan)
+            let done = try replace(with: fetched.offer, of: stock.chain, site, commands, confirmed: plan)
             let summary =
                 ["Restored nodeos with \(fetched.offer.text)."] + done.fateLines + [fetched.note].compactMap(\.self)
-            return try finish(site, start: start, ReinitReport(outcome: .done, plan: done, lines: summary))
+            return try finish(site, commands, ReinitReport(outcome: .done, plan: done, lines: summary))
         }
         throw failure ?? .refused("no source has delivered a snapshot")
     }
@@ -183,8 +186,8 @@ public struct Reinit {
     // MARK: - Planning
 
     /// Proves what can be proved without a snapshot.
-    private func requireLoadable(_ site: Site) throws(CommandError) {
-        if options.restart == nil { try files.service?.requireProgram() }
+    private func requireLoadable(_ site: Site, _ commands: NodeosCommands) throws(CommandError) {
+        try commands.requireSafety(keepsState: false)
         let user = site.launch.account.name
         if let obstacle = try site.launch.account.perform({ site.data.obstacle(for: user) }) {
             throw .refused(obstacle)
@@ -207,7 +210,7 @@ public struct Reinit {
         let (own, status, data) = (sight.own, sight.own.status, site.data)
         let isResumed = status.raft.role == .leader && status.nodeos?.production == "resumed"
         let hasEnded = processes.isEmpty && !answers
-        let nodeos: RestoreFacts.Nodeos =
+        let condition: RestoreFacts.Nodeos =
             if hasEnded {
                 .ended(site.state)
             } else if status.production.canProduce || isResumed && own.nodeosFault == nil {
@@ -221,7 +224,7 @@ public struct Reinit {
         let outsideHeight = outside.flatMap { try? RunningNodeos.info(at: $0) }?.irreversible.blockNumber
         var known: [UInt32: [RestoreFacts.Testimony]] = [:]
         return RestoreFacts(
-            nodeos: nodeos, risk: own.region.risk(ofRestartingNodeosOf: own.id),
+            nodeos: condition, risk: own.region.risk(ofRestartingNodeosOf: own.id),
             hasLastBlocks: !sight.isAmongOthers && sight.hasLastBlocks && !hasEnded, isAmongOthers: sight.isAmongOthers,
             isAlone: !sight.hasActiveRegion && sight.irreversibleHeight == 0 && outside == nil,
             isSuspect: own.isOffTheChain || own.region.superseded != nil && !orphanedHeights.ranges.isEmpty,

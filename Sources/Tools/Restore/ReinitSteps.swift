@@ -13,9 +13,7 @@ import Vocabulary
 // The steps of `prodha reinit` that change nodeos. `PendingRestore` records each before it begins.
 
 extension Reinit {
-    private static let interval = Duration.milliseconds(250)
-    /// For how long a nodeos that answers may stay where it is, unless the operator says otherwise.
-    private static let usualPatience = Duration.seconds(300)
+    private var sequence: RestartSequence { RestartSequence(files, inspector, who: who, timeout: options.wait) }
 
     /// The plan for the rest of an interrupted restore. Nil if there is none, or if it has to be planned anew.
     func unfinishedSteps(_ site: Site) throws(CommandError) -> String? {
@@ -40,7 +38,7 @@ extension Reinit {
 
     /// Stops nodeos, and begins to load the snapshot. Returns what has become of its files.
     func replace(
-        with offer: RestoreFacts.Offer, of chain: Checksum256, _ site: Site, stop: [ShellCommand],
+        with offer: RestoreFacts.Offer, of chain: Checksum256, _ site: Site, _ commands: NodeosCommands,
         confirmed: RestorePlan
     ) throws(CommandError) -> RestorePlan {
         func decide() throws(CommandError) -> RestorePlan {
@@ -57,6 +55,12 @@ extension Reinit {
             }
             return plan
         }
+        do throws(CommandError) {
+            try nodeos.waitUntilStoppable()
+            try sequence.waitForFinalizerKey()
+        } catch {
+            throw .refused("\(error); repeat this command later")
+        }
         // The copy has taken minutes, in which this peer may have become the leader.
         _ = try decide()
         // An earlier restore that was loaded has ended, and its folders are not this one's.
@@ -64,9 +68,9 @@ extension Reinit {
         (record.launch, record.load) = (site.launch, nil)
         try record.write(in: files.folder)
         do throws(CommandError) {
-            try MachineShell.run(stop)
-            for process in processes + [site.loader.process].compactMap(\.self) { try process.stop() }
-            guard site.data.state != .inUse, !answers else {
+            try nodeos.stop(with: commands)
+            try site.loader.process?.stop()
+            guard site.data.state != .inUse else {
                 throw .halfway("a nodeos still runs with \(site.data.stateFile); give --stop the command that stops it")
             }
             // A running nodeos has added blocks to its log.
@@ -120,14 +124,12 @@ extension Reinit {
     }
 
     /// Starts nodeos unless it runs, and waits until it has caught up.
-    func finish(_ site: Site, start: [ShellCommand], _ begun: ReinitReport) throws(CommandError) -> ReinitReport {
+    func finish(_ site: Site, _ commands: NodeosCommands, _ begun: ReinitReport) throws(CommandError) -> ReinitReport {
         var report = begun
-        let restart = NodeosRestart(
-            configFile: files.nodeos.name, settings: files.configuration.nodeos, isGuarded: true, wait: options.wait)
         do throws(CommandError) {
             if let process = site.loader.process { try completeLoad(by: process, site) }
             site.folder.remove()
-            if processes.isEmpty, !answers { try restart.run(start) } else { try restart.resume() }
+            if nodeos.runs { try nodeos.resume() } else { try nodeos.start(with: commands, isStopped: true) }
         } catch {
             throw Self.unfinished(error)
         }
@@ -137,7 +139,7 @@ extension Reinit {
             report.retained += folders.filter { aside.retainsLog && $0.hasBlockLog }.map(\.path)
         }
         do {
-            let (line, isReady) = try catchUp()
+            let (line, isReady) = try sequence.catchUp(to: sight().chainHeight, outlastsSilence: options.wait == nil)
             report.lines.append(line)
             report.isReady = isReady
         } catch {
@@ -148,32 +150,6 @@ extension Reinit {
         }
         PendingRestore.remove(in: files.folder)
         return report
-    }
-
-    private func catchUp() throws(CommandError) -> (line: String, isReady: Bool) {
-        defer { waiting.end() }
-        let (first, begun, isVisible) = (try sight(), ContinuousClock.now, !processes.isEmpty)
-        var catchUp = CatchUp(
-            target: first.chainHeight, isTargetHead: !first.isAmongOthers && first.hasActiveRegion,
-            patience: options.wait ?? Self.usualPatience)
-        while true {
-            let own = try? sight().own
-            var sighting = CatchUp.Sighting(
-                head: own?.head, headAge: own?.status.liveChain?.headAgeMS,
-                nodeosFault: own.map(\.nodeosFault) ?? "the peer does not answer",
-                otherFault: own?.otherFault)
-            if isVisible, processes.isEmpty {
-                sighting.process = .ended
-            } else if isVisible, own?.head == nil, options.wait == nil, !answers {
-                sighting.process = .silent
-            }
-            switch catchUp.verdict(on: sighting, at: .now - begun) {
-            case .waiting(let text): waiting.show(text)
-            case .ended(let line, let isReady): return (line, isReady)
-            case .failed(let text): throw .halfway(text)
-            }
-            Pause.until(.now + Self.interval)
-        }
     }
 
     private static func unfinished(_ error: CommandError) -> CommandError {

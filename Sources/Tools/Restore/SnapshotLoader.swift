@@ -168,15 +168,13 @@ struct SnapshotLoader {
     }
 
     private func awaitAnswer(of process: NodeosProcess, place: String, log: String, as step: String) -> NodeosInfo? {
-        let waiting = Waiting()
-        defer { waiting.end() }
         var (lines, last) = (GrowingFile(log, fromStart: true), "")
-        while process.isRunning, !Invocation.current.isStopped {
-            if let info = try? RunningNodeos.info(at: ServiceURL(unixSocket: "\(place)/http")) { return info }
+        let outcome = Poll(every: Self.interval).run { () -> Poll.Step<NodeosInfo?> in
+            guard process.isRunning else { return .done(nil) }
+            if let info = try? RunningNodeos.info(at: ServiceURL(unixSocket: "\(place)/http")) { return .done(info) }
             if let line = lines.takeLines().last { last = ": \(line.drop { $0 != "]" }.dropFirst().trimmed)" }
-            waiting.show("nodeos is \(step)\(last)")
-            Pause.until(.now + Self.interval)
+            return .waiting("nodeos is \(step)\(last)")
         }
-        return nil
+        return outcome.value ?? nil
     }
 }

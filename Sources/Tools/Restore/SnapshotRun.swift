@@ -128,40 +128,38 @@ struct SnapshotRun {
         } catch {
             throw .cannotWrite("cannot start a thread: \(error)")
         }
-        while true {
-            if let result = answer.withLockedValue(\.self) {
-                defer { if discardFiles() { attempt.order = nil } }
-                let path = nodeos.path(try result.get())
-                guard let file = try? OpenFile(reading: path) else {
-                    throw .cannotWrite("cannot read \(path), which nodeos has written; run this as root (sudo)")
-                }
-                if path.lastPathPart.hasPrefix("snapshot-") { unlink(path) }
-                return file
+        var tooLarge: String?
+        let outcome = Poll(every: Self.interval).run { () -> Poll.Step<Void> in
+            guard answer.withLockedValue({ $0 == nil }) else { return .done(()) }
+            guard let file = files.first else { return .waiting("nodeos has not begun the snapshot yet") }
+            if (try? DiskRoom(of: folder))?.usableBytes(below: nodeos.layout.limit ?? .full) == 0 {
+                tooLarge = file
+                return .done(())
             }
-            if let file = files.first {
-                if (try? DiskRoom(of: folder))?.usableBytes(below: nodeos.layout.limit ?? .full) == 0 {
-                    abandon(file, until: answer)
-                    throw .cannotWrite(
-                        "the snapshot was discarded, because the disk of \(folder) came near nodeos's limit; free some space"
-                    )
-                }
-                if Invocation.current.isStopped {
-                    // nodeos writes to its end all the same, and then logs that it cannot rename the file.
-                    if discardFiles() { attempt.order = nil }
-                    throw Self.interruption
-                }
-                let size = (try? OpenFile(reading: file))?.size ?? 0
-                waiting.show(
-                    file.lastPathPart.hasPrefix(".incomplete")
-                        ? "nodeos writes a snapshot: \(sizeText(size))"
-                        : "nodeos waits until the snapshot's block is irreversible")
-            } else {
-                // The order stays on record, because nodeos may still begin.
-                if Invocation.current.isStopped { throw Self.interruption }
-                waiting.show("nodeos has not begun the snapshot yet")
-            }
-            Pause.until(.now + Self.interval)
+            let size = (try? OpenFile(reading: file))?.size ?? 0
+            return .waiting(
+                file.lastPathPart.hasPrefix(".incomplete")
+                    ? "nodeos writes a snapshot: \(sizeText(size))"
+                    : "nodeos waits until the snapshot's block is irreversible")
         }
+        if let tooLarge {
+            abandon(tooLarge, until: answer)
+            throw .cannotWrite(
+                "the snapshot was discarded, because the disk of \(folder) came near nodeos's limit; free some space")
+        }
+        guard outcome.value != nil, let result = answer.withLockedValue(\.self) else {
+            // nodeos writes to its end all the same, and then logs that it cannot rename the file. Without a file, the
+            // order stays on record, because nodeos may still begin.
+            if !files.isEmpty, discardFiles() { attempt.order = nil }
+            throw Self.interruption
+        }
+        defer { if discardFiles() { attempt.order = nil } }
+        let path = nodeos.path(try result.get())
+        guard let file = try? OpenFile(reading: path) else {
+            throw .cannotWrite("cannot read \(path), which nodeos has written; run this as root (sudo)")
+        }
+        if path.lastPathPart.hasPrefix("snapshot-") { unlink(path) }
+        return file
     }
 
     private static let interruption = CommandError(
@@ -176,9 +174,9 @@ struct SnapshotRun {
         var status = stat()
         // A file that still has a name is not nodeos's alone.
         guard fstat(descriptor, &status) == 0, status.st_nlink == 0 else { return }
-        while ftruncate(descriptor, 0) == 0, answer.withLockedValue({ $0 == nil }), !Invocation.current.isStopped {
-            waiting.show("the disk is nearly full; discarding what nodeos still writes")
-            Pause.until(.now + Self.interval)
+        Poll(every: Self.interval).run { () -> Poll.Step<Void> in
+            let isWriting = ftruncate(descriptor, 0) == 0 && answer.withLockedValue { $0 == nil }
+            return .unless(isWriting ? "the disk is nearly full; discarding what nodeos still writes" : nil)
         }
     }
 
@@ -213,15 +211,15 @@ struct SnapshotRun {
 
     /// The pause is not over until nodeos could take over again.
     private func awaitHead(at url: ServiceURL) {
-        var best = (age: Int64.max, at: ContinuousClock.now)
-        while ContinuousClock.now < best.at + Self.stall {
-            if let info = try? RunningNodeos.info(at: url) {
-                let age = UTCInstant.now.unixMilliseconds - info.headTime.unixMilliseconds
-                if age < Self.freshHead { return }
-                if age < best.age { best = (age, .now) }
-                waiting.show("nodeos catches up; its head is \(span(Double(age))) old")
-            }
-            Pause.until(.now + Self.interval)
+        var best = Int64.max
+        let poll = Poll(every: Self.interval, timeout: Self.stall, progress: waiting.show)
+        poll.run { () -> Poll.Step<Void> in
+            guard let info = try? RunningNodeos.info(at: url) else { return .waiting("nodeos does not answer") }
+            let age = UTCInstant.now.unixMilliseconds - info.headTime.unixMilliseconds
+            guard age >= Self.freshHead else { return .done(()) }
+            defer { best = min(best, age) }
+            let text = "nodeos catches up; its head is \(span(Double(age))) old"
+            return age < best ? .advancing(text) : .waiting(text)
         }
     }
 }

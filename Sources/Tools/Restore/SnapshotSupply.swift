@@ -98,15 +98,16 @@ struct SnapshotSupply {
         var list = try inspector.call(
             Endpoints.createSnapshot, SnapshotRequest(allowLeader: maker.isProducer), at: peer.target, who: who)
         var failures = 0
-        while list.creation?.running == true {
-            progress("the nodeos of \(peer.name) writes a snapshot, and waits until its block is irreversible")
-            Pause.until(.now + Self.interval)
-            do {
+        try Poll(every: Self.interval, progress: progress).run { () throws(CommandError) -> Poll.Step<Void> in
+            guard list.creation?.running == true else { return .done(()) }
+            do throws(CommandError) {
                 (list, failures) = (try inspector.snapshots(of: peer.target), 0)
             } catch {
                 failures += 1
                 if failures == Self.mostFailedPolls { throw error }
             }
+            let text = "the nodeos of \(peer.name) writes a snapshot, and waits until its block is irreversible"
+            return .unless(list.creation?.running == true ? text : nil)
         }
         guard let kept = list.snapshots.first(where: { $0.blockID == list.creation?.blockID }),
             let offer = Self.offer(of: kept, at: peer, isFinal: false)

@@ -12,6 +12,8 @@ extension CommandError {
         Self(unchanged + reason, name: "refused", exitCode: OutcomeKind.refused.exitCode)
     }
 
+    static func commandFailed(_ text: String) -> Self { Self(text, name: "command_failed", exitCode: 1) }
+
     package static func halfway(_ text: String) -> Self {
         Self(text, name: OutcomeKind.halfway.rawValue, exitCode: OutcomeKind.halfway.exitCode)
     }

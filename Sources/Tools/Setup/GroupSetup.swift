@@ -126,7 +126,7 @@ public struct GroupSetup: Sendable {
             if addresses.ownsFile { own.noteFinalizerKeys(owner: owners[index], isOnlyFile: isOnlyFile) }
             if own.ini.isRefused { notes += own.ini.notes } else { all.append(own) }
         }
-        if all.count == files.count { finalizers = FinalizerKeys(for: &all, choices) }
+        if all.count == files.count { finalizers = FinalizerKeys(for: &all, group: plan.name, choices) }
         let lists = all.map { NodeosAllowList($0.ini.options) }
         let key = lists.contains { $0.mode != .anybody } ? NewKey() : nil
         for var own in all {
@@ -202,12 +202,13 @@ public struct GroupSetup: Sendable {
     }
 
     func serviceRecord(of machine: GroupPlan.Machine) -> ServiceRecord? {
-        guard let service = services[machine.name], service.isCertain else { return nil }
+        guard let service = services[machine.name], !service.isAssumed, service.configFile != nil else { return nil }
         return ServiceRecord(nodeos: service, turn: machine == producer ? oldProducer?.turn : nil)
     }
 
     func steps(in folder: String) -> [SetupStep] {
-        let start = InstallationSteps(plan: plan, services: services).start(
+        let files = Dictionary(nodeos.map { ($0.key.name, $0.value.text) }) { $1 }
+        let start = InstallationSteps(plan: plan, services: services, nodeosFiles: files).start(
             after: oldProducer, preparation: finalizers.registration + [plan.firewallStep { nodeos[$0]?.links.address }]
         )
         let last = [

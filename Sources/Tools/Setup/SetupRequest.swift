@@ -97,7 +97,11 @@ public struct SetupRequest: Sendable {
     private func hasOnlyLostItsOptions(_ index: Int, since record: SetupRecord) -> Bool {
         guard var old = record.services[plan.guarded[index].name] else { return false }
         old.movedOptions = nil
-        return (try? NodeosStart(script: choices.scripts[index], configFile: files.first?.name ?? ""))?.service == old
+        var new = (try? NodeosStart(script: choices.scripts[index], configFile: files.first?.name ?? ""))?.service
+        // The records of earlier versions lack these.
+        if old.mounts == nil { new?.mounts = nil }
+        if old.isConfined == nil { new?.isConfined = nil }
+        return new == old
     }
 }
 

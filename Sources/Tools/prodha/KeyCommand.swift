@@ -55,15 +55,8 @@ struct KeyOptions: ParsableArguments {
         var options = MachineKeys.Options()
         (options.selfID, options.nodeosConfig, options.wait) = (selfID, nodeosConfig, wait.duration)
         (options.restart, options.reload, options.isForced) = (restart, reload, isForced)
-        let line = ProgressLine()
-        defer { line.clear() }
-        let keys = try MachineKeys(
-            file: file, options: options, inspector: inspector, who: ActOptions.whoami()
-        ) {
-            if $0.isEmpty { line.clear() } else { line.show($0) }
-        }
-        let report = try change(keys)
-        line.clear()
+        let report = try change(
+            MachineKeys(file: file, options: options, inspector: inspector, who: ActOptions.whoami()))
         try target.print(target.output.text(table: report.text, document: report.document, tsv: report.text))
     }
 }

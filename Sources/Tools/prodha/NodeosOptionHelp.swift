@@ -12,7 +12,7 @@ extension ArgumentHelp {
 
     static var stopNodeos: Self {
         Self(
-            "The shell command that stops nodeos. Default: systemctl stop for a unit, else SIGTERM.",
+            "The shell command that stops nodeos. Default: systemctl stop for a unit, docker stop for a container, else SIGTERM.",
             valueName: "command")
     }
 }

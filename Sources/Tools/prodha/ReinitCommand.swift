@@ -64,7 +64,7 @@ struct ReinitCommand: ClientCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The program of nodeos with its arguments. Default: those of the running nodeos, or of its unit or script.",
+            "The program of nodeos with its arguments. Default: those of the running nodeos, or of its unit or script. For a container, give a program of the same build on this machine.",
             valueName: "command"))
     var nodeosCommand: String?
 
@@ -106,7 +106,7 @@ struct ReinitCommand: ClientCommand {
         let reinit = try Reinit(file: peer.file, options: options, inspector: peer.inspector, who: ActOptions.whoami())
         let report: ReinitReport? =
             if ifDirty {
-                try reinit.runIfDirty(show: target.show)
+                try reinit.runIfDirty { if target.output != .json { target.show(plan: $0) } }
             } else if dryRun {
                 try reinit.run(confirm: nil)
             } else {

@@ -12,14 +12,15 @@ struct RestartCommand: ClientCommand {
             Run it as root, on one machine after the other, to apply a changed config.ini or group.yaml, or to upgrade \
             nodeos. It validates both files, and refuses if the group cannot do without this machine, or while another \
             peer is in maintenance. It shows its plan and asks. Then it puts the peer in maintenance, hands leadership \
-            over outside the producer's turn, restarts, and returns when the peer is ready again.
+            over outside the producer's turn, restarts, and returns when the peer is ready again. Before that, it waits \
+            for a snapshot that nodeos is writing, and for the new leader's finalizer key.
 
             After a failure or an interruption the peer stays in maintenance, until you repeat the command. That takes \
             all steps again, also that of --run.
 
             Examples:
               prodha restart nodeos
-              prodha restart nodeos --run "dpkg -i spring.deb"
+              prodha restart nodeos --run "apt-get install -y ./spring.deb"
               for host in bp1 bp2 bp3; do ssh $host prodha restart --yes || break; done
 
             Exit codes: 0 the peer is ready, or shown with --dry-run; 1 the start script is missing; 3 refused, nothing \
@@ -65,7 +66,7 @@ struct RestartCommand: ClientCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How long to wait for a spare's production test, or without progress of nodeos (90s, 1h).",
+            "How long to wait for a spare's production test or finalizer key, or without progress of nodeos (90s, 1h).",
             valueName: "time"))
     var wait = WaitingTime(MachineRestart.Options().wait)
 
@@ -86,15 +87,13 @@ struct RestartCommand: ClientCommand {
         (options.subject, options.selfID, options.nodeosConfig) = (subject, peer.id, nodeosConfig)
         (options.whileStopped, options.stop, options.restart) = (whileStopped, stop, restart)
         (options.restartPeer, options.wait, options.isForced) = (restartPeer, wait.duration, force)
-        let line = ProgressLine()
-        defer { line.clear() }
         let restart = try MachineRestart(
             file: peer.file, options: options, inspector: peer.inspector, who: ActOptions.whoami(),
             validate: { id, nodeosFile throws(CommandError) in
                 do { return try ValidateCommand.findings(in: peer.file, peer: id, nodeosFile: nodeosFile) } catch {
                     throw .usage(Self.message(for: error))
                 }
-            }, progress: { if $0.isEmpty { line.clear() } else { line.show($0) } })
+            })
         let report =
             try dryRun
             ? restart.run(confirm: nil)
@@ -103,7 +102,6 @@ struct RestartCommand: ClientCommand {
                 // From here on, ^C must leave a message that says how to continue.
                 Invocation.current.stopsOnInterrupt()
             }
-        line.clear()
         let table = report.lines.map { folded($0, width: Invocation.current.terminal.width) }.joined()
         try target.print(target.output.text(table: table, document: report.document, tsv: report.lines.printedLines))
     }

@@ -153,8 +153,8 @@ struct SetupCommand: Command {
 
     @Option(
         help: ArgumentHelp(
-            "With --start: the shell command that restarts nodeos, if its script alone does not.", valueName: "command")
-    )
+            "With --start: the shell command that restarts nodeos, if its script alone does not. Later restarts use it, too.",
+            valueName: "command"))
     var restart: String?
 
     @Option(
@@ -253,9 +253,7 @@ struct SetupCommand: Command {
         if changesKeys {
             let keys = try FolderKeys(SetupFolder(directory), nodeosURL: nodeosUrl, isDryRun: dryRun)
             if let newKey { return try keys.add(newKey) }
-            let line = ProgressLine()
-            defer { line.clear() }
-            return try keys.keep(keepKey, isUnchecked: accept.contains(.uncheckedKeys), progress: line.show)
+            return try keys.keep(keepKey, isUnchecked: accept.contains(.uncheckedKeys))
         }
         if let install, start { return try MachineStart(install, restartCommand: restart).run(isDryRun: dryRun) }
         if let install { return try ArchiveInstallation.run(install, isDryRun: dryRun) }

@@ -10,7 +10,7 @@ struct StopNodeosCommand: Command {
         abstract: "Stop a nodeos that a script has started, and wait for its end.",
         discussion: """
             Sends SIGTERM to the nodeos on this machine that reads the given config.ini, and to no other. Waits for as long \
-            as it writes its state, and never kills it. Run it as root or as nodeos's user. It needs no \
+            as it writes a snapshot or its state, and never kills it. Run it as root or as nodeos's user. It needs no \
             running peer.
 
             Example:

@@ -2,6 +2,7 @@
 
 import APITypes
 import ArgumentParser
+import Checks
 import CommandKit
 import Configuration
 import Console
@@ -21,7 +22,8 @@ struct ValidateCommand: Command, SessionCommand {
             those of one region must agree on its peers and quorum, those of several on each other. With --live the \
             peers that run are compared with the files and with each other, and every setting that differs is named, \
             apart from those that each machine has for itself, such as addresses and paths. If the members of a group have changed \
-            since a file was written, the lines for it are printed.
+            since a file was written, the lines for it are printed. On a peer's machine, it also names a config.ini that \
+            nodeos has not read yet.
 
             With --nodeos-config the configuration of nodeos is checked for what does not work behind prodha's gates. \
             It is compared with the only configuration file, or, if there are several, with the one at the same \
@@ -202,6 +204,15 @@ struct ValidateCommand: Command, SessionCommand {
                     directory, result.configuration, inspection,
                     settings: inspector.settings(of: region, in: inspection),
                     otherFiles: whole.filter { $0.regionName == region && $0.file != file }))
+        }
+        for file in files {
+            guard let (own, unread) = PeerFiles.unreadConfigFile(beside: file, selfID: selfID),
+                let index = checks.firstIndex(where: { $0.region == own.regionName })
+            else { continue }
+            let symptom = Symptom(
+                .its, "nodeos has not read the change of \(unread)",
+                remedy: "on this machine: " + shell("prodha restart nodeos --config \(file)"))
+            checks[index].findings.append(Finding(.fileNodeos, symptom.about(own.selfID)))
         }
         return checks
     }

@@ -76,7 +76,9 @@ public struct FolderChange {
 
     private var installation: InstallationSteps {
         let services = archives.filter(\.hasNodeos).map { ($0.machine.name, service(of: $0.machine)) }
-        return InstallationSteps(plan: plan, services: Dictionary(services) { $1 })
+        let files = archives.compactMap { archive in archive.nodeosText.map { (archive.machine.name, $0) } }
+        return InstallationSteps(
+            plan: plan, services: Dictionary(services) { $1 }, nodeosFiles: Dictionary(files) { $1 })
     }
 
     private func service(of machine: GroupPlan.Machine) -> NodeosService {
@@ -117,7 +119,8 @@ public struct FolderChange {
     public mutating func replaceFinalizerKey(of name: String) throws(CommandError) {
         guard let index = archives.firstIndex(where: { $0.machine.name == name }) else { throw noPeer(name) }
         guard archives[index].hasNodeos else { throw .usage("\(name) has no nodeos, so it needs no finalizer key") }
-        archives[index].replaceFinalizerKeys(with: try newFinalizerKey(for: name))
+        let (key, service) = (try newFinalizerKey(for: name), self.service(of: archives[index].machine))
+        archives[index].replaceFinalizerKeys(with: key, service)
         summary = ["\(folder.path)/\(name).tar has a new finalizer key"]
         named = [archives[index].machine]
         steps = withFinalizerSteps(around: [installation.preface, installation.step(for: named[0])])
@@ -256,13 +259,13 @@ public struct FolderChange {
         var machine = wanted
         if !machine.isPortGiven { machine.address.port = model.machine.address.port }
         var copy = model.copy(for: machine)
+        let service = service(of: model.machine)
         if copy.hasNodeos, archives.contains(where: { $0.finalizer != nil }) {
-            do { copy.replaceFinalizerKeys(with: try newFinalizerKey(for: machine.name)) } catch {
+            do { copy.replaceFinalizerKeys(with: try newFinalizerKey(for: machine.name), service) } catch {
                 // The copy would activate its model's key. Without that setting, the steps tell the operator to add one.
                 guard model.configuration.nodeos.finalizer == nil else { throw error }
             }
         }
-        let service = service(of: model.machine)
         if copy.hasNodeos { record?.services[machine.name] = service }
         archives.insert(
             copy, at: archives.lastIndex { $0.machine.region == machine.region }.map { $0 + 1 } ?? archives.count)
@@ -272,11 +275,15 @@ public struct FolderChange {
 
     private func installation(on machines: [GroupPlan.Machine]) -> [SetupStep] {
         let guarded = archives.filter { machines.contains($0.machine) && $0.hasNodeos }
-        let hints = [
+        var hints = [
             "A new machine has none of the edits that were made on the others. Repeat those of config.ini and group.yaml there.",
             "A new nodeos needs the chain. When all peers run, and it has none or another one, run there: prodha reinit"
                 + "\(plan.configOption)",
         ]
+        if guarded.contains(where: { $0.finalizer != nil && !service(of: $0.machine).canUseNewFolder }) {
+            hints.append(
+                "Check that its finalizers-dir is outside its data directory, and mounted if it is in a container.")
+        }
         return [installation.preface] + machines.map { installation.step(for: $0) }
             + (guarded.isEmpty ? [] : [SetupStep(hints)])
     }

@@ -43,6 +43,9 @@ struct MachineArchive {
         ConfigurationLoader.load(bytes: bytes, file: groupFile, environment: [:], purpose: .tool).configuration
     }
 
+    /// Where it is unpacked.
+    func folder(in root: String) -> String { root + (groupName.map { "/\($0)" } ?? "") }
+
     func text(of name: String) -> String? {
         entries.first { $0.name == name }.map { String(decoding: $0.bytes, as: UTF8.self) }
     }
@@ -86,10 +89,13 @@ struct MachineArchive {
         entries.elementsEqual(other.entries) { $0.name == $1.name && $0.bytes == $1.bytes }
     }
 
-    mutating func replaceFinalizerKeys(with key: FinalizerKeyPair) {
-        edit(Self.nodeosFile) {
-            (Self.linesWithoutFinalizerKeys(of: $0) + ["signature-provider = \(key.provider)"]).map(String.init)
-                .joinedLines
+    mutating func replaceFinalizerKeys(with key: FinalizerKeyPair, _ service: NodeosService) {
+        let folder = FinalizersFolder.new(for: machine, group: groupName, file: nodeosText ?? "", service)
+        edit(Self.nodeosFile) { text in
+            var ini = EditedINI(Self.linesWithoutFinalizerKeys(of: text).map(String.init).joinedLines, file: "")
+            if let folder { ini.set(FinalizersFolder.option, folder) }
+            ini.add("signature-provider", key.provider)
+            return ini.text
         }
         nameOwnFinalizerKey()
     }

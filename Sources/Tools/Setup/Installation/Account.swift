@@ -30,6 +30,7 @@ public struct Account: Hashable, Sendable, Codable {
         (user, group) = (status.st_uid, status.st_gid)
     }
 
+    init(user: uid_t, group: gid_t) { (self.user, self.group) = (user, group) }
     package init(user: uid_t) { (self.user, group) = (user, getpwuid(user)?.pointee.pw_gid ?? user) }
 
     package var name: String { getpwuid(user).map { String(cString: $0.pointee.pw_name) } ?? "\(user)" }

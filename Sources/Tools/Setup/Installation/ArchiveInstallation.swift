@@ -14,7 +14,7 @@ public enum ArchiveInstallation {
         _ path: String, in root: String = UsualFile.folder, isDryRun: Bool = false, precedesCopy: Bool = true
     ) throws(CommandError) -> SetupReport {
         let archive = try MachineArchive(reading: path)
-        let folder = root + (archive.groupName.map { "/\($0)" } ?? "")
+        let folder = archive.folder(in: root)
         try requireWritable(root)
         if let own = OwnMachine(archive.configuration, named: nil).peer(insteadOf: archive.machine.id) {
             throw .usage(

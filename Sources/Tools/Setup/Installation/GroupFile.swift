@@ -83,18 +83,26 @@ public struct GroupFile {
                 + file.regions.flatMap { region in region.peers.map { "\(region.name)-\($0.id)" } })
     }
 
-    /// Makes `nodeos.p2p.peers` follow a change of members, if it has one entry on each line, as `setup` writes it.
-    mutating func takeGates(from new: GroupFile, leaving: Set<String>, joining: Set<String>) {
-        func isGate(_ line: String, on hosts: Set<String>) -> Bool {
-            hosts.contains { line.hasPrefix("      - \"\($0):") || line.hasPrefix("      - \"[\($0)]:") }
-        }
-        guard var section = self["nodeos"], let list = section.firstIndex(of: "    peers:"),
-            section[(list + 1)...].first?.hasPrefix("      - ") == true
+    /// Makes `nodeos.p2p.peers` follow a change of members, if it has one entry on each line.
+    mutating func changeGates(adding: [P2PEndpoint], leaving: Set<String>) {
+        guard var section = self["nodeos"],
+            let list = section.firstIndex(where: { $0.wholeMatch(of: /\s+peers:\s*(?:\[\s*\]\s*)?(?:#.*)?/) != nil })
         else { return }
-        let added = new["nodeos"]?.filter { isGate($0, on: joining) && !section.contains($0) } ?? []
-        section.insert(contentsOf: added, at: list + 1)
-        section.removeAll { isGate($0, on: leaving) }
-        if section[(list + 1)...].first?.hasPrefix("      - ") != true { section[list] = "    peers: []" }
+        func entry(_ line: String) -> P2PEndpoint? {
+            line.wholeMatch(of: /\s*-\s+["']?([^"'\s]+)["']?\s*(?:#.*)?/).flatMap {
+                try? P2PEndpoint(parsing: String($0.1))
+            }
+        }
+        let body = section[(list + 1)...].prefix { $0.trimmed.first.map("-#".contains) ?? true }
+        let key = String(section[list].prefix { $0 == " " })
+        let start = body.first { entry($0) != nil }.map { String($0.prefix { $0 == " " }) } ?? key + "  "
+        let kept = body.filter { line in entry(line).map { !leaving.contains($0.address.host) } ?? true }
+        guard !adding.isEmpty || kept.count < body.count else { return }
+        let entries = adding.map { "\(start)- \(quoted("\($0)"))" } + kept
+        let isEmpty = entries.allSatisfy { !$0.trimmed.hasPrefix("-") }
+        let heading = section[list].replacing(
+            /peers:(?:\s*\[\s*\])?/, with: isEmpty ? "peers: []" : "peers:", maxReplacements: 1)
+        section.replaceSubrange(list..<body.endIndex, with: [heading] + entries)
         self["nodeos"] = section
     }
 
@@ -106,7 +114,7 @@ public struct GroupFile {
         statuses: (Configuration) -> [StatusDocument] = { _ in [] }
     ) throws(CommandError) -> SetupReport {
         let archive = try MachineArchive(reading: path)
-        let file = "\(root)/\(archive.groupName.map { "\($0)/" } ?? "")\(MachineArchive.groupFile)"
+        let file = "\(archive.folder(in: root))/\(MachineArchive.groupFile)"
         guard let data = contents(ofFile: file) else {
             throw .cannotWrite(
                 DeniedRead.text(for: file, otherwise: "cannot read \(file); on a new machine, give --install instead"))
@@ -122,25 +130,25 @@ public struct GroupFile {
         guard old.regionName == archive.machine.region, old.selfID == archive.machine.id else {
             throw .usage("\(path) is for \(archive.machine.name), and this machine is \(old.regionName)-\(old.selfID)")
         }
+        let update = MemberUpdate(old: old, given: archive.configuration)
         text.takeSharedKeys(from: archived)
         text.takeQuorumAndNames(from: archive, over: old)
-        guard let merged = try? load(Array(text.text.utf8)), names(of: merged) == names(of: archive.configuration)
-        else {
+        text.changeGates(adding: update.newGates, leaving: update.leavingHosts)
+        let result = ConfigurationLoader.load(
+            bytes: Array(text.text.utf8), file: file, environment: [:], purpose: .tool)
+        guard let new = result.configuration, names(of: new) == names(of: archive.configuration) else {
             let lines = ["leader_election_quorum_size", "peers", "regions"].flatMap { archived[$0] ?? [] }
             throw .badConfiguration(
                 "\(file) stays as it is, because its peers or regions were edited in a way that setup cannot follow. "
                     + "Make them fit the archive's, and repeat this:\n\(lines.joined(separator: "\n"))",
-                findings: ConfigurationLoader.load(
-                    bytes: Array(text.text.utf8), file: file, environment: [:], purpose: .tool
-                ).diagnostics.filter { $0.severity == .error })
+                findings: result.diagnostics.filter { $0.severity == .error })
         }
-        func hosts(_ file: Configuration) -> Set<String> {
-            Set(file.peers.map(\.address.host) + file.regions.flatMap(\.peers).map(\.api.host))
+        let missing = update.unapplied(in: new)
+        guard missing.isEmpty else {
+            throw .badConfiguration(
+                "\(file) stays as it is, because setup cannot edit its layout. Do this yourself, and repeat the command: "
+                    + missing.joined(separator: "; "))
         }
-        let (hostsBefore, hostsAfter) = (hosts(old), hosts(merged))
-        text.takeGates(
-            from: archived, leaving: hostsBefore.subtracting(hostsAfter), joining: hostsAfter.subtracting(hostsBefore))
-        let new = try load(Array(text.text.utf8))
         let leaving = old.regions.map(\.name).filter { !new.regions.map(\.name).contains($0) }
         if !leaving.isEmpty { try ActiveRegion(statuses(old)).requireOther(than: leaving) }
         let shared = sharedFiles(of: archive, in: file.parentFolder, for: new)

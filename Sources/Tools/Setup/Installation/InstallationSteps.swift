@@ -36,6 +36,8 @@ struct InstallationSteps {
     let plan: GroupPlan
     /// By the name of each machine that has a nodeos.
     let services: [String: NodeosService]
+    /// The text of `nodeos.ini`, by the same names.
+    var nodeosFiles: [String: String] = [:]
 
     var preface: SetupStep {
         var lines = [
@@ -57,15 +59,23 @@ struct InstallationSteps {
     ) -> SetupStep {
         let service = services[machine.name]
         var commands = (service?.precondition ?? []) + ["prodha setup --install \(machine.name).tar"]
-        if let service { commands += [service.install("\(plan.folder)/nodeos.ini")] + service.restart(after: wait) }
+        if let service {
+            commands += service.install("\(plan.folder)/nodeos.ini", text: nodeosFiles[machine.name])
+            commands += service.restart(after: wait)
+        }
         commands.append("systemctl enable --now \(plan.unit(of: machine))")
         let text = [heading ?? "On \(machine.address.host):"] + (service?.remarks ?? [])
-        guard service?.isCertain ?? services.values.contains(where: \.isCertain) else {
+        let start: ShellCommand
+        if service?.isCertain ?? services.values.contains(where: \.isCertain) {
+            start = "prodha setup --install \(machine.name).tar --start"
+        } else if service?.manager == .unknown, service?.configFile != nil {
+            // The machine then knows the command for each later restart.
+            start = #"prodha setup --start --restart "${NODEOS_RESTART:?}" --install \#(machine.name).tar"#
+        } else {
             return SetupStep(text, on: machine, commands + last)
         }
         return SetupStep(
-            text + ["  # --start does all this:"] + commands.map { "  #   \($0)" }, on: machine,
-            ["prodha setup --install \(machine.name).tar --start"] + last)
+            text + ["  # --start does all this:"] + commands.map { "  #   \($0)" }, on: machine, [start] + last)
     }
 
     /// - Parameter preparation: what must be done before the group produces.

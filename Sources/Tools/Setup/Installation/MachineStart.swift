@@ -2,6 +2,8 @@
 
 import CommandKit
 import Configuration
+import FoundationEssentials
+import Glibc
 import Vocabulary
 
 /// `prodha setup --install --start`: unpacks a machine's archive, puts its nodeos behind the gates, and starts its peer.
@@ -12,16 +14,18 @@ public struct MachineStart {
     private let path: String
     private let archive: MachineArchive
     private let restartCommand: String?
-    var root = UsualFile.folder
-    var restart: NodeosRestart?
+    private let root: String
+    /// Nil without a nodeos.
+    var nodeos: NodeosRestart?
 
     /// - Parameter restartCommand: restarts nodeos in place of the commands that its script or unit showed.
-    public init(_ path: String, restartCommand: String? = nil) throws(CommandError) {
+    public init(_ path: String, restartCommand: String? = nil, in root: String = UsualFile.folder) throws(CommandError)
+    {
         let archive = try MachineArchive(reading: path)
-        (self.path, self.archive, self.restartCommand) = (path, archive, restartCommand)
+        (self.path, self.archive, self.restartCommand, self.root) = (path, archive, restartCommand, root)
         // A plain nodeos that a script has brought back is left to produce as it did before.
-        restart = archive.service?.nodeos.configFile.map {
-            NodeosRestart(configFile: $0, settings: archive.configuration.nodeos, isGuarded: false)
+        nodeos = archive.service?.nodeos.configFile.map {
+            NodeosRestart(configFile: $0, settings: archive.configuration.nodeos, folder: archive.folder(in: root))
         }
         guard !archive.hasNodeos || archive.service != nil else {
             throw .badConfiguration(
@@ -30,52 +34,104 @@ public struct MachineStart {
         }
     }
 
+    /// What puts nodeos behind the gates.
+    private struct Change {
+        var commands: NodeosCommands
+        /// Empty if an earlier run has restarted nodeos, which may have spent an hour on reading its state since.
+        var preparation: [ShellCommand]
+    }
+
     public func run(isDryRun: Bool = false) throws(CommandError) -> SetupReport {
         try ArchiveInstallation.requireWritable(root)
         let unit = GroupPlan(regions: [], name: archive.groupName).unit(of: archive.machine)
         // The unit is enabled last. From then on nodeos may produce for the group, and must not be restarted here.
         let isFinished = isBehindItsGate ? try MachineShell.succeeds("systemctl is-enabled --quiet \(unit)") : false
-        let service = isFinished ? nil : archive.service
-        try MachineShell.run(service?.nodeos.precondition ?? [])
-        // An earlier run has restarted it, and it may have spent an hour on reading its state since.
-        let isRestarted = service != nil && hasInstalledFile
-        if !isRestarted, restartCommand == nil {
-            try service?.nodeos.requireTimeToStop()
-            try service?.nodeos.requireProgram()
-        }
+        let change = isFinished ? nil : try plannedChange()
         var report = try ArchiveInstallation.run(path, in: root, isDryRun: isDryRun, precedesCopy: !isFinished)
+        if isFinished, !isDryRun { try recordRestartCommand(&report, started: []) }
         if isFinished, try MachineShell.succeeds("systemctl is-active --quiet \(unit)") {
             report.summary.append("\(unit) runs already")
             return report
         }
-        let install = [service?.nodeos.install("\(report.directory)/\(MachineArchive.nodeosFile)")].compactMap(\.self)
-        let restarting = service.map { known in
-            restartCommand.map { [ShellCommand(stringLiteral: $0)] } ?? known.nodeos.restart(after: "")
-        }
         let enable: [ShellCommand] = ["systemctl enable --now \(unit)"]
         report.isChanged = true
+        if let warning = change?.commands.warning {
+            report.notes.append(SetupNote(.warning, at: SourcePlace(file: path), warning))
+        }
         guard !isDryRun else {
-            report.steps = [
-                SetupStep(
-                    ["It would run:"], on: archive.machine, (isRestarted ? [] : install + (restarting ?? [])) + enable)
-            ]
+            let restart = change.map { change in
+                let stop = change.commands.startAlsoStops ? [] : change.commands.stop
+                return change.preparation.isEmpty ? [] : change.preparation + stop + change.commands.start
+            }
+            report.steps = [SetupStep(["It would run:"], on: archive.machine, (restart ?? []) + enable)]
             return report
         }
-        if !isRestarted, let turn = service?.turn, mayProduce(at: turn.url) {
-            var end = TurnEnd(of: Set(turn.producers))
-            try end.wait(asking: turn.url)
-        }
-        if !isRestarted { try MachineShell.run(install) }
-        do {
-            if isRestarted { try restart?.resume() } else { try restart?.run(restarting ?? []) }
-        } catch {
-            throw CommandError(
-                "\(error), and repeat this command. \(unit) was not started", name: error.name, exitCode: error.exitCode
-            )
+        if let change, let nodeos {
+            if !change.preparation.isEmpty {
+                // A snapshot can last for many turns.
+                try nodeos.waitUntilStoppable()
+                if let turn = archive.service?.turn, mayProduce(at: turn.url) {
+                    var end = TurnEnd(of: Set(turn.producers))
+                    try end.wait(asking: turn.url)
+                }
+                try MachineShell.run(change.preparation)
+            }
+            do throws(CommandError) {
+                if change.preparation.isEmpty { try nodeos.resume() } else { try nodeos.start(with: change.commands) }
+            } catch {
+                throw .commandFailed("\(error), and repeat this command. \(unit) was not started")
+            }
+            try recordRestartCommand(&report, started: nodeos.processes())
         }
         try MachineShell.run(enable)
         report.summary.append("started \(unit)")
         return report
+    }
+
+    /// Refuses what can be refused before anything has changed. Nil without a nodeos.
+    private func plannedChange() throws(CommandError) -> Change? {
+        guard let recorded = archive.service?.nodeos, let file = recorded.configFile else { return nil }
+        let folder = archive.folder(in: root)
+        let record = try StartRecord.current(in: folder, configFile: file)
+        var service = recorded.informed(by: record)
+        let commands = try NodeosCommands(service, stop: nil, restart: restartCommand ?? record.restart)
+        try MachineShell.run(commands.precondition)
+        if hasInstalledFile { return Change(commands: commands, preparation: []) }
+        try commands.requireSafety()
+        if service.isInContainer, service.user == nil, service.dataFolder == nil {
+            service.user = try Self.reader(of: file)
+        }
+        let install = service.install("\(folder)/\(MachineArchive.nodeosFile)", text: archive.nodeosText)
+        return Change(commands: commands, preparation: install + (restartCommand == nil ? service.reload : []))
+    }
+
+    /// The user of a stopped container, whose image alone knows it. Only its owner may read the new file.
+    private static func reader(of file: String) throws(CommandError) -> String {
+        var status = stat()
+        guard stat(file, &status) == 0, status.st_mode & 0o044 == 0 else {
+            throw .refused(
+                "no nodeos runs that could show which user must read \(file) in its container. Start nodeos first; or give "
+                    + "that file to the user with chown, and set its mode to 600")
+        }
+        return "\(status.st_uid)"
+    }
+
+    /// Keeps the value of `--restart` for all later restarts, unless it is for a single start, such as one from a snapshot.
+    private func recordRestartCommand(_ report: inout SetupReport, started: [NodeosProcess]) throws(CommandError) {
+        guard let restartCommand, let file = archive.service?.nodeos.configFile else { return }
+        let options = started.flatMap { $0.commandLine?.options ?? [] }.map(\.name)
+        let once = NodeosCommandLine.singleStartNames.sorted().first {
+            options.contains($0) || restartCommand.contains("--\($0)")
+        }
+        if let once {
+            return report.summary.append("later restarts need --restart again, because this start has --\(once)")
+        }
+        // The command may name a script by a relative path.
+        let directory = FileManager.default.currentDirectoryPath
+        let command = shell("cd \(directory) 2> /dev/null || cd /; ") + restartCommand
+        let folder = archive.folder(in: root)
+        try StartRecord.update(in: folder, configFile: file) { $0.restart = command }
+        report.summary.append("later restarts use the same command, which is in \(folder)/\(StartRecord.file)")
     }
 
     /// Whether the plain nodeos may still be making its turns.
@@ -91,7 +147,7 @@ public struct MachineStart {
     private var hasInstalledFile: Bool {
         guard let file = archive.service?.nodeos.configFile,
             (try? NodeosConfigFile.text(of: file)) == archive.nodeosText,
-            let now = restart?.look(), now.bypass == nil
+            let now = nodeos?.look(), now.bypass == nil
         else { return false }
         return !now.processes.isEmpty && now.processes.allSatisfy { NodeosProcess(id: $0).isNewer(than: file) }
     }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import ChainFiles
 import CommandKit
 import FoundationEssentials
 import Glibc
@@ -21,7 +22,8 @@ package struct NodeosLaunch: Hashable, Codable {
     package var environment: [String: String] {
         var environment = Invocation.current.environment.filter { NodeosProgram.variables.contains($0.key) }
         environment.merge(variables ?? [:]) { own, ofNodeos in "\(ofNodeos):\(own)" }
-        environment["HOME"] = account.home
+        // The user of a container has no home on the machine.
+        environment["HOME"] = account.home ?? dataFolder
         return environment
     }
 
@@ -49,11 +51,16 @@ package struct NodeosLaunch: Hashable, Codable {
     ///   - command: the operator's word, which comes first.
     ///   - earlier: what an interrupted run has found, before it stopped nodeos.
     package static func find(_ files: PeerFiles, command: String?, earlier: Self?) throws(CommandError) -> Self {
-        let process = try NodeosProcess.all(reading: files.nodeos.name).first { !$0.hasOwnRoot }
-        let user = process.flatMap { Account(owning: "/proc/\($0.id)") }
+        if let container = files.container {
+            if command == nil, let earlier { return earlier }
+            return try outside(container, files, command: command)
+        }
+        let process = try NodeosProcess.all(reading: files.nodeos.name).first
+        let user = process?.account
         if let command {
-            let script = StartScript(InputFile(name: "--nodeos-command", text: command))
-            return try Self(script, files, account: user ?? earlier?.account)
+            let launch = try Self(script(of: command), files, account: user ?? earlier?.account)
+            if files.start.account == nil, files.service?.isCertain != true { try launch.requireFolders(files) }
+            return launch
         }
         if let process, let program = process.program, let line = process.commandLine {
             var launch = try Self(program: program, line, from: process.workingFolder, files, account: user)
@@ -64,7 +71,61 @@ package struct NodeosLaunch: Hashable, Codable {
         return try ofStoppedNodeos(files)
     }
 
+    private static func script(of command: String) -> StartScript {
+        StartScript(InputFile(name: "--nodeos-command", text: command))
+    }
+
+    /// A program of the machine, with the container's folders.
+    /// - Parameter command: the program alone, or with the container's arguments, or with paths of the machine.
+    private static func outside(_ container: NodeosContainer, _ files: PeerFiles, command: String?) throws(CommandError)
+        -> Self
+    {
+        guard let command else {
+            throw .usage(
+                "nodeos runs in a container, and a program outside it must load the snapshot; give --nodeos-command a nodeos "
+                    + "of the same build on this machine")
+        }
+        let forms = script(of: command).commands.compactMap { $0.nodeos?.arguments }
+        let named = (try? NodeosCommandLine(forms: forms))?.value(of: "data-dir", missing: container.dataFolder)
+        var (container, text) = (container, command)
+        if named == container.dataFolder {
+            guard let data = container.dataOnMachine, let file = files.nodeos.path else {
+                throw .refused(
+                    "nodeos runs in a container, and where its data directory is on this machine is not known; give "
+                        + "--nodeos-command the program, with --config-dir and --data-dir as paths of this machine")
+            }
+            text += shell(" --config-dir \(file.parentFolder) --config \(file) --data-dir \(data)")
+        } else if named != container.dataOnMachine {
+            // The operator knows better, so the folders below it are not where they were either.
+            container.dataFolder = nil
+        }
+        var launch = try Self(script(of: text), files, account: files.start.account)
+        let given = launch.options.filter { !container.options.contains($0) }
+        let folders = try container.foldersOnMachine(file: files.nodeos.text, except: given.map(\.name))
+        let replaced = (given + folders).map(\.name).filter { $0 != "plugin" }
+        launch.options = container.options.filter { !replaced.contains($0.name) } + given + folders
+        return launch
+    }
+
+    /// For a stopped nodeos of which nothing shows whether it runs in a container. If it has run, its folders exist.
+    private func requireFolders(_ files: PeerFiles) throws(CommandError) {
+        let layout = EffectiveOptions(file: files.nodeos.text, commandLine: options).layout(data: dataFolder)
+        func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
+        guard exists(layout.stateFile) || exists("\(layout.blocks)/blocks.log") else { return }
+        // A reboot empties a tmpfs such as /dev/shm.
+        let isVolatile = layout.state.parentFolder != "/" && exists(layout.state.parentFolder)
+        let missing = layout.watched.first {
+            !$0.isWithin(dataFolder) && !exists($0) && !($0 == layout.state && isVolatile)
+        }
+        guard let missing else { return }
+        throw .refused(
+            "nodeos has run, but its folder \(missing) is not on this machine. If that is a path of a container, add its option "
+                + "with the path on this machine to --nodeos-command, as in --blocks-dir /srv/blocks; otherwise make the folder"
+        )
+    }
+
     static func ofStoppedNodeos(_ files: PeerFiles) throws(CommandError) -> Self {
+        if let container = files.container { return try outside(container, files, command: nil) }
         let unknown = "no unit or script shows how a stopped nodeos is started"
         guard let service = files.service else { throw .usage("\(unknown); \(remedy)") }
         let file: InputFile
@@ -77,7 +138,7 @@ package struct NodeosLaunch: Hashable, Codable {
     init(_ script: StartScript, _ files: PeerFiles, account: Account?) throws(CommandError) {
         let calls = script.commands.filter { $0.nodeos != nil }
         guard let call = calls.first, let (launcher, _) = call.nodeos, let called = NodeosProgram(script)
-        else { throw .usage("the program of nodeos is not known, or is in a container; \(Self.remedy)") }
+        else { throw .usage("the program of nodeos is not known; \(Self.remedy)") }
         let forms = calls.compactMap { $0.nodeos?.arguments }
         // A variable such as $ARGS has options for one start. It cannot repeat the data directory, if that is written out.
         let plain = forms.map { words in

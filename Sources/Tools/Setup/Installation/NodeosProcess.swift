@@ -5,12 +5,15 @@ import CommandKit
 import Configuration
 import FoundationEssentials
 import Glibc
+import Keys
 import POSIX
 import Vocabulary
 
-/// A nodeos on this machine that no service manager knows. Its `config.ini` tells it from those of other chains.
+/// A nodeos on this machine, also one in a container. Its `config.ini` tells it from those of other chains.
 public struct NodeosProcess {
     private static let interval = Duration.milliseconds(20)
+    /// In bytes, for a file in /proc. The table of mounts is the longest.
+    private static let longestFile = 8 << 20
 
     public let id: pid_t
 
@@ -23,10 +26,30 @@ public struct NodeosProcess {
     }
 
     public static func all(reading file: String) throws(CommandError) -> [Self] {
-        guard let wanted = identity(of: file) else {
+        guard identity(of: file) != nil else {
             throw .usage(DeniedRead.text(for: file, otherwise: "cannot find \(file): \(errorText())"))
         }
-        return all.filter { $0.configFile.flatMap(identity) == wanted }
+        return all.filter { $0.reads(file) }
+    }
+
+    /// Whether this is its file, so that it would read it at its next start.
+    func reads(_ file: String) -> Bool {
+        guard let own = configFile, let wanted = Self.identity(of: file) else { return false }
+        if Self.identity(of: own) == wanted { return true }
+        guard hasOwnRoot, let source = ownConfigPath.flatMap(mounts.source(ofFile:)), let path = realpath(file, nil)
+        else { return false }
+        defer { free(path) }
+        let texts = [own, file].map { (try? NodeosConfigFile.text(of: $0)) ?? "" }
+        return Self.isFormerVersion(source, of: String(cString: path), texts: texts)
+    }
+
+    /// A file that is mounted by itself stays the old one in the container when an editor writes a new one. The old one is
+    /// then deleted, or has become a backup. `config.ini.wax` may be another chain's, so such a name needs the gate's secret.
+    static func isFormerVersion(_ source: String, of file: String, texts: [String]) -> Bool {
+        guard source.hasPrefix(file) else { return false }
+        if source.dropFirst(file.count).wholeMatch(of: /(?:(?:\.~\d+)?~)?/) != nil { return true }
+        let gates = texts.map { Set(ProviderLines($0).providers.map(\.data)) }
+        return gates[0].intersection(gates[1]).contains { $0.contains("\(SigningSecret.route)/") }
     }
 
     /// Asks it to end, and waits for as long as that takes. It is never killed, because that would leave its database dirty.
@@ -35,16 +58,25 @@ public struct NodeosProcess {
             throw CommandError(
                 "cannot stop process \(id): \(errorText()); run this as root (sudo)", name: "not_stopped", exitCode: 1)
         }
-        try wait(while: \.isRunning, "ends and writes its state")
+        try wait { $0.isRunning ? "ends and writes its state" : nil }
     }
 
-    /// Call this before anything stops a nodeos whose state is to be kept.
+    /// Call this before anything stops a nodeos.
     ///
     /// Leap marks its state as dirty when it opens it, and handles SIGTERM only after it has read it. Say an operator interrupts
     /// `prodha restart` while the new nodeos reads 60 GB, and repeats the command. A stop would then cost a replay.
+    ///
+    /// Nor does nodeos handle SIGTERM during the minutes in which it writes a snapshot. Its unit or container would kill it.
     public func waitUntilStoppable() throws(CommandError) {
-        try wait(while: \.isOpeningState, "reads its state, and cannot be stopped yet")
+        try wait { process in
+            let work =
+                process.isOpeningState ? "reads its state" : process.isWritingSnapshot ? "writes a snapshot" : nil
+            return work.map { "\($0), and cannot be stopped yet" }
+        }
     }
+
+    /// Whoever has asked for it.
+    var isWritingSnapshot: Bool { openFiles.contains { $0.lastPathPart.hasPrefix(".incomplete-snapshot-") } }
 
     private var isOpeningState: Bool {
         let caught = read("status").firstMatch(of: /SigCgt:\s*(\w+)/).flatMap { UInt64($0.1, radix: 16) }
@@ -54,17 +86,13 @@ public struct NodeosProcess {
 
     private var openFiles: [String] { fileNames(in: "/proc/\(id)/fd").compactMap { target(of: "fd/\($0)") } }
 
-    private func wait(while lasts: (Self) -> Bool, _ activity: String) throws(CommandError) {
-        let waiting = Waiting()
-        defer { waiting.end() }
-        while lasts(self) {
-            guard !Invocation.current.isStopped else {
-                throw CommandError(
-                    "process \(id) has not ended yet; see nodeos's log, and repeat this", name: "not_stopped",
-                    exitCode: 1)
-            }
-            waiting.show("nodeos, process \(id), \(activity)")
-            Pause.until(.now + Self.interval)
+    private func wait(while activity: (Self) -> String?) throws(CommandError) {
+        let outcome = Poll(every: Self.interval, slowingTo: .milliseconds(250)).run { () -> Poll.Step<Void> in
+            .unless(activity(self).map { "nodeos, process \(id), \($0)" })
+        }
+        guard outcome.value != nil else {
+            throw CommandError(
+                "process \(id) has not ended yet; see nodeos's log, and repeat this", name: "not_stopped", exitCode: 1)
         }
     }
 
@@ -76,6 +104,18 @@ public struct NodeosProcess {
     }
 
     private var statistics: [Substring] { read("stat").split(separator: ")").last?.split(separator: " ") ?? [] }
+
+    /// Tells it from a later process with the same id.
+    var mark: String { "\(id) \(statistics.dropFirst(19).first ?? "")" }
+
+    /// With the ids that it has on the machine. Nil if it has ended.
+    var account: Account? {
+        let status = read("status")
+        guard let user = status.firstMatch(of: /\nUid:\s+\d+\s+(\d+)/).flatMap({ uid_t($0.1) }),
+            let group = status.firstMatch(of: /\nGid:\s+\d+\s+(\d+)/).flatMap({ gid_t($0.1) })
+        else { return nil }
+        return Account(user: user, group: group)
+    }
 
     /// Whether it was started after the last change of the file, and so has read what is there now.
     func isNewer(than file: String) -> Bool {
@@ -127,6 +167,23 @@ public struct NodeosProcess {
         commandLine?.configFile(home: home).map { "/proc/\(id)/\($0.hasPrefix("/") ? "root" : "cwd/")\($0)" }
     }
 
+    /// As the process itself sees it.
+    private var ownConfigPath: String? { commandLine?.configFile(home: home)?.resolved(in: workingFolder) }
+
+    /// As the operator would name it. Nil if it is in a container, and not mounted.
+    var configFileOnMachine: String? { hasOwnRoot ? ownConfigPath.flatMap(mounts.pathOnMachine) : ownConfigPath }
+
+    /// Nil unless it runs in one.
+    var container: NodeosContainer? {
+        hasOwnRoot ? NodeosContainer(commandLine, mounts: mounts, home: home, folder: workingFolder) : nil
+    }
+
+    private var mounts: ContainerMounts {
+        ContainerMounts(table: read("mountinfo"), ofMachine: Self.read("/proc/self/mountinfo")) { source, target in
+            Self.identity(of: source).map { $0 == Self.identity(of: "/proc/\(id)/root\(target)") } ?? false
+        }
+    }
+
     var home: String? {
         read("environ").split(separator: "\0").first { $0.hasPrefix("HOME=") }.map { String($0.dropFirst(5)) }
     }
@@ -136,7 +193,12 @@ public struct NodeosProcess {
 
     /// Its paths are those of a container.
     var hasOwnRoot: Bool { Self.identity(of: "/proc/\(id)/root") != Self.identity(of: "/") }
-    var workingFolder: String? { target(of: "cwd") }
+    /// As the process itself sees it. After a chroot, the link begins with the path of its root.
+    var workingFolder: String? {
+        guard let folder = target(of: "cwd"), let root = target(of: "root") else { return nil }
+        return folder.isWithin(root) ? "/\(folder.dropFirst(root.count))".resolved(in: nil) : folder
+    }
+
     /// Nil if an upgrade has replaced the file.
     var program: String? { target(of: "exe").flatMap { access($0, X_OK) == 0 ? $0 : nil } }
 
@@ -150,9 +212,11 @@ public struct NodeosProcess {
     private static func read(_ path: String) -> String {
         guard let file = fopen(path, "re") else { return "" }
         defer { fclose(file) }
-        var bytes = [UInt8](repeating: 0, count: 128 << 10)
-        let count = fread(&bytes, 1, bytes.count, file)
-        return String(decoding: bytes.prefix(count), as: UTF8.self)
+        var (bytes, chunk) = ([UInt8](), [UInt8](repeating: 0, count: 16 << 10))
+        while bytes.count < longestFile, case let count = fread(&chunk, 1, 16 << 10, file), count > 0 {
+            bytes += chunk.prefix(count)
+        }
+        return String(decoding: bytes, as: UTF8.self)
     }
 
     package static func identity(of path: String) -> [UInt]? {

@@ -74,7 +74,7 @@ struct NodeosProgram {
 
 extension NodeosService {
     /// Refuses if the script would not find nodeos, as when only `.bashrc` extends the PATH. Call it before nodeos is stopped.
-    package func requireProgram() throws(CommandError) {
+    func requireProgram() throws(CommandError) {
         guard case .script(let script) = manager, let file = try? definition(),
             let program = NodeosProgram(StartScript(file, at: file.path, read: file.neighbour)),
             let account = script.isForRoot ? Account(user: 0) : account, program.isMissing(for: account)

@@ -6,7 +6,8 @@ import Glibc
 import POSIX
 import Vocabulary
 
-/// Restarts this machine's nodeos for `setup --start`, `key add` and `reinit`, and judges by the nodeos that runs afterwards.
+/// Stops and starts this machine's nodeos for `setup --start`, `restart`, `key add` and `reinit`, and judges by the nodeos
+/// that runs afterwards.
 ///
 /// The exit code of a start script says nothing: most put nodeos in the background, some start nothing while a pid file
 /// exists, some end with a tool that fails, and some put an old `config.ini` back.
@@ -18,6 +19,8 @@ package struct NodeosRestart {
         var answers = false
         /// How the file or the command line lets nodeos sign or publish past the gates.
         var bypass: String?
+
+        var runs: Bool { answers || !processes.isEmpty }
     }
 
     enum Verdict: Equatable {
@@ -42,11 +45,19 @@ package struct NodeosRestart {
     /// long wait looks less often.
     private static let interval = Duration.milliseconds(50)
 
+    /// A nodeos that still answers so long after the order to stop its container has not got the signal.
+    private static let signalDelay = Duration.seconds(5)
+
     /// The operator's limit for the time after the command's end.
     var wait: Duration?
+    /// The group may produce, so a nodeos that has started past the gates is stopped at once.
+    var isGuarded = false
     var look: () -> Sighting
-    /// Called if the new nodeos is past the gates.
-    var stop: () throws(CommandError) -> Void = {}
+    var processes: () -> [NodeosProcess] = { [] }
+    /// Updates the `StartRecord`, before a stop and after a start.
+    var record: (_ hasStarted: Bool) throws(CommandError) -> Void = { _ in }
+
+    package var runs: Bool { look().runs }
 
     /// - Parameter hasBeenSilent: nodeos has not answered at some time since `before`.
     static func verdict(before: Sighting, now: Sighting, hasBeenSilent: Bool, command: CommandState) -> Verdict {
@@ -67,29 +78,70 @@ package struct NodeosRestart {
         return now.answers ? .restarted : .waiting("nodeos runs, and does not answer yet")
     }
 
-    /// - Parameter commands: the last one starts nodeos, and may even stay. Each other one must succeed.
-    package func run(_ commands: [ShellCommand]) throws(CommandError) {
-        guard let last = commands.last else { return }
-        let before = look()
-        for id in before.processes { try NodeosProcess(id: id).waitUntilStoppable() }
-        try MachineShell.run(Array(commands.dropLast()))
-        try watch(try MachineShell.begin(last), of: "`\(last)`", before: before)
+    /// Returns when nodeos is not busy with something that a stop would ruin.
+    package func waitUntilStoppable() throws(CommandError) {
+        for process in processes() { try process.waitUntilStoppable() }
+    }
+
+    /// Returns when nodeos has ended, for work that it must not see.
+    package func stop(with commands: NodeosCommands) throws(CommandError) {
+        try halt(with: commands)
+        if runs { throw .halfway("nodeos still runs; give --stop the command that stops it") }
+    }
+
+    /// Stops nodeos, and returns when a new one answers behind the gates.
+    /// - Parameter isStopped: `stop` has run. Only a nodeos that has started since, as by a package's script, is stopped.
+    package func start(with commands: NodeosCommands, isStopped: Bool = false) throws(CommandError) {
+        var before = look()
+        if commands.startAlsoStops {
+            try waitUntilStoppable()
+        } else if !isStopped || before.runs {
+            try halt(with: commands)
+            before = look()
+        }
+        try MachineShell.run(Array(commands.start.dropLast()))
+        let last = commands.start[commands.start.count - 1]
+        try watch(try ShellJob(last), of: "`\(last)`", before: before)
     }
 
     /// Waits for the nodeos that an interrupted command has started.
     package func resume() throws(CommandError) { try watch(nil, of: "the earlier start", before: Sighting()) }
 
-    private func watch(_ job: Child?, of cause: String, before: Sighting) throws(CommandError) {
-        let waiting = Waiting()
-        defer { waiting.end() }
+    /// What the commands leave running gets SIGTERM. A nodeos whose process cannot be seen may still run afterwards.
+    private func halt(with commands: NodeosCommands) throws(CommandError) {
+        try record(false)
+        try waitUntilStoppable()
+        var signalAt: ContinuousClock.Instant? = .now + Self.signalDelay
+        let contained = processes().filter(\.hasOwnRoot)
+        do throws(CommandError) {
+            try MachineShell.run(commands.stop) {
+                // A shell that is the container's first process passes no signal on, and the engine would wait for days.
+                guard !contained.isEmpty, let time = signalAt, .now > time else { return }
+                signalAt = nil
+                if look().answers { for process in contained where process.isRunning { kill(process.id, SIGTERM) } }
+            }
+        } catch {
+            guard commands.stopsContainer, !runs, !Invocation.current.isStopped else { throw error }
+        }
+        try signalProcesses()
+    }
+
+    private func signalProcesses() throws(CommandError) {
+        for process in processes() {
+            Invocation.current.narrate("stopping nodeos, process \(process.id)")
+            try process.stop()
+        }
+    }
+
+    private func watch(_ job: ShellJob?, of cause: String, before: Sighting) throws(CommandError) {
         var (hasBeenSilent, command) = (!before.answers, job == nil ? CommandState.succeeded : .running)
         var (commandEnd, last) = (ContinuousClock.now, (verdict: Verdict.restarted, since: ContinuousClock.now))
-        var (started, ends) = (Set<pid_t>(), 0)
-        while true {
+        var (started, ends, obstacle) = (Set<pid_t>(), 0, "")
+        let poll = Poll(every: Self.interval, slowingTo: .seconds(1), progress: job?.waiting.show)
+        let outcome = poll.run { () -> Poll.Step<Verdict> in
+            let hasSucceeded = job?.hasSucceeded()
             if command == .running {
-                (command, commandEnd) = (
-                    job?.collectIfEnded().map { $0 == .exit(0) ? .succeeded : .failed } ?? .running, .now
-                )
+                (command, commandEnd) = (hasSucceeded.map { $0 ? .succeeded : .failed } ?? .running, .now)
             }
             let now = look()
             hasBeenSilent = hasBeenSilent || !now.answers
@@ -97,15 +149,10 @@ package struct NodeosRestart {
             started = now.processes.subtracting(before.processes)
             let verdict = Self.verdict(before: before, now: now, hasBeenSilent: hasBeenSilent, command: command)
             if verdict != last.verdict { last = (verdict, .now) }
-            var (obstacle, limit): (String, Duration?)
+            var limit: Duration?
             switch verdict {
-            case .restarted: return
-            case .pastTheGates(let how):
-                waiting.end()
-                try stop()
-                throw Self.failure(
-                    "\(cause) has started a nodeos that is not behind the gates: \(how). Correct the script or unit")
-            case .waiting(let text): (obstacle, limit) = (text, nil)
+            case .restarted, .pastTheGates: return .done(verdict)
+            case .waiting(let text): obstacle = text
             case .unproven(let text): (obstacle, limit) = (text, wait ?? Self.usualWait)
             case .doubtful(let text): (obstacle, limit) = (text, Self.grace)
             }
@@ -114,26 +161,34 @@ package struct NodeosRestart {
             }
             let deadlines = [limit.map { last.since + $0 }, wait.map { commandEnd + $0 }].compactMap(\.self)
             let isLate = command != .running && deadlines.contains { .now >= $0 }
-            guard !isLate, !Invocation.current.isStopped else {
-                throw Self.failure(
-                    "after \(cause)\(command == .failed ? ", which has failed" : ""), \(obstacle). See nodeos's log. If "
-                        + "nodeos needs another command, give that to --restart")
-            }
-            waiting.show(obstacle)
-            Pause.until(.now + min(Self.interval + (.now - last.since) / 100, .seconds(1)))
+            return isLate ? .done(verdict) : .waiting(obstacle)
         }
-    }
-
-    private static func failure(_ text: String) -> CommandError {
-        CommandError(text, name: "command_failed", exitCode: 1)
+        job?.waiting.end()
+        switch outcome.value {
+        case .restarted?: try record(true)
+        case .pastTheGates(let how)?:
+            if isGuarded { try signalProcesses() }
+            throw .commandFailed(
+                "\(cause) has started a nodeos that is not behind the gates: \(how). Correct the script or unit")
+        default:
+            throw .commandFailed(
+                "after \(cause)\(command == .failed ? ", which has failed" : "")\(job?.unshownOutput ?? ""), \(obstacle). See "
+                    + "nodeos's log. If nodeos needs another command, give that to --restart")
+        }
     }
 }
 
 extension NodeosRestart {
-    /// - Parameter isGuarded: the group may produce, so a nodeos that has started past the gates is stopped at once.
-    package init(configFile: String, settings: NodeosSettings, isGuarded: Bool, wait: Duration? = nil) {
+    /// For a peer that runs.
+    package init(_ files: PeerFiles, wait: Duration? = nil) {
+        self.init(configFile: files.nodeos.name, settings: files.configuration.nodeos, folder: files.folder)
+        (self.wait, isGuarded) = (wait, true)
+    }
+
+    /// - Parameter folder: that of the peer's file.
+    init(configFile: String, settings: NodeosSettings, folder: String) {
         func processes() -> [NodeosProcess] { (try? NodeosProcess.all(reading: configFile)) ?? [] }
-        self.init(wait: wait) {
+        func look() -> Sighting {
             let found = processes()
             let options = found.flatMap { $0.commandLine?.options ?? [] }.map { ($0.name, $0.value) }
             return Sighting(
@@ -144,8 +199,13 @@ extension NodeosRestart {
                     file: InputFile(name: configFile, text: (try? NodeosConfigFile.text(of: configFile)) ?? ""),
                     arguments: options))
         }
-        guard isGuarded else { return }
-        stop = { () throws(CommandError) in for process in processes() { try process.stop() } }
+        func record(hasStarted: Bool) throws(CommandError) {
+            guard let process = processes().first else { return }
+            try StartRecord.update(in: folder, configFile: configFile) { record in
+                if hasStarted, process.isNewer(than: configFile) { record.reading = .init(process, file: configFile) }
+            }
+        }
+        self.init(look: look, processes: processes, record: record)
     }
 
     static func bypass(of settings: NodeosSettings, file: InputFile, arguments: [(name: String, value: String)])

@@ -19,7 +19,7 @@ package struct NodeosService: Hashable, Sendable, Codable {
         /// `owner` is the user whose own service manager runs the unit.
         case unit(name: String?, owner: String?)
         case script(Script)
-        /// With the script, if that must make the container anew.
+        /// The script makes the container anew. Up to version 0.5.0, setup recorded it only if options had moved.
         case container(engine: String, name: String, script: Script?)
         case unknown
     }
@@ -37,8 +37,12 @@ package struct NodeosService: Hashable, Sendable, Codable {
     var manager = Manager.unit(name: "nodeos", owner: nil)
     /// The options that the operator must remove from the command line.
     var movedOptions: String?
+    /// Set if nodeos runs in a container: those that its script shows. Absent up to version 0.5.0, like the next one.
+    var mounts: ContainerMounts?
+    /// Its unit lets it write only to certain folders.
+    var isConfined: Bool?
 
-    private var script: Script? {
+    var script: Script? {
         switch manager {
         case .script(let script): script
         case .container(_, _, let script): script
@@ -63,18 +67,17 @@ package struct NodeosService: Hashable, Sendable, Codable {
     /// The commands need no variable and no decision of the operator, so prodha may run them.
     var isCertain: Bool { !isAssumed && configFile != nil && stop != nil && script?.detaches != false }
 
-    /// Restarts a nodeos whose command line stays as it is.
-    package var laterRestart: [ShellCommand] {
-        var service = self
-        service.movedOptions = nil
-        if case .container(let engine, let name, _) = manager {
-            service.manager = .container(engine: engine, name: name, script: nil)
-        }
-        return service.precondition + service.restart(after: "")
+    var isInContainer: Bool { if case .container = manager { true } else { mounts != nil } }
+
+    /// Whether nodeos could use a new folder in /var/lib. A unit that starts a container has no user with a name.
+    var canUseNewFolder: Bool {
+        guard !isInContainer, isConfined != true else { return false }
+        guard case .unit = manager else { return true }
+        return user.map { UInt32($0) == nil } ?? false
     }
 
     /// Stops nodeos so that its manager does not start it again. Empty if a signal does that.
-    package var halt: [ShellCommand] {
+    var halt: [ShellCommand] {
         switch manager {
         case .unit(let name?, let owner):
             // After a series of failed starts, systemd would refuse the next one.
@@ -83,6 +86,25 @@ package struct NodeosService: Hashable, Sendable, Codable {
         case .container(let engine, let name, _): return ["\(engine) stop -t \(Self.stopTimeout) \(name)"]
         case .unit, .script, .unknown: return []
         }
+    }
+
+    /// Starts a stopped nodeos as its operator does.
+    var start: [ShellCommand] {
+        switch manager {
+        case .unit(let name, let owner): ["\(Self.systemctl(of: owner)) restart \(Self.unit(name))"]
+        case .script(let script): [start(script)]
+        case .container(let engine, let name, let script?):
+            // With --rm, the container is gone already, or its name is free only when the engine has removed it.
+            ["while \(engine) rm \(name) 2>&1 | grep -q 'in progress'; do sleep 1; done", start(script)]
+        case .container(let engine, let name, nil): ["\(engine) start \(name)"]
+        case .unknown: [#"sh -c "${NODEOS_RESTART:?}""#]
+        }
+    }
+
+    /// Makes systemd read a unit from which the operator has removed the moved options.
+    var reload: [ShellCommand] {
+        guard case .unit(_, let owner) = manager, movedOptions != nil else { return [] }
+        return ["\(Self.systemctl(of: owner)) daemon-reload"]
     }
 
     /// The user whose own service manager runs nodeos.
@@ -126,24 +148,26 @@ package struct NodeosService: Hashable, Sendable, Codable {
     }
 
     /// Fails before anything has changed, if nodeos could not be started again.
-    package var precondition: [ShellCommand] { script.map { ["ls \($0.path) > /dev/null"] } ?? [] }
+    var precondition: [ShellCommand] { script.map { ["ls \($0.path) > /dev/null"] } ?? [] }
 
     /// An unchanged file is left alone, and gets no further backup.
-    func install(_ file: String) -> ShellCommand { "install -C --backup=numbered -m 600 -o \(owner) \(file) \(target)" }
+    /// - Parameter text: that of the file.
+    func install(_ file: String, text: String?) -> [ShellCommand] {
+        let folder: ShellCommand? = text.flatMap(FinalizersFolder.named).map { "install -d -m 700 -o \(owner) \($0)" }
+        return [folder, "install -C --backup=numbered -m 600 -o \(owner) \(file) \(target)"].compactMap(\.self)
+    }
 
+    /// For the operator to run.
     /// - Parameter wait: stands before the command that stops nodeos.
     func restart(after wait: ShellCommand) -> [ShellCommand] {
-        switch manager {
-        case .unit(let name, let owner):
-            let systemctl = Self.systemctl(of: owner)
-            let reload: [ShellCommand] = movedOptions == nil ? [] : ["\(systemctl) daemon-reload"]
-            return reload + ["\(wait)\(systemctl) restart \(Self.unit(name))"]
-        case .script(let script): return ["\(wait)prodha stop-nodeos \(target)", start(script)]
-        case .container(let engine, let name, nil): return ["\(wait)\(engine) restart -t \(Self.stopTimeout) \(name)"]
-        case .container(let engine, let name, let script?):
-            return ["\(wait)\(engine) stop -t \(Self.stopTimeout) \(name)", "\(engine) rm -f \(name)", start(script)]
-        case .unknown: return [#"\#(wait)sh -c "${NODEOS_RESTART:?}""#]
-        }
+        let stopping: [ShellCommand] =
+            switch manager {
+            case .script: ["prodha stop-nodeos \(target)"]
+            case .container: halt
+            case .unit, .unknown: []
+            }
+        let commands = stopping + start
+        return reload + ["\(wait)\(commands[0])"] + commands.dropFirst()
     }
 
     /// Nil if it is not known.
@@ -151,7 +175,7 @@ package struct NodeosService: Hashable, Sendable, Codable {
         switch manager {
         case .unit(let name?, let owner): "\(Self.systemctl(of: owner)) disable --now \(name)"
         case .script where configFile != nil: "prodha stop-nodeos \(target)"
-        case .container(let engine, let name, _): "\(engine) stop -t \(Self.stopTimeout) \(name)"
+        case .container: halt.first
         default: nil
         }
     }
@@ -166,8 +190,10 @@ package struct NodeosService: Hashable, Sendable, Codable {
         var run: ShellCommand = "bash ./\(script.path.lastPathPart)"
         if let argument = script.argument { run = "\(run) \(argument)" }
         if !script.detaches { run = "setsid -f \(run) < /dev/null 2>&1 | setsid -f logger -t nodeos > /dev/null 2>&1" }
-        let user: ShellCommand = script.isForRoot ? "root" : owner
-        return Self.login(as: user, running: shell("cd \(script.path.parentFolder) && \(run)"))
+        run = "cd \(script.path.parentFolder) && \(run)"
+        // A login could lead the script to another engine than the one that has stopped the container.
+        if isInContainer { return "(\(run))" }
+        return Self.login(as: script.isForRoot ? "root" : owner, running: run.description)
     }
 
     static func login(as user: ShellCommand, running command: String) -> ShellCommand {

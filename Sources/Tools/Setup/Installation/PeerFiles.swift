@@ -14,16 +14,34 @@ package struct PeerFiles {
     /// The `config.ini` of nodeos.
     package let nodeos: InputFile
     /// Nil if the operator has named another nodeos than the recorded or usual one.
-    package let service: NodeosService?
+    let service: NodeosService?
+    var start = StartRecord()
+
+    /// - Parameter stop: the operator's commands, which come first.
+    package func commands(stop: String?, restart: String?) throws(CommandError) -> NodeosCommands {
+        try NodeosCommands(service, stop: stop, restart: restart ?? (service == nil ? nil : start.restart))
+    }
+
+    /// Nil unless nodeos is known to run in one. The process knows best, then the script or unit as it is now.
+    var container: NodeosContainer? {
+        guard start.account == nil else { return start.container }
+        guard let service else { return nil }
+        let file = try? service.definition()
+        return file.flatMap { NodeosContainer(StartScript($0, at: $0.path, read: $0.neighbour)) }
+            ?? (service.isInContainer ? NodeosContainer() : nil)
+    }
+
+    package var isInContainer: Bool { container != nil }
 }
 
 extension PeerFiles {
     package init(group path: String, selfID: Int?, nodeos nodeosPath: String?) throws(CommandError) {
         (configuration, folder) = try Self.load(path, selfID: selfID)
         try configuration.requireNodeos()
-        let known = try ServiceRecord.read(in: folder)?.nodeos ?? NodeosService()
-        let file = nodeosPath ?? known.configFile ?? ""
-        service = file == known.configFile ? known : nil
+        let known = try Self.service(in: folder)
+        let file = nodeosPath ?? Self.configFile(of: configuration.nodeos, known) ?? ""
+        start = try StartRecord.current(in: folder, configFile: file)
+        service = file == known.configFile ? known.informed(by: start) : nil
         let remedy = "give --nodeos-config the file that this peer's nodeos reads"
         if let denial = DeniedRead(file) { throw .badConfiguration("\(denial)") }
         guard access(file, R_OK) == 0 else { throw .badConfiguration("cannot read \(file): \(errorText()); \(remedy)") }
@@ -39,6 +57,43 @@ extension PeerFiles {
             return text.flatMap { ProviderLines($0).url(ofGate: signer.listen) } == url
         }
         if let other { throw .badConfiguration("nodeos, process \(other.id), does not read \(file); \(remedy)") }
+    }
+
+    /// The recorded one, or else the usual unit. That may also be what runs a script which stays in the foreground.
+    private static func service(in folder: String) throws(CommandError) -> NodeosService {
+        let usual = NodeosService()
+        guard let recorded = try ServiceRecord.read(in: folder)?.nodeos else { return usual }
+        return recorded.isCertain || recorded.isInContainer || recorded.configFile != usual.configFile
+            ? recorded : usual
+    }
+
+    /// Without a record, the running nodeos knows better than the usual path.
+    private static func configFile(of settings: NodeosSettings, _ service: NodeosService) -> String? {
+        guard service.isAssumed, let process = settings.http.flatMap(NodeosProcess.serving),
+            service.configFile.map(process.reads) != true
+        else { return service.configFile }
+        return process.configFileOnMachine ?? service.configFile
+    }
+
+    /// The `config.ini` of this peer's running nodeos, if it has changed since that read it. Nil also if the peer is on
+    /// another machine, or this user cannot see the process.
+    package static func unreadConfigFile(beside path: String, selfID: Int?) -> (peer: Configuration, file: String)? {
+        guard let (configuration, folder) = try? load(path, selfID: selfID),
+            let process = configuration.nodeos.http.flatMap(NodeosProcess.serving),
+            let file = configFile(of: configuration.nodeos, (try? service(in: folder)) ?? NodeosService()),
+            process.reads(file)
+        else { return nil }
+        let record = (try? StartRecord.current(in: folder, configFile: file)) ?? StartRecord()
+        return record.hasRead(process, file) ? nil : (configuration, file)
+    }
+
+    /// Writes files, perhaps also nodeos's, with a change that the running nodeos need not read.
+    func editWithoutRestart(_ edits: [InputFile]) throws(CommandError) {
+        let file = nodeos.name
+        let upToDate = try NodeosProcess.all(reading: file).first { start.hasRead($0, file) }
+        try NewFile.edit(edits)
+        guard let upToDate, edits.contains(where: { $0.name == file }) else { return }
+        try StartRecord.update(in: folder, configFile: file) { $0.reading = .init(upToDate, file: file) }
     }
 
     /// Fails for another machine's peer.

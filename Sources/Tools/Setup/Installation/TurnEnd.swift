@@ -23,13 +23,12 @@ public struct TurnEnd {
     /// Blocks the calling thread, for at most `longestWait`.
     public mutating func wait(asking address: String) throws(CommandError) {
         let names = producers.sorted().joined(separator: ",")
-        Invocation.current.sink.writeError(line: "waiting for the end of the next turn of \(names)")
-        let deadline = ContinuousClock.now + Self.longestWait
-        while ContinuousClock.now < deadline {
-            if isReached(headProducer: try RunningNodeos.info(at: address).headProducer.map { "\($0)" } ?? "") {
-                return
-            }
-            Pause.until(.now + Self.interval)
+        let text = "waiting for the end of the next turn of \(names)"
+        Invocation.current.narrate(text)
+        let poll = Poll(every: Self.interval, timeout: Self.longestWait, progress: { _ in })
+        try poll.run { () throws(CommandError) -> Poll.Step<Void> in
+            let producer = try RunningNodeos.info(at: address).headProducer.map { "\($0)" } ?? ""
+            return .unless(isReached(headProducer: producer) ? nil : text)
         }
     }
 }

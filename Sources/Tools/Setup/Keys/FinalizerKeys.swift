@@ -32,7 +32,7 @@ struct FinalizerKeys: Sendable {
 
     init() {}
 
-    init(for all: inout [GuardedNodeos], _ choices: GroupSetup.Choices) {
+    init(for all: inout [GuardedNodeos], group: String?, _ choices: GroupSetup.Choices) {
         let old = all.map { $0.ini.options.finalizerProviders.first }
         let permission = choices.finalizerPermission
         guard old.contains(where: { $0 != nil }) || choices.running?.hasSavanna == true || permission != nil else {
@@ -78,6 +78,10 @@ struct FinalizerKeys: Sendable {
         }
         let machines = all.map(\.addresses.machine)
         for (index, key) in zip(due, keys) where old[index] == nil {
+            let (text, service) = (all[index].text, all[index].service)
+            if let folder = FinalizersFolder.new(for: machines[index], group: group, file: text, service) {
+                all[index].ini.set(FinalizersFolder.option, folder)
+            }
             all[index].ini.add("signature-provider", key.provider)
             all[index].ini.note(at: nil, "\(machines[index].address.host) gets a new finalizer key")
         }

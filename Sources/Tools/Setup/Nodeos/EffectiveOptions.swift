@@ -3,7 +3,7 @@
 import ChainFiles
 import Configuration
 
-package struct NodeosOption: Hashable, Codable {
+package struct NodeosOption: Hashable, Sendable, Codable {
     package var name: String
     /// As nodeos gets it, with any quotes.
     package var value: String

@@ -265,7 +265,12 @@ struct GuardedNodeos: Sendable {
         let named = (service?.folderOptions ?? [:]).map { NodeosOption(name: $0.key, value: $0.value) }
         let (options, data) = (EffectiveOptions(file: ini.text, commandLine: named), service?.dataFolder ?? "")
         let usual = NodeosLayout(data: data).watched.dropFirst()
-        let folders = options.layout(data: data).watched.filter { $0.hasPrefix("/") && !usual.contains($0) }
+        var folders = options.layout(data: data).watched.filter { $0.hasPrefix("/") && !usual.contains($0) }
+        if let mounts = service?.mounts {
+            // Those of the command line are the machine's already, but the file has the container's.
+            let known = ([data] + named.map(\.value)).filter { $0.hasPrefix("/") }
+            folders = folders.compactMap { known.contains(where: $0.isWithin) ? $0 : mounts.pathOnMachine($0) }
+        }
         let lines = folders.isEmpty ? [] : ["  data_dirs: [\(folders.map { quoted($0) }.joined(separator: ", "))]"]
         return switch NodeosLayout.writtenLimit(options.value) {
         case .percent(let share)

@@ -54,17 +54,14 @@ public struct FolderKeys {
     }
 
     /// - Parameter isUnchecked: the operator agrees that the chain is not asked.
-    public func keep(_ texts: [String], isUnchecked: Bool = false, progress: (String) -> Void = { _ in })
-        throws(CommandError)
-        -> SetupReport
-    {
+    public func keep(_ texts: [String], isUnchecked: Bool = false) throws(CommandError) -> SetupReport {
         let kept = try KeyChange.publicKeys(texts)
         let draft = try draft(.keep(kept)) { _ in false }
         let present = archives.flatMap(\.signingKeys).map(\.publicKey).uniqued()
         let removed = present.filter { !kept.contains($0) }
         if let askChain {
             try KeyRetirement(producers: producers, kept: present.filter(kept.contains), removed: removed)
-                .wait(atMost: MachineKeys.usualWait, progress: progress, ask: askChain)
+                .wait(atMost: MachineKeys.usualWait, ask: askChain)
         } else if !removed.isEmpty, !isUnchecked {
             throw .refused(
                 "the chain may still need \(removed.listed); give --nodeos-url, or --accept unchecked-keys if prodha key prune "

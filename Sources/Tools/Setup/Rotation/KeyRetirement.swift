@@ -56,22 +56,19 @@ struct KeyRetirement {
     }
 
     /// Blocks the calling thread until the keys may be removed, or throws.
-    func wait(atMost limit: Duration, progress: (String) -> Void, ask: ([String]) throws(CommandError) -> RunningNodeos)
-        throws(CommandError)
-    {
+    func wait(atMost limit: Duration, ask: ([String]) throws(CommandError) -> RunningNodeos) throws(CommandError) {
+        guard !removed.isEmpty else { return }
         var state = self
-        let deadline = ContinuousClock.now + limit
-        while !removed.isEmpty {
+        let outcome = try Poll(every: Self.interval, timeout: limit).run { () throws(CommandError) -> Poll.Step<Void> in
             switch state.judge(try ask(producers)) {
-            case .safe: return
+            case .safe: return .done(())
             case .refuse(let reason): throw .refused(reason)
-            case .wait(let reason):
-                guard ContinuousClock.now < deadline, !Invocation.current.isStopped else {
-                    throw .refused("\(reason); repeat this later")
-                }
-                progress("waiting: \(reason)")
-                Pause.until(.now + Self.interval)
+            case .wait(let reason): return .waiting(reason)
             }
+        }
+        switch outcome {
+        case .done: return
+        case .timedOut(let reason), .interrupted(let reason): throw .refused("\(reason); repeat this later")
         }
     }
 }

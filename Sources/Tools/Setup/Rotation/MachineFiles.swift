@@ -9,13 +9,13 @@ import Vocabulary
 
 /// The files on one machine that name its signing keys, as they were when a command began.
 struct MachineFiles {
-    let configuration: Configuration
+    let peer: PeerFiles
     let signer: NodeosSettings.Signer
-    let folder: String
-    let nodeos: InputFile
-    /// Nil if the operator has named another nodeos than the recorded or usual one.
-    let service: NodeosService?
     private let group: InputFile
+
+    var configuration: Configuration { peer.configuration }
+    var folder: String { peer.folder }
+    var nodeos: InputFile { peer.nodeos }
 
     init(group path: String, selfID: Int?, nodeos nodeosPath: String?) throws(CommandError) {
         group = InputFile(name: path, text: String(decoding: contents(ofFile: path) ?? [], as: UTF8.self))
@@ -23,8 +23,7 @@ struct MachineFiles {
         guard let signer = peer.configuration.nodeos.signer else {
             throw .usage("\(path) has no nodeos.signer; only a machine with a nodeos has signing keys")
         }
-        (configuration, self.signer, folder) = (peer.configuration, signer, peer.folder)
-        (nodeos, service) = (peer.nodeos, peer.service)
+        (self.peer, self.signer) = (peer, signer)
     }
 
     var providers: ProviderLines { ProviderLines(nodeos.text) }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
 import CommandKit
 import Configuration
 import FoundationEssentials
@@ -30,27 +31,20 @@ public struct MachineKeys {
 
     /// An addition that has begun, so that a repetition can finish it.
     private struct Pending: Codable {
-        /// False if the operator had put the peer in maintenance.
-        var endsMaintenance: Bool
         /// The nodeos that ran when its file had the key. Any later one has read it.
         var formerNodeID: String?
     }
 
-    /// Without Savanna, a block of 21 producers is irreversible after three minutes.
-    public static let usualWait = Duration.seconds(300)
+    public static let usualWait = RestartSequence.usualTimeout
 
     let files: MachineFiles
     let peer: any OwnPeer
     let options: Options
-    /// Receives what is waited for, and an empty text before other output.
-    var progress: (String) -> Void = { _ in }
 
     private var name: String { "peer \(files.configuration.selfID)" }
     private var hasP2PGate: Bool { files.configuration.nodeos.p2p != nil }
     private var pendingFile: String { "\(files.folder)/key-add.pending" }
-    private var handOver: HandOver {
-        HandOver(peer: peer, patience: options.wait, isForced: options.isForced, progress: progress)
-    }
+    private var sequence: RestartSequence { RestartSequence(peer: peer, timeout: options.wait) }
 
     // MARK: - Adding
 
@@ -60,39 +54,31 @@ public struct MachineKeys {
         let (group, nodeos) = (try files.groupFile(after: .add(key)), files.nodeosFile(after: .add(key)))
         let earlier = contents(ofFile: pendingFile).flatMap { try? JSONDecoder().decode(Pending.self, from: Data($0)) }
         let before = try peer.facts()
-        let isDue = earlier != nil || !(group + nodeos).isEmpty || !before.keys.contains(key.publicKey)
+        let isDue =
+            earlier != nil || before.maintenancePurpose == .keyAdd || !(group + nodeos).isEmpty
+            || !before.keys.contains(key.publicKey)
         if isDue {
-            guard
-                let restart = options.restart.map({ [ShellCommand(stringLiteral: $0)] }) ?? files.service?.laterRestart
-            else {
-                throw .usage("give --restart the command that restarts the nodeos of \(files.nodeos.name)")
-            }
-            if options.restart == nil { try files.service?.requireProgram() }
+            let commands = try files.peer.commands(stop: nil, restart: options.restart)
+            try commands.requireSafety(keepsState: !options.isForced)
             guard hasP2PGate || before.nodeID != nil || before.fault != nil || options.isForced else {
                 throw .refused(
                     "a restart could not be verified, because there is no p2p gate, and not exactly one nodeos here reads \(files.nodeos.name). "
                         + "To trust the restart command, give --force")
             }
-            var pending = earlier ?? Pending(endsMaintenance: false)
-            if !before.isInMaintenance { pending.endsMaintenance = true }
-            if !nodeos.isEmpty { pending.formerNodeID = nil }
-            try handOver.requireSpare()
-            try NewFile.update(pendingFile, recordJSON(pending))
-            try handOver.begin { () throws(CommandError) in
-                guard earlier == nil else { return }
-                if pending.endsMaintenance { try peer.setMaintenance(false) }
-                unlink(pendingFile)
-            }
+            try peer.run(commands.precondition)
+            var sequence = sequence
+            // An interrupted run may have left nodeos stopped, and the group may be waiting for it.
+            sequence.isForced = options.isForced || earlier != nil && !peer.nodeos.runs
+            try sequence.begin(.keyAdd)
             do throws(CommandError) {
+                let former = nodeos.isEmpty ? earlier?.formerNodeID : nil
+                try NewFile.update(pendingFile, recordJSON(Pending(formerNodeID: former)))
                 try files.store(key)
                 try NewFile.edit(nodeos)
-                try restartNodeos(with: restart, pending)
+                try restartNodeos(with: commands, unlessNewerThan: former)
                 try NewFile.edit(group)
                 try reload { $0.contains(key.publicKey) }
-                try handOver.waitForNodeos {
-                    $0.fault ?? ($0.hasSigned ? nil : "the key has made no test signature yet")
-                }
-                if pending.endsMaintenance { try peer.setMaintenance(false) }
+                try sequence.end(.keyAdd) { $0.hasSigned ? nil : "the key has made no test signature yet" }
             } catch {
                 throw .halfway("\(error). Until you repeat this command, \(name) may stay in maintenance")
             }
@@ -114,19 +100,12 @@ public struct MachineKeys {
                 + ["\(name) and its nodeos have \(key.publicKey) \(isDue ? "now" : "already")", next])
     }
 
-    private func restartNodeos(with commands: [ShellCommand], _ pending: Pending) throws(CommandError) {
+    private func restartNodeos(with commands: NodeosCommands, unlessNewerThan former: String?) throws(CommandError) {
         let running = try peer.facts().nodeID
-        if let former = pending.formerNodeID, let running, running != former { return }
-        try NewFile.update(
-            pendingFile, recordJSON(Pending(endsMaintenance: pending.endsMaintenance, formerNodeID: running)))
-        try peer.restartNodeos(with: commands)
+        if let former, let running, running != former, peer.nodeos.runs { return }
+        try NewFile.update(pendingFile, recordJSON(Pending(formerNodeID: running)))
         let isTrusted = options.isForced && !hasP2PGate && running == nil
-        try handOver.wait(options.wait) {
-            guard isTrusted || $0.nodeID != nil && $0.nodeID != running else {
-                return "no restarted nodeos " + (hasP2PGate ? "has linked to \(name)" : "reads \(files.nodeos.name)")
-            }
-            return nil
-        }
+        try sequence.startNodeos(with: commands, former: running, isTrusted: isTrusted)
     }
 
     // MARK: - Pruning
@@ -148,9 +127,9 @@ public struct MachineKeys {
             try files.copies(after: .keep(kept)) { _ in false } + files.nodeosFile(after: .keep(kept))
             + files.groupFile(after: change)
         try KeyRetirement(producers: files.providers.producers, kept: kept, removed: removed)
-            .wait(atMost: options.wait, progress: progress, ask: peer.chain)
+            .wait(atMost: options.wait, ask: peer.chain)
         do throws(CommandError) {
-            try NewFile.edit(edits)
+            try files.peer.editWithoutRestart(edits)
             for file in files.keyFiles(of: removed) where unlink(file) != 0 && errno != ENOENT {
                 throw .cannotWrite(file, number: errno)
             }
@@ -171,7 +150,7 @@ public struct MachineKeys {
         let file = "\(files.folder)/\(files.configuration.file.lastPathPart)"
         let unit = UsualFile.service(of: file, peer: files.configuration.selfID)
         try peer.run([options.reload.map(ShellCommand.init(stringLiteral:)) ?? "systemctl reload \(unit)"])
-        try handOver.wait(HandOver.shortWait) { isDone($0.keys) ? nil : "\(name) has not reloaded its keys" }
+        try sequence.wait(RestartSequence.shortTimeout) { isDone($0.keys) ? nil : "\(name) has not reloaded its keys" }
     }
 
     private static func lines(about edits: [InputFile]) -> [String] { edits.map { "updated \($0.name)" } }
@@ -179,15 +158,9 @@ public struct MachineKeys {
 
 extension MachineKeys {
     /// - Parameter who: the operator, for the group's history.
-    public init(
-        file: String, options: Options, inspector: Inspector, who: String,
-        progress: @escaping @Sendable (String) -> Void
-    ) throws(CommandError) {
+    public init(file: String, options: Options, inspector: Inspector, who: String) throws(CommandError) {
         let files = try MachineFiles(group: file, selfID: options.selfID, nodeos: options.nodeosConfig)
-        let peer = RunningOwnPeer(
-            id: files.configuration.selfID, settings: files.configuration.nodeos,
-            nodeosFile: files.nodeos.name, inspector: inspector, who: who, purpose: .keyAdd,
-            progress: progress)
-        self.init(files: files, peer: peer, options: options, progress: progress)
+        self.init(
+            files: files, peer: RunningOwnPeer(files.configuration, files.peer, inspector, who: who), options: options)
     }
 }

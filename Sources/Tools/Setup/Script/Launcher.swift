@@ -130,21 +130,31 @@ struct Launcher: Sendable {
         containerOptions.map { values(of: names, in: $0) } ?? []
     }
 
-    /// Where a path of nodeos is on the machine. Nil if no mounted folder has it.
-    func pathOnMachine(_ path: String, from folder: String?) -> String? {
-        guard isInContainer else { return path.resolved(in: folder) }
-        guard let path = path.resolved(in: containerValues("-w", "--workdir").last?.known) else { return nil }
-        var mounts = containerValues("-v", "--volume").compactMap(\.known).map { $0.split(separator: ":") }
-        mounts += containerValues("--mount").compactMap(\.known).map { text in
+    /// The working directory in the container.
+    var containerFolder: String? { containerValues("-w", "--workdir").last?.known }
+
+    /// - Parameter folder: the script's working directory.
+    func mounts(from folder: String?) -> ContainerMounts {
+        var pairs = containerValues("-v", "--volume").compactMap(\.known).map { $0.split(separator: ":") }
+        pairs += containerValues("--mount").compactMap(\.known).map { text in
             let fields = text.split(separator: ",").map { $0.split(separator: "=") }
             return [["source", "src"], ["target", "dst", "destination"]].compactMap { (names: [Substring?]) in
                 fields.first { names.contains($0.first) }?.last
             }
         }
-        let mount = mounts.filter { $0.count > 1 && path.isWithin(String($0[1])) }.max { $0[1].count < $1[1].count }
-        // A source without a slash or dot is a volume of the engine.
-        guard let mount, mount[0].hasPrefix("/") || mount[0].hasPrefix(".") else { return nil }
-        return "\(mount[0])/\(path.dropFirst(mount[1].count))".resolved(in: folder)
+        let mounts = pairs.compactMap { pair -> ContainerMounts.Mount? in
+            guard pair.count > 1, let target = String(pair[1]).resolved(in: nil) else { return nil }
+            // A source without a slash or dot is a volume of the engine.
+            let isPath = pair[0].hasPrefix("/") || pair[0].hasPrefix(".")
+            return .init(target: target, source: isPath ? String(pair[0]).resolved(in: folder) : nil, isKept: true)
+        }
+        return ContainerMounts(mounts: mounts)
+    }
+
+    /// Where a path of nodeos is on the machine. Nil if no mounted folder has it.
+    func pathOnMachine(_ path: String, from folder: String?) -> String? {
+        guard isInContainer else { return path.resolved(in: folder) }
+        return path.resolved(in: containerFolder).flatMap(mounts(from: folder).pathOnMachine)
     }
 
     // MARK: - Network

@@ -54,6 +54,9 @@ package struct NodeosCommandLine: Sendable {
         "max-irreversible-block-age": "may never produce again after a standstill",
     ]
 
+    /// Those of them that only a command line has.
+    static let singleStartNames = ownNames.intersection(hazards.keys)
+
     /// - Parameter forms: the arguments, once for each way in which the script may start nodeos.
     init(forms: [[ScriptWord]]) throws(SetupNote) {
         var all: [[Option]] = []

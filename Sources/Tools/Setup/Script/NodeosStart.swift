@@ -17,6 +17,37 @@ struct NodeosStart {
     ///   - arguments: they take the place of those in the script.
     ///   - configFile: the path of the `config.ini`, as the operator gave it.
     init(script file: InputFile? = nil, arguments: String? = nil, configFile: String = "") throws(SetupNote) {
+        let given = configFile.hasPrefix("/") && configFile.hasSuffix(".ini") ? configFile : nil
+        if let file, Self.isComposeFile(file) {
+            try takeComposeFile(file, arguments: arguments, configFile: given)
+        } else {
+            try takeScript(file, arguments: arguments, configFile: given)
+        }
+        if let moved = commandLine?.moved, !moved.isEmpty { service.movedOptions = NodeosCommandLine.list(moved) }
+    }
+
+    /// Its command may be folded, a list, in the image or in another file, so it is never read.
+    private mutating func takeComposeFile(_ file: InputFile, arguments: String?, configFile: String?) throws(SetupNote)
+    {
+        let place = SourcePlace(file: file.name)
+        // Which of several services is nodeos, only the operator knows.
+        let hasHostNetwork = file.text.contains(/(?m)^[^#\n]*network_mode["']?\s*:\s*["']?host/)
+        try check(.init(place: place, cause: "Compose", remedy: hasHostNetwork ? nil : "give it network_mode: host"))
+        guard let arguments else { throw NodeosCommandLine.unclear(place, "setup does not read a Compose file") }
+        commandLine = try read(arguments: arguments)
+        (service.isAssumed, service.configFile, service.user) = (false, configFile, nil)
+        (service.manager, service.mounts) = (.unknown, ContainerMounts())
+    }
+
+    private static func isComposeFile(_ file: InputFile) -> Bool {
+        !file.text.hasPrefix("#!")
+            && ([".yaml", ".yml"].contains(where: file.name.hasSuffix)
+                || file.text.contains(/(?m)^[^\w#\n]*services["']?\s*:/))
+    }
+
+    private mutating func takeScript(_ file: InputFile?, arguments: String?, configFile given: String?)
+        throws(SetupNote)
+    {
         let script = file.map { StartScript($0, at: $0.path, read: $0.neighbour) }
         let calls = script?.commands.filter { $0.nodeos != nil } ?? []
         if let file, let template = script?.unit?.template {
@@ -40,21 +71,16 @@ struct NodeosStart {
         }
         let launcher = calls.first?.nodeos?.launcher ?? Launcher(script?.commands.flatMap(\.words) ?? [])
         if let script { findUser(launcher, unit: script.unit, hasCall: !calls.isEmpty) }
-        let given = configFile.hasPrefix("/") && configFile.hasSuffix(".ini") ? configFile : nil
-        let folders = Set(calls.map(\.folder))
-        if file.map(Self.isComposeFile) == true {
-            (service.configFile, service.manager) = (given, .unknown)
-        } else {
-            findFolders(
-                launcher, from: folders.count == 1 ? calls[0].folder : nil, home: file?.name.homeFolder, given: given)
-            if let unit = script?.unit {
-                service.manager = .unit(name: unit.name, owner: unit.manager)
-                if unit.hasOwnRoot { (service.configFile, service.dataFolder) = (given, nil) }
-            } else if let file {
-                service.manager = manager(of: file, commands: script?.commands ?? [], launcher: launcher)
-            }
+        let folder = Set(calls.map(\.folder)).count == 1 ? calls[0].folder : nil
+        findFolders(launcher, from: folder, home: file?.name.homeFolder, given: given)
+        if launcher.isInContainer { service.mounts = launcher.mounts(from: folder) }
+        if let unit = script?.unit {
+            service.manager = .unit(name: unit.name, owner: unit.manager)
+            if unit.isConfined { service.isConfined = true }
+            if unit.hasOwnRoot { (service.configFile, service.dataFolder, service.mounts) = (given, nil, .init()) }
+        } else if let file {
+            service.manager = manager(of: file, commands: script?.commands ?? [], launcher: launcher)
         }
-        if let moved = commandLine?.moved, !moved.isEmpty { service.movedOptions = NodeosCommandLine.list(moved) }
     }
 
     /// The arguments alone, as a shell would split them.
@@ -81,24 +107,11 @@ struct NodeosStart {
             calls.isEmpty
             ? script.commands.map { Launcher($0.outer + $0.words) } : calls.compactMap { $0.nodeos?.launcher }
         for launcher in launchers { try check(launcher.isolation) }
-        if Self.isComposeFile(file) {
-            // Which of several services is nodeos, only the operator knows.
-            let hasHostNetwork = file.text.contains(/(?m)^\s+network_mode:\s*["']?host/)
-            try check(
-                .init(
-                    place: SourcePlace(file: file.name), cause: "Compose",
-                    remedy: hasHostNetwork ? nil : "give it network_mode: host"))
-        }
         for other in script.otherFiles.uniqued() {
             notes.append(
                 SetupNote(
                     .note, at: SourcePlace(file: file.name), "setup has also read \(other), which this file names"))
         }
-    }
-
-    private static func isComposeFile(_ file: InputFile) -> Bool {
-        !file.text.hasPrefix("#!")
-            && file.text.split(whereSeparator: \.isNewline).contains { $0.hasPrefix("services:") }
     }
 
     private mutating func check(_ isolation: Launcher.Isolation?) throws(SetupNote) {
@@ -171,8 +184,9 @@ struct NodeosStart {
         guard let engine = launcher.engine, engine != "podman", let name = launcher.containerName else {
             return .unknown
         }
-        if commandLine?.moved.isEmpty == true { return .container(engine: engine, name: name, script: nil) }
-        // New options need a new container, and that must not cost the chain's data.
-        return service.dataFolder == nil ? .unknown : .container(engine: engine, name: name, script: script)
+        // The script makes the container anew, and that must not cost the chain's data.
+        let data = commandLine?.value(of: "data-dir")?.resolved(in: launcher.containerFolder)
+        let isDataKept = data.map { service.mounts?.keeps($0) == true } ?? false
+        return isDataKept ? .container(engine: engine, name: name, script: script) : .unknown
     }
 }

@@ -111,6 +111,12 @@ struct SystemdUnit {
     /// The paths of its command are not those of the machine.
     var hasOwnRoot: Bool { !(self["RootDirectory"] + self["RootImage"]).isEmpty }
 
+    /// It may write only to the folders that it names.
+    var isConfined: Bool {
+        self["ProtectSystem"].last?.value == "strict"
+            || ["ReadOnlyPaths", "ReadOnlyDirectories", "TemporaryFileSystem"].contains { !self[$0].isEmpty }
+    }
+
     var workingFolder: String? {
         expanded(String((self["WorkingDirectory"].last?.value ?? (manager == nil ? "/" : "%h")).trimmingPrefix("-")))?
             .resolved(in: nil)

@@ -121,7 +121,7 @@ private struct Folder {
         #expect(Set(keys).count == archives.count(where: \.hasNodeos))
     }
 
-    @Test func aNewFinalizerKeyReplacesTheOldOneAndNothingElse() throws {
+    @Test func aNewFinalizerKeyReplacesTheOldOneAndGetsItsFolder() throws {
         let group = try Folder()
         let before = try group.archives
         let report = try group.change { try $0.replaceFinalizerKey(of: "east-1") }
@@ -130,7 +130,10 @@ private struct Folder {
         #expect(after[0].configuration.nodeos.finalizer?.finalizerKey == key)
         let lines = [before, after].map { Set($0[0].nodeosText?.split(separator: "\n") ?? []) }
         #expect(lines[0].subtracting(lines[1]) == ["signature-provider = \(SpringUtil.standInKeys[0])=KEY:PVT_BLS_0"])
-        #expect(lines[1].subtracting(lines[0]).count == 1)
+        #expect(
+            lines[1].subtracting(lines[0]).filter { !$0.contains(key) } == [
+                "finalizers-dir = /var/lib/nodeos-finalizers/east-1"
+            ])
         #expect(before[0].text(of: "tls/peer.key") == after[0].text(of: "tls/peer.key"))
         #expect(zip(before, after).dropFirst().allSatisfy { $0.hasSameFiles(as: $1) })
         #expect(report.steps.first?.commands.first?.contains(key) == true, "\(report.text)")
@@ -146,6 +149,18 @@ private struct Folder {
                 try $0.replaceFinalizerKey(of: name)
             }
         }
+    }
+
+    @Test(arguments: ["", "finalizers-dir = /srv/votes"]) func onlyANewKeyGetsANewFolderForItsVotes(line: String) throws
+    {
+        let group = try Folder(more: line)
+        let steps = try group.change { try $0.addPeer("192.0.2.4", witnesses: []) }.text
+        let folders = try group.archives.map {
+            NodeosConfigFile.options(in: $0.nodeosText ?? "")["finalizers-dir"].map(\.value)
+        }
+        let made = [[]] + (2...4).map { ["/var/lib/nodeos-finalizers/east-\($0)"] }
+        #expect(folders == (line.isEmpty ? made : Array(repeating: ["/srv/votes"], count: 4)))
+        #expect(steps.contains("install -d -m 700 -o nodeos /var/lib/nodeos-finalizers/east-4") == line.isEmpty)
     }
 
     @Test func theKeysOfANewRegionAreRegisteredBeforeItStarts() throws {
@@ -228,6 +243,20 @@ private struct Folder {
         #expect(try group.scratch.read("group.yaml") == before)
     }
 
+    @Test(arguments: [true, false]) func gatesThatCannotBeEditedAreNamedAndNothingChanges(isAdded: Bool) throws {
+        try install { text in
+            text.replacing(/\s{4}peers:\n((?:      - "[^\n]*\n)+)/) { list in
+                "    peers: [\(list.1.split(separator: "\n").map { $0.dropFirst(8) }.joined(separator: ", "))]\n"
+            }
+        }
+        let before = try group.scratch.read("group.yaml")
+        try group.change { try isAdded ? $0.addPeer("east=192.0.2.4", witnesses: []) : $0.removeRegion("west") }
+        let error = #expect(throws: CommandError.self) { try update() }
+        let remedy = isAdded ? "add 192.0.2.4:9876 to" : "remove 192.0.2.11:9876 from"
+        #expect(error?.description.contains("\(remedy) nodeos.p2p.peers") == true, "\(String(describing: error))")
+        #expect(try group.scratch.read("group.yaml") == before)
+    }
+
     /// Of a peer of east, which has heard that west became active with epoch 5.
     private func status(activeSince epoch: Epoch?) -> StatusDocument {
         let west = RegionReportDocument(
@@ -280,7 +309,7 @@ private struct Folder {
         let dropIn = "\n# /etc/systemd/system/node@wax.service.d/override.conf\n[Service]\nNice=-5\n"
         for service in try [service(savedAs: "node@wax.service"), service(savedAs: "unit.txt", more: dropIn)] {
             #expect(service.isCertain && service.user == "wax" && service.configFile == "/srv/wax/config.ini")
-            #expect(service.laterRestart.map(\.description).last == "systemctl restart node@wax")
+            #expect(service.start.map(\.description).last == "systemctl restart node@wax")
         }
     }
 

@@ -58,8 +58,19 @@ import Testing
         ),
         (
             "/srv/run.sh",
-            "docker run -d --name bp --net host -u 1000:1000 -v /srv/eos:/eos img nodeos --config-dir /eos/etc",
-            ["-o 1000 /etc/prodha/nodeos.ini /srv/eos/etc/config.ini", "docker restart -t 604800 bp"]
+            "docker run -d --name bp --net host -u 1000:1000 -v /srv/eos:/eos img nodeos --config-dir /eos/etc -d /eos/d",
+            [
+                "-o 1000 /etc/prodha/nodeos.ini /srv/eos/etc/config.ini", "docker stop -t 604800 bp", "docker rm bp",
+                "(cd /srv && bash ./run.sh)", ".tar --start",
+            ]
+        ),
+        (
+            "/srv/run.sh", "docker run -d --name bp --net host -v /e:/e -v chain:/d img nodeos --config-dir /e -d /d",
+            ["docker rm bp", ".tar --start"]
+        ),
+        (
+            "/srv/run.sh", "docker run -d --name bp --net host -v /e:/e img nodeos --config-dir /e -d /data",
+            [#"--start --restart "${NODEOS_RESTART:?}""#]
         ),
         ("/srv/run.sh", "docker run -d --name bp --net host img nodeos -e -d /data", ["${NODEOS_RESTART:?}"]),
         ("/a/s.sh", "sudo -Hiu eos nodeos --config-dir /a &", ["-o eos ", ".tar --start"]),
@@ -69,7 +80,7 @@ import Testing
         ("/a/s.sh", "nodeos --config-dir /a &\ntail -n 9 -f log", ["setsid -f bash ./s.sh", ".tar &&"]),
         ("/a/s.sh", "nodeos --config-dir /a & wait $!", ["setsid -f bash ./s.sh"]),
         ("/a/s.sh", "nodeos --config-dir /a |& tee log", ["setsid -f bash ./s.sh"]),
-        ("/a/s.sh", "while true; do nodeos --config-dir /a; done", ["${NODEOS_RESTART:?}", ".tar &&"]),
+        ("/a/s.sh", "while true; do nodeos --config-dir /a; done", [#"--start --restart "${NODEOS_RESTART:?}""#]),
         ("n.service", "RootDirectory=/jail\nExecStart=nodeos --config-dir /a", ["${NODEOS_CONFIG:?}", ".tar &&"]),
         (
             "unit", "User=%i\nExecStart=nodeos --config-dir $D",
@@ -107,20 +118,24 @@ import Testing
         try scratch.write("config.ini", producer)
         let script = "case $1 in is-*|show) grep -qs enable $0.log ;; *) echo $* >> $0.log; test -e $0.works ;; esac"
         try scratch.write("systemctl", "#!/bin/sh\n\(script)\n")
-        var (start, invocation) = (try MachineStart("\(scratch.path)/f/east-2.tar"), Invocation.current)
-        (start.root, invocation.environment) = (scratch.path, ["PATH": "\(scratch.path):/usr/bin:/bin"])
+        var start = try MachineStart("\(scratch.path)/f/east-2.tar", in: scratch.path)
+        var invocation = Invocation.current
+        invocation.environment = ["PATH": "\(scratch.path):/usr/bin:/bin"]
         let log = "\(scratch.path)/systemctl.log"
-        start.restart = NodeosRestart(wait: .zero) {
-            let restarts = String(decoding: contents(ofFile: log) ?? [], as: UTF8.self).count(where: \.isNewline)
-            return .init(processes: [restarts < 2 ? 1 : 2], answers: true)
-        }
+        start.nodeos = NodeosRestart(
+            wait: .zero,
+            look: {
+                let isRestarted = String(decoding: contents(ofFile: log) ?? [], as: UTF8.self).contains("restart n")
+                return .init(processes: [isRestarted ? 2 : 1], answers: true)
+            })
         let changes = try Invocation.$current.withValue(invocation) {
             let failed = try? start.run().isChanged
             try scratch.write("systemctl.works", "")
             return try [failed, start.run(isDryRun: true).isChanged, start.run().isChanged, start.run().isChanged]
         }
         #expect(changes == [nil, true, true, false])
-        #expect(try scratch.read("systemctl.log") == "restart n\nrestart n\nenable --now prodha@2\n")
+        #expect(
+            try scratch.read("systemctl.log") == "stop n\nstop n\nreset-failed n\nrestart n\nenable --now prodha@2\n")
         #expect(
             try scratch.read("config.ini") == scratch.read("nodeos.ini") && scratch.read("config.ini.~1~") == producer)
     }
@@ -148,6 +163,21 @@ import Testing
         try #require(found.map(\.id) == [processes[0]])
         try found[0].stop()
         #expect(try running("eos").isEmpty && running("wax").count == 1)
+    }
+
+    @Test func aNodeosIsNotStoppableWhileItHasTheFileOfASnapshotOpen() throws {
+        let scratch = try Scratch()
+        let (own, file) = (NodeosProcess(id: getpid()), try scratch.write(".incomplete-snapshot-01.bin", ""))
+        var invocation = Invocation.current
+        invocation.shouldStop = { true }
+        func isStoppable() -> Bool {
+            Invocation.$current.withValue(invocation) { (try? own.waitUntilStoppable()) != nil }
+        }
+        // The file that a killed nodeos has left proves nothing.
+        #expect(isStoppable())
+        let descriptor = open(file, O_RDONLY | O_CLOEXEC)
+        defer { close(descriptor) }
+        #expect(!isStoppable())
     }
 
     @Test func aTurnEndsWithTheFirstBlockOfTheNextProducer() {

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Checks
 import CommandKit
 import Configuration
 import Foundation
@@ -74,12 +75,14 @@ private final class Machine: OwnPeer {
     func facts() -> OwnPeerFacts { state }
     func chain(about producers: [String]) -> RunningNodeos { running }
 
-    func setMaintenance(_ isOn: Bool) {
-        (state.isInMaintenance, state.isRelieved) = (isOn, handsOver)
+    func setMaintenance(_ isOn: Bool, for purpose: MaintenancePurpose) {
+        guard isOn != state.isInMaintenance else { return }
+        (state.isInMaintenance, state.maintenancePurpose, state.isRelieved) = (isOn, isOn ? purpose : nil, handsOver)
         events.append(isOn ? "on" : "off")
     }
 
     func run(_ commands: [ShellCommand]) throws(CommandError) {
+        guard !commands.isEmpty else { return }
         let (isRestart, files) = (commands == ["systemctl restart n"], try files())
         events.append(isRestart ? "restart" : "reload")
         if isRestart, restartWorks { (providers, state.nodeID) = (files.providers.keys, "\(events.count)") }
@@ -88,9 +91,9 @@ private final class Machine: OwnPeer {
         }
     }
 
-    var nodeosRuns: Bool { true }
-    func stopNodeos(with commands: [ShellCommand]) { events.append("stop") }
-    func restartNodeos(with commands: [ShellCommand]) throws(CommandError) { try run(commands) }
+    var nodeos: NodeosRestart.Sighting { .init(answers: true) }
+    func stopNodeos(with commands: NodeosCommands) { events.append("stop") }
+    func startNodeos(with commands: NodeosCommands, isStopped: Bool) throws(CommandError) { try run(commands.start) }
 
     private func keys(isForced: Bool = false) throws -> MachineKeys {
         var options = MachineKeys.Options()
@@ -164,6 +167,12 @@ private final class Machine: OwnPeer {
         #expect(try machine.add(isForced: true).keys.contains(new.publicKey))
     }
 
+    @Test func noKeyIsAddedWhileAnotherMachineIsInMaintenance() throws {
+        let machine = try Machine()
+        machine.state.othersInMaintenance = [2]
+        #expect(exitCode { try machine.add() } == 3 && machine.events.isEmpty)
+    }
+
     @Test func theGateGetsNoKeyThatNodeosHasNotReadAndARepetitionFinishes() throws {
         let machine = try Machine()
         machine.restartWorks = false
@@ -200,7 +209,7 @@ private final class Machine: OwnPeer {
 
     @Test func anOperatorsMaintenanceStays() throws {
         let machine = try Machine()
-        machine.setMaintenance(true)
+        (machine.state.isInMaintenance, machine.state.isRelieved) = (true, true)
         #expect(try machine.add().isChanged && machine.state.isInMaintenance)
     }
 

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
+import Checks
 import CommandKit
 import Configuration
 import NIOConcurrencyHelpers
@@ -13,7 +15,8 @@ import Vocabulary
 /// Peer 2, which leads, and its nodeos.
 private final class Machine: OwnPeer {
     let scratch: Scratch
-    var state = OwnPeerFacts(nodeID: "0", uptime: .seconds(3600))
+    var state = OwnPeerFacts(
+        nodeID: "0", progress: .init(head: 30), othersHead: 30, knowsChainHead: true, uptime: .seconds(3600))
     var nodeosRuns = true
     var (options, isWitness, handsOver) = (MachineRestart.Options(), false, true)
     var findings: [Diagnostic] = []
@@ -46,11 +49,11 @@ private final class Machine: OwnPeer {
 
     func chain(about producers: [String]) throws(CommandError) -> RunningNodeos { throw .usage("not needed") }
 
-    func setMaintenance(_ isOn: Bool) throws(CommandError) {
+    func setMaintenance(_ isOn: Bool, for purpose: MaintenancePurpose) throws(CommandError) {
         guard isOn != state.isInMaintenance else { return }
         try step(isOn ? "on" : "off") {
             (state.isInMaintenance, state.maintenancePurpose, state.isRelieved) = (
-                isOn, isOn ? .restart : nil, handsOver
+                isOn, isOn ? purpose : nil, handsOver
             )
         }
     }
@@ -62,9 +65,12 @@ private final class Machine: OwnPeer {
         }
     }
 
-    func stopNodeos(with commands: [ShellCommand]) throws(CommandError) { try step("stop") { nodeosRuns = false } }
+    var nodeos: NodeosRestart.Sighting { .init(answers: nodeosRuns) }
 
-    func restartNodeos(with commands: [ShellCommand]) throws(CommandError) {
+    func stopNodeos(with commands: NodeosCommands) throws(CommandError) { try step("stop") { nodeosRuns = false } }
+
+    func startNodeos(with commands: NodeosCommands, isStopped: Bool) throws(CommandError) {
+        if !isStopped { try stopNodeos(with: commands) }
         try step("start") { (nodeosRuns, state.nodeID) = (true, "\(steps.count)") }
     }
 
@@ -74,10 +80,10 @@ private final class Machine: OwnPeer {
         invocation.shouldStop = { [isStopped] in isStopped.withLockedValue { $0 } }
         return Invocation.$current.withValue(invocation) {
             do throws(CommandError) {
-                let nodeos = isWitness || options.subject == .peer ? nil : try RestartPlan.Nodeos(.init(), options)
+                let commands = try NodeosCommands(NodeosService(isAssumed: false), stop: nil, restart: nil)
                 let plan = RestartPlan(
-                    host: "bp2", region: "east", id: 2, folder: scratch.path, unit: "prodha@2", isWitness: isWitness,
-                    nodeos: nodeos, options)
+                    host: "bp2", region: "east", id: 2, folder: scratch.path, unit: "prodha@2",
+                    nodeos: isWitness || options.subject == .peer ? nil : commands, options)
                 let restart = MachineRestart(plan: plan, peer: self, options: options, validate: { self.findings })
                 let report = try isDryRun ? restart.run(confirm: nil) : restart.run { _ in }
                 return (0, report.lines.joined(separator: "\n"))
@@ -105,9 +111,67 @@ private final class Machine: OwnPeer {
             let result = machine.restart()
             #expect(result.code == 0 && result.text.hasSuffix("on bp2; the peer is ready") && machine.steps == steps)
         }
+    }
+
+    @Test(arguments: [true, false]) func aWitnessTakesItsTurnLikeTheOthers(isRace: Bool) throws {
         let witness = try Machine()
-        witness.isWitness = true
-        #expect(witness.restart().code == 0 && witness.steps == ["peer"])
+        (witness.isWitness, witness.state.progress) = (true, nil)
+        witness.afterStep = { [unowned witness] _ in witness.state.othersInMaintenance = isRace ? [1] : [] }
+        #expect(witness.restart().code == (isRace ? 3 : 0))
+        #expect(witness.steps == (isRace ? ["on", "off"] : ["on", "peer", "off"]))
+    }
+
+    /// A status from before the peer's own maintenance would not show that of another one either.
+    @Test func aStatusWithoutTheOwnMaintenanceAllowsNoRestart() throws {
+        let machine = try Machine()
+        machine.afterStep = { [unowned machine] _ in machine.state.isInMaintenance = false }
+        #expect(machine.restart().code == 3 && machine.steps == ["on"])
+    }
+
+    /// No time at all is allowed without progress.
+    @Test(arguments: [true, false]) func aSnapshotIsAwaitedForAsLongAsNodeosWritesIt(isWriting: Bool) throws {
+        let machine = try Machine(.nodeos)
+        var looks = 0
+        machine.beforeLook = { [unowned machine] in
+            looks += 1
+            machine.state.snapshot = looks > 5 ? nil : isWriting ? .writing : .unfinished
+            #expect(machine.state.snapshot == nil || machine.steps.isEmpty)
+        }
+        #expect(machine.restart().code == (isWriting ? 0 : 3) && machine.steps.isEmpty != isWriting)
+    }
+
+    @Test func nodeosVotesUntilTheNewLeaderHasItsKey() throws {
+        let machine = try Machine(.nodeos)
+        machine.state.awaitsFinalizerKey = true
+        let result = machine.restart()
+        #expect(result.code == 3 && result.text.contains("finalizer key") && machine.steps == ["on", "off"])
+        var looks = 0
+        machine.options.wait = .seconds(60)
+        machine.beforeLook = { [unowned machine] in
+            if machine.state.isInMaintenance { looks += 1 }
+            machine.state.awaitsFinalizerKey = looks < 4
+            #expect(machine.nodeosRuns && !machine.steps.contains("stop") || looks > 4)
+        }
+        #expect(machine.restart().code == 0 && machine.steps.contains("stop"))
+    }
+
+    @Test func theWaitForAKeyIsOnlyForALeaderThatCanActivateOne() {
+        func status(_ state: StatusDocument.FinalizerActivation.State?, isPaused: Bool = false) -> StatusDocument {
+            var status = StatusDocument(
+                peer: .init(id: 2, region: "east", address: "", api: "", version: "", uptimeMS: 0),
+                raft: .init(
+                    role: .leader, term: 1, leaderID: 2, commitIndex: 1, appliedIndex: 1, lastIndex: 1,
+                    snapshotIndex: 0, quorumSize: 2, lease: .init(held: true, remainingMS: 1, expiryMS: 1)), peers: [],
+                production: .init(regionActive: true, activatedEpoch: 1, epoch: 1, paused: isPaused, canProduce: true))
+            status.nodeos = .init(http: "", reachable: true)
+            status.nodeos?.finalizerActivation = state.map { .init(finalizerKey: "", state: $0) }
+            return status
+        }
+        let own = status(.waiting)
+        #expect([status(.waiting), status(.sent), status(.failed)].allSatisfy(own.votes(untilReplacedBy:)))
+        #expect(
+            ![status(.active), status(nil), status(.waiting, isPaused: true)].contains(
+                where: own.votes(untilReplacedBy:)))
     }
 
     @Test func aDryRunNamesTheMachineAndChangesNothing() throws {
@@ -204,22 +268,21 @@ private final class Machine: OwnPeer {
     /// No time at all is allowed without progress.
     @Test(arguments: [true, false]) func nodeosIsAwaitedForAsLongAsItCatchesUp(stalls: Bool) throws {
         let machine = try Machine(.nodeos)
-        var heads: [UInt32?] = stalls ? [10, 20, 20, nil] : [10, 20, 30, nil]
+        var heads: [UInt32] = stalls ? [5, 5, 10, 20, 20, 30] : [5, 5, 10, 20, 30]
         machine.beforeLook = { [unowned machine] in
             guard machine.steps.contains("start"), !heads.isEmpty else { return }
-            machine.state.headWhileBehind = heads.removeFirst()
-            machine.state.fault = machine.state.headWhileBehind.map { _ in "nodeos is behind" }
+            machine.state.progress?.head = heads.removeFirst()
         }
         #expect(machine.restart().code == (stalls ? 6 : 0) && machine.state.isInMaintenance == stalls)
     }
 
-    @Test func theOperatorsCommandsReplaceAnAssumedUnit() throws {
-        var options = MachineRestart.Options()
-        #expect(throws: CommandError.self) { try RestartPlan.Nodeos(nil, options) }
-        options.restart = "./restart.sh"
-        #expect(try RestartPlan.Nodeos(NodeosService(), options).stop == nil)
-        options.whileStopped = "upgrade"
-        #expect(try RestartPlan.Nodeos(NodeosService(), options).stop == [])
-        #expect(try RestartPlan.Nodeos(NodeosService(isAssumed: false), options).stop?.first == "systemctl stop nodeos")
+    @Test func theOperatorsCommandsReplaceThoseOfTheUnit() throws {
+        let unit = NodeosService(isAssumed: false)
+        #expect(throws: CommandError.self) { try NodeosCommands(nil, stop: nil, restart: nil) }
+        #expect(try NodeosCommands(nil, stop: nil, restart: "./restart.sh").stop.isEmpty)
+        let restarting = try NodeosCommands(unit, stop: nil, restart: "./restart.sh")
+        #expect(restarting.startAlsoStops && restarting.stop.first == "systemctl stop nodeos")
+        let both = try NodeosCommands(unit, stop: "./stop.sh", restart: "./start.sh")
+        #expect(!both.startAlsoStops && both.stop + both.start == ["./stop.sh", "./start.sh"])
     }
 }

@@ -45,10 +45,10 @@ private func verdict(
 
     @Test func aNodeosThatASupervisorStartsAgainAndAgainEndsTheWait() {
         var looks: Int32 = 0
-        let restart = NodeosRestart {
+        let restart = NodeosRestart(look: {
             looks += 1
             return .init(processes: [looks])
-        }
+        })
         let error = #expect(throws: CommandError.self) { try restart.resume() }
         #expect(error?.description.contains("nodeos has ended 3 times") == true)
     }

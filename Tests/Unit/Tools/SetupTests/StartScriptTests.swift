@@ -125,6 +125,20 @@ import Testing
         #expect(unattended.consents == [] && unattended.notes("network of its own"))
     }
 
+    @Test(arguments: [
+        ("stack", "services:\n  bp:\n    network_mode: host\n    command: >\n      nodeos -e\n      -p other\n"),
+        ("stack", "{\n  \"services\": {\"bp\": {\"network_mode\": \"host\", \"command\": \"nodeos -e\"}}}"),
+        ("old.yml", "bp:\n  network_mode: host\n  command: nodeos -e\n"),
+    ])
+    func aComposeFileIsNeverReadAsAScript(name: String, text: String) throws {
+        let file = InputFile(name: name, text: text)
+        let error = #expect(throws: SetupNote.self) { try NodeosStart(script: file) }
+        #expect(error?.text.contains("--nodeos-arguments") == true)
+        let start = try NodeosStart(script: file, arguments: "-p bp -d /data", configFile: "/srv/config.ini")
+        #expect(moved(start) == ["producer-name=bp"] && start.service.configFile == "/srv/config.ini")
+        #expect(start.service.isInContainer && start.service.dataFolder == nil && !start.service.canUseNewFolder)
+    }
+
     @Test func aScriptThatGrowsWithoutEndIsRefused() {
         let doubling = "A=aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\n" + String(repeating: "A=$A$A\n", count: 60)
         for start in [doubling, "A=a\nf() { f; f; }\nf\n"] {

@@ -3,7 +3,7 @@
 import APITypes
 import Vocabulary
 
-/// Decides when a restored nodeos has reached the chain's head, or will not. It waits for as long as nodeos comes nearer.
+/// Decides when a restarted or restored nodeos has reached the chain's head, or will not. It waits for as long as nodeos comes nearer.
 struct CatchUp {
     struct Sighting {
         enum Process { case ended, silent, answering }
@@ -12,7 +12,7 @@ struct CatchUp {
         /// Nil if the peer does not answer, or does not reach nodeos.
         var head: UInt32?
         var headAge: Milliseconds?
-        /// See `GroupSight.Member.nodeosFault`.
+        /// See `RegionView.nodeosFault`.
         var nodeosFault: String?
         /// One that nodeos's blocks cannot end: the other machines may still be waiting for their restore.
         var otherFault: String?
@@ -28,20 +28,20 @@ struct CatchUp {
     private static let freshHead = Milliseconds(2000)
     private static let recentHead = Milliseconds(20_000)
     /// For the links to be made, and for the findings that are not about nodeos's blocks to end.
-    private static let settleTime = Duration.seconds(15)
+    static let settleTime = Duration.seconds(15)
 
     /// The highest block that the group knows of.
     private let target: UInt32
     /// The target is the chain's head, because the sole producer's log says so. Otherwise only the head's age can tell:
     /// all machines lose power at block 3765, and the other producers go on to 4265.
     private let isTargetHead: Bool
-    private let patience: Duration
+    private let timeout: Duration
     private var best = (head: UInt32(0), age: Double.infinity)
     private var movedAt = Duration.zero
 
-    /// - Parameter patience: for how long a nodeos that answers may make no progress.
-    init(target: UInt32, isTargetHead: Bool, patience: Duration) {
-        (self.target, self.isTargetHead, self.patience) = (target, isTargetHead, max(patience, Self.settleTime))
+    /// - Parameter timeout: for how long a nodeos that answers may make no progress.
+    init(target: UInt32, isTargetHead: Bool, timeout: Duration) {
+        (self.target, self.isTargetHead, self.timeout) = (target, isTargetHead, timeout)
     }
 
     /// - Parameter now: the time since the wait began.
@@ -56,15 +56,16 @@ struct CatchUp {
         best.head = max(best.head, head)
         guard sighting.head != nil, sighting.nodeosFault == nil, head >= target else {
             let obstacle = sighting.nodeosFault ?? "nodeos is at block \(head) of \(target)"
-            guard now > movedAt + patience else {
+            guard now > movedAt + timeout else {
                 return .waiting("catching up: \(head > 0 && head < target ? "block \(head) of \(target)" : obstacle)")
             }
             let remedy =
                 sighting.otherFault.map { "The cause may be that \($0); prodha doctor has the remedy" }
-                ?? "Check that nodeos.p2p.peers has a node with the blocks after \(best.head)"
+                ?? (sighting.head == nil
+                    ? "See nodeos's log" : "Check that nodeos.p2p.peers has a node with the blocks after \(best.head)")
             return .failed("nodeos does not catch up: \(obstacle). \(remedy)")
         }
-        let isSettled = now > movedAt + Self.settleTime
+        let isSettled = now > movedAt + min(Self.settleTime, timeout)
         if isTargetHead || age <= (isSettled ? Self.recentHead : Self.freshHead).value {
             guard let fault = sighting.otherFault else {
                 return .ended("nodeos has caught up to block \(head), and its peer is ready.", isReady: true)

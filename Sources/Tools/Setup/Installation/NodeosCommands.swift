@@ -1,0 +1,85 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import CommandKit
+import Vocabulary
+
+/// The shell commands that stop and start this machine's nodeos: the operator's, or else those of its script or unit.
+package struct NodeosCommands {
+    /// Empty if a signal stops it.
+    package private(set) var stop: [ShellCommand]
+    /// The last one starts nodeos, and may even stay. Each other one must succeed.
+    package private(set) var start: [ShellCommand]
+    /// `start` is the operator's command for a restart, so `stop` is only needed for a pause.
+    private(set) var startAlsoStops = false
+    /// `stop` fails if the container is gone, as after a crash with `--rm`.
+    private(set) var stopsContainer = false
+    /// Nil unless `start` is this one's.
+    private let service: NodeosService?
+
+    /// - Parameters:
+    ///   - service: nil if the operator has named a nodeos that setup does not know.
+    ///   - restart: that of the command line, or the recorded one.
+    init(_ service: NodeosService?, stop: String?, restart: String?) throws(CommandError) {
+        var known = service?.isCertain == true ? service : nil
+        var lack = "no script or unit is known that starts this nodeos"
+        if let service, service.isAssumed {
+            do throws(CommandError) {
+                _ = try service.definition()
+                known = service
+            } catch {
+                lack = "\(error)"
+            }
+        }
+        self.stop = stop.map { [ShellCommand(stringLiteral: $0)] } ?? known?.halt ?? []
+        if stop == nil, case .container? = known?.manager { stopsContainer = true }
+        if let restart {
+            (start, startAlsoStops, self.service) = ([ShellCommand(stringLiteral: restart)], stop == nil, nil)
+        } else if let known {
+            (start, self.service) = (known.start, known)
+        } else {
+            throw .usage("\(lack); give --restart the command that starts nodeos")
+        }
+    }
+
+    /// Fails before anything has changed, if the script is missing.
+    package var precondition: [ShellCommand] { service?.precondition ?? [] }
+
+    /// What the operator must know before and after the start.
+    package var warning: String? {
+        guard case .container(_, let name, nil)? = service?.manager else { return nil }
+        return "setup has not recorded the script of the container \(name), so that keeps its image and its arguments; "
+            + "to make it anew, give --restart the commands that stop it, remove it and run the script"
+    }
+
+    /// Refuses if these commands would lose nodeos or its data. It changes nothing.
+    /// - Parameters:
+    ///   - keepsState: nodeos must get the time to write its state.
+    ///   - needsProgram: false if nodeos may yet be installed.
+    package func requireSafety(keepsState: Bool = true, needsProgram: Bool = true) throws(CommandError) {
+        guard let service else { return }
+        if needsProgram { try service.requireProgram() }
+        if keepsState, stop == service.halt { try service.requireTimeToStop() }
+        guard case .container(let engine, let name, let script) = service.manager, let file = service.configFile else {
+            return
+        }
+        let process = (try? NodeosProcess.all(reading: file))?.first
+        let remedy = "give --restart the commands that restart it"
+        if script != nil {
+            let text = (try? InputFile(reading: file).text) ?? ""
+            guard let folder = process?.container?.unmountedFolder(file: text) else { return }
+            throw .refused(
+                "the script makes the container \(name) anew, which would lose \(folder), because that is not mounted; "
+                    + "move it to a mounted folder, or \(remedy)")
+        }
+        let format = "{{if .HostConfig.AutoRemove}}--rm{{end}} {{range .Args}} {{.}}{{end}}"
+        let shown = MachineShell.output(of: "\(engine) inspect --format \(format) \(name) 2> /dev/null") ?? ""
+        let options =
+            shown.split { $0.isWhitespace || $0 == "=" }.map(String.init)
+            + (process?.commandLine?.options ?? []).map { "--\($0.name)" }
+        let once = ["--rm"] + NodeosCommandLine.singleStartNames.map { "--\($0)" }
+        guard let option = options.first(where: once.contains) else { return }
+        throw .refused(
+            "the container \(name) has \(option), so it must not be started again, and setup has not recorded its script; \(remedy)"
+        )
+    }
+}
