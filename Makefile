@@ -6,7 +6,7 @@
 PACKAGES := libreadline-dev librabbitmq-dev libsecp256k1-dev libsqlite3-dev libssl-dev libyaml-dev libzstd-dev zlib1g-dev
 # What `make test` needs besides. None of them is a service.
 QUICK_PACKAGES := openssl python3 python3-pip
-TEST_PACKAGES := $(QUICK_PACKAGES) curl debhelper dropbear-bin fakeroot faketime fish gcc groff-base iproute2 man-db mandoc nftables openssh-client prometheus prometheus-alertmanager python3-venv rabbitmq-server strace sudo systemd systemd-container zsh
+TEST_PACKAGES := $(QUICK_PACKAGES) curl debhelper dropbear-bin fakeroot faketime fish gcc groff-base iproute2 man-db mandoc nftables openssh-client podman prometheus prometheus-alertmanager python3-venv rabbitmq-server strace sudo systemd systemd-container zsh
 SWIFT ?= swift
 # How much of what is random: seeds of the simulator, rounds of the tests, seconds of fuzzing. More by hand:
 # make test-all SEEDS=20000 ROUNDS=10 SECONDS=600
@@ -89,6 +89,7 @@ test-released: test-packages
 # The pages that an operator follows, on machines with systemd. They need root.
 test-runbooks: test-packages
 	Tests/System/Runbooks/first-day
+	Tests/System/Runbooks/compose
 	Tests/System/Runbooks/run sole
 	Tests/System/Runbooks/run several
 

@@ -3,6 +3,7 @@
 
 - An `sh` block has commands. A comment in it says where the commands below it run. A backslash continues a line.
 - A `text` block below the comment MARK is the whole output of one command of the `sh` block before it.
+- A `yaml` or `ini` block that begins with a comment of an absolute path is that file.
 - A `console` block below that comment has a command that only looks, after `$`, and its output.
 
 A section that is executed may have no other block, except those that Tests/System/Manual/run checks.
@@ -15,12 +16,14 @@ DOCUMENTATION = Path(__file__).resolve().parents[3] / 'Documentation/guides'
 MARK = '<!-- runbook output -->\n'
 # What the other sections refer to.
 OPEN_PORTS, COPY = 'Open the ports', 'Copy a file to a machine'
+# `compose` executes this one.
+COMPOSE = 'Run nodeos with Compose'
 # The sections that are executed, by page. None stands for all of them.
 SECTIONS = {
     'take-over.md': None, 'members.md': None, 'survivor.md': None,
     'disaster-recovery.md': ('Add a region', 'Drill'),
     'getting-started.md': (OPEN_PORTS,),
-    'operations.md': (COPY, 'Change config.ini', 'Change group.yaml', 'Upgrade nodeos', 'A test network was reset'),
+    'operations.md': (COPY, 'Change config.ini', 'Change group.yaml', 'Upgrade nodeos', COMPOSE, 'A test network was reset'),
     'security.md': ('Let a login inspect the group', 'Rotate the signing key', 'Rotate the finalizer keys', 'Renew the certificates'),
     'upgrading.md': ('Leave prodha', 'Go back', 'Leave prodha without a quorum')}
 # `first-day` executes both of these, and `run` all sections but the second.
@@ -65,12 +68,17 @@ def sections():
     return found
 
 
+def files(heading):
+    """The files that a section shows, by their paths."""
+    return dict(re.findall(r'^```(?:yaml|ini)\n# (/\S+)\n(.*?)^```', sections()[heading], flags=re.M | re.S))
+
+
 def read():
     """By heading, the `Commands` and the `Look`s in their order."""
     commands, looks = {}, {}
     for heading, section in sections().items():
         for mark, kind, text in re.findall(f'^({MARK}|<!-- output: .*?-->\n)?```(\\w*)\n(.*?)^```', section, flags=re.M | re.S):
-            if mark not in ('', MARK):
+            if mark not in ('', MARK) or kind in ('yaml', 'ini') and text.startswith('# /'):
                 continue
             if kind == 'sh' and text.startswith('# '):
                 parts = [re.split(r'(?<!\\)\n', part.rstrip('\n')) for part in re.split(r'^# ', text, flags=re.M)[1:]]

@@ -28,13 +28,13 @@ PRODUCER = FOLLOWER + EOSIO + DEVELOPMENT_KEY
 OUTSIDE = f'producer-name = {chain.RIVAL}\nenable-stale-production = true\nhttp-validate-host = false\n' + DEVELOPMENT_KEY
 
 
-def make_nodeos_package(folder):
-    """Stands for a new version: prodha sees only that nodeos stops and starts."""
-    (folder / 'next/DEBIAN').mkdir(parents=True)
-    (folder / 'next/DEBIAN/control').write_text(
-        'Package: nodeos-next\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: empty\n')
-    subprocess.run(['dpkg-deb', '--build', folder / 'next', folder / 'next.deb'], check=True, capture_output=True)
-    return folder / 'next.deb'
+def make_nodeos_package(folder, name, relations=''):
+    """Stands for a version of nodeos: prodha sees only that nodeos stops and starts."""
+    (folder / name / 'DEBIAN').mkdir(parents=True)
+    (folder / name / 'DEBIAN/control').write_text(
+        f'Package: {name}\nVersion: 1\nArchitecture: all\nMaintainer: none\nDescription: empty\n{relations}')
+    subprocess.run(['dpkg-deb', '--build', folder / name, folder / f'{name}.deb'], check=True, capture_output=True)
+    return folder / f'{name}.deb'
 
 
 def prepare(machine, heading, index=0, **variables):
@@ -127,11 +127,13 @@ class Reader(PageReader):
 
     def __init__(self, workspace, is_sole, is_strict=False):
         find_nspawn()
-        super().__init__(workspace, lambda heading: heading not in (*pages.ONLY_FIRST_DAY, pages.OPEN_PORTS, pages.COPY))
+        super().__init__(workspace, lambda heading: heading not in (*pages.ONLY_FIRST_DAY, pages.OPEN_PORTS, pages.COPY, pages.COMPOSE))
         self.workspace, self.network, self.is_sole = workspace, Switch(workspace), is_sole
         nodeos = workspace.nodeos.resolve()
         self.package, self.shared = make_package(workspace)
-        self.upgrade = make_nodeos_package(self.package.parent)
+        # As Spring's package.cmake has it.
+        self.leap = make_nodeos_package(self.package.parent, 'leap')
+        self.spring = make_nodeos_package(self.package.parent, 'antelope-spring', 'Conflicts: eosio, mandel, leap\n')
         self.shared += [nodeos.parent, *library_folders(nodeos)]
         self.results, self.is_strict = [], is_strict
         self.genesis = GENESIS.read_text()
