@@ -104,6 +104,16 @@ package struct NodeosLaunch: Hashable, Codable {
         let folders = try container.foldersOnMachine(file: files.nodeos.text, except: given.map(\.name))
         let replaced = (given + folders).map(\.name).filter { $0 != "plugin" }
         launch.options = container.options.filter { !replaced.contains($0.name) } + given + folders
+        // Without the mounts, a folder below the data directory may be the empty place of another one.
+        let layout = EffectiveOptions(file: files.nodeos.text, commandLine: launch.options).layout(
+            data: launch.dataFolder)
+        if container.dataFolder == nil, !replaced.contains("blocks-dir"), access(layout.stateFile, F_OK) == 0,
+            fileNames(in: layout.blocks).isEmpty
+        {
+            throw .refused(
+                "nodeos runs in a container, and has a state, but \(layout.blocks) is empty; add --blocks-dir with the path of "
+                    + "its blocks on this machine to --nodeos-command")
+        }
         return launch
     }
 

@@ -190,10 +190,14 @@ package struct NodeosService: Hashable, Sendable, Codable {
         var run: ShellCommand = "bash ./\(script.path.lastPathPart)"
         if let argument = script.argument { run = "\(run) \(argument)" }
         if !script.detaches { run = "setsid -f \(run) < /dev/null 2>&1 | setsid -f logger -t nodeos > /dev/null 2>&1" }
-        run = "cd \(script.path.parentFolder) && \(run)"
-        // A login could lead the script to another engine than the one that has stopped the container.
-        if isInContainer { return "(\(run))" }
-        return Self.login(as: script.isForRoot ? "root" : owner, running: run.description)
+        let enter: ShellCommand = "cd \(script.path.parentFolder)"
+        guard isInContainer, script.isForRoot else {
+            return Self.login(as: script.isForRoot ? "root" : owner, running: shell("\(enter) && \(run)"))
+        }
+        // A login could lead the script to another engine than the one that has stopped the container. Its `~` must stay
+        // what setup has taken it for, or it would mount other folders.
+        let home: ShellCommand = script.path.homeFolder.map { " && export HOME=\($0)" } ?? ""
+        return "(\(enter)\(home) && \(run))"
     }
 
     static func login(as user: ShellCommand, running command: String) -> ShellCommand {

@@ -175,9 +175,11 @@ struct NodeosStart {
         {
             path = "\(first.lastPathPart == "config" ? first.parentFolder : first)/\(path.lastPathPart)"
         }
+        // With `--user $(id -u)`, nodeos gets the id of whoever runs the script.
+        let passesOwnUser = launcher.isInContainer && launcher.user?.text.contains(/id -u|\$\{?E?UID/) == true
         let script = NodeosService.Script(
             path: path, argument: start == nil ? nil : "start",
-            isForRoot: launcher.user != nil || launcher.isInContainer,
+            isForRoot: (launcher.user != nil || launcher.isInContainer) && !passesOwnUser,
             detaches: (call.isInBackground || launcher.detaches) && !waits)
         guard launcher.isInContainer else { return .script(script) }
         // Podman's containers belong to the user who has started them, which the script does not show.
@@ -185,7 +187,8 @@ struct NodeosStart {
             return .unknown
         }
         // The script makes the container anew, and that must not cost the chain's data.
-        let data = commandLine?.value(of: "data-dir")?.resolved(in: launcher.containerFolder)
+        let usual = "/root/.local/share/eosio/nodeos/data"
+        let data = commandLine?.value(of: "data-dir", missing: usual)?.resolved(in: launcher.containerFolder)
         let isDataKept = data.map { service.mounts?.keeps($0) == true } ?? false
         return isDataKept ? .container(engine: engine, name: name, script: script) : .unknown
     }

@@ -72,6 +72,15 @@ import Testing
             "/srv/run.sh", "docker run -d --name bp --net host -v /e:/e img nodeos --config-dir /e -d /data",
             [#"--start --restart "${NODEOS_RESTART:?}""#]
         ),
+        (
+            "/home/eos/run.sh", "docker run -d --name bp --net host -v ~/n:/root/.local/share/eosio/nodeos img nodeos",
+            ["(cd /home/eos && export HOME=/home/eos && bash ./run.sh)"]
+        ),
+        (
+            "/e/run.sh",
+            "docker run -d --name bp --net host -u $(id -u):$(id -g) -v /e:/e img nodeos --config-dir /e -d /e",
+            [#"su - "$(stat -Lc %U /e)""#]
+        ),
         ("/srv/run.sh", "docker run -d --name bp --net host img nodeos -e -d /data", ["${NODEOS_RESTART:?}"]),
         ("/a/s.sh", "sudo -Hiu eos nodeos --config-dir /a &", ["-o eos ", ".tar --start"]),
         ("/a/s.sh", "sudo -ueos nodeos --config-dir /a 2>&1 |\n logger &", ["-o eos ", ".tar --start"]),
