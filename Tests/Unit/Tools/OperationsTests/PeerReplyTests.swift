@@ -23,7 +23,7 @@ import Testing
     }
 
     @Test func onlyARequestThatWasSentHasAnUnknownOutcome() {
-        #expect(PeerReply { throw HTTPClientError.cannotConnect("peer 2") }.kind == .notSent)
+        #expect(PeerReply { throw HTTPClientError.notPassedOn("peer 2") }.kind == .notSent)
         #expect(PeerReply { throw HTTPClientError.cancelled }.kind == .unknown)
     }
 }
