@@ -16,6 +16,8 @@ struct CatchUp {
         var nodeosFault: String?
         /// One that nodeos's blocks cannot end: the other machines may still be waiting for their restore.
         var otherFault: String?
+        /// A linked node that is on another branch, and so cannot give nodeos the blocks.
+        var forkedNode: String?
     }
 
     enum Verdict: Equatable {
@@ -63,7 +65,8 @@ struct CatchUp {
                 sighting.otherFault.map { "The cause may be that \($0); prodha doctor has the remedy" }
                 ?? (sighting.head == nil
                     ? "See nodeos's log" : "Check that nodeos.p2p.peers has a node with the blocks after \(best.head)")
-            return .failed("nodeos does not catch up: \(obstacle). \(remedy)")
+            let fork = sighting.forkedNode.map { " The node \(printable($0, limit: 100)) is on another branch." } ?? ""
+            return .failed("nodeos does not catch up: \(obstacle).\(fork) \(remedy)")
         }
         let isSettled = now > movedAt + min(Self.settleTime, timeout)
         if isTargetHead || age <= (isSettled ? Self.recentHead : Self.freshHead).value {

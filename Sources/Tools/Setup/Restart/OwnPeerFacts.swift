@@ -77,7 +77,8 @@ extension OwnPeerFacts {
         fault = fault ?? nodeosFault
         progress = CatchUp.Sighting(
             head: status.reachableHead, headAge: status.liveChain?.headAgeMS, nodeosFault: nodeosFault,
-            otherFault: region.faults(of: id).first { $0.check.inSwitch != .nodeosNotReady }?.sentence)
+            otherFault: region.faults(of: id).first { $0.check.inSwitch != .nodeosNotReady }?.sentence,
+            forkedNode: status.liveChain?.forkedNodes?.first)
         let others = region.peers.compactMap(\.status).filter { $0.peer.id != id && region.nodeosFault(of: $0) == nil }
         othersHead = others.compactMap(\.reachableHead).max() ?? 0
         knowsChainHead =

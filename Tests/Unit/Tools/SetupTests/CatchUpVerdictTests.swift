@@ -34,6 +34,17 @@ import Vocabulary
         #expect(text.contains("gate cannot reach nodeos") && !text.contains("nodeos.p2p.peers"))
     }
 
+    @Test func aNodeosThatStaysBehindNamesALinkedNodeOnAnotherBranch() {
+        var catchUp = CatchUp(target: 900, isTargetHead: true, timeout: .seconds(300))
+        let sighting = CatchUp.Sighting(head: 500, forkedNode: "api1:9876")
+        _ = catchUp.verdict(on: sighting, at: .zero)
+        guard case .failed(let text) = catchUp.verdict(on: sighting, at: .seconds(301)) else {
+            Issue.record("it still waits")
+            return
+        }
+        #expect(text.contains("The node api1:9876 is on another branch"))
+    }
+
     @Test func onlyANodeosThatAnswersAndStaysBehindOrHasEndedEndsTheWait() {
         var catchUp = CatchUp(target: 900, isTargetHead: true, timeout: .seconds(300))
         func hasFailed(_ sighting: CatchUp.Sighting, at second: Int) -> Bool {
