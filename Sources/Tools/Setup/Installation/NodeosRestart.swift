@@ -127,7 +127,8 @@ package struct NodeosRestart {
     }
 
     private func signalProcesses() throws(CommandError) {
-        for process in processes() {
+        // The processes that nodeos has forked for EOS VM OC end with it.
+        for process in processes() where process.isRunning {
             Invocation.current.narrate("stopping nodeos, process \(process.id)")
             try process.stop()
         }
