@@ -422,7 +422,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: forked node"
           description: "prodha doctor has the finding. Expected: no node has other irreversible blocks than nodeos."
-          action: "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. If prodha guards it, run there: prodha reinit; otherwise start it from a snapshot of this chain"
+          action: "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. If prodha guards it, run there: prodha reinit; otherwise start it from a snapshot of this chain. After a forced switch, first see in prodha status which branch is the chain"
       - alert: ProdhaLinkPastGate
         expr: prodha_check_failed{check="p2p_gate"} == 1
         for: 1m
