@@ -47,7 +47,7 @@ extension Facts {
     public func finalBranch(withStoredOrphans hasStoredOrphans: Bool) -> FinalBranch? {
         let statuses = regions.flatMap(\.all)
         guard !statuses.isAmongOthers, statuses.contains(where: { $0.evidence?.chain?.finalizerPolicy != nil }),
-            let latest = Activation(latestOf: statuses)
+            let latest = LatestActivation(latestOf: statuses)
         else { return nil }
         let continued = regions.first { $0.status.peer.region == latest.region }
         // A peer's own checks ask no other region, so they cannot know that the active one has no finality.
@@ -75,12 +75,12 @@ extension Facts {
     }
 
     /// A region that has taken a switch back still names the block at which it first began, so the later of both beginnings counts.
-    private func fork(from latest: Activation) -> UInt32 {
+    private func fork(from latest: LatestActivation) -> UInt32 {
         max(latest.base, status.production.inheritedBlockNum ?? latest.bases[status.peer.region] ?? 0)
     }
 
     /// Nil unless a nodeos of this region is on a branch that the activation has left.
-    private func progress(beside latest: Activation) -> FinalBranch.Progress? {
+    private func progress(beside latest: LatestActivation) -> FinalBranch.Progress? {
         // The ids have shown it.
         if hasDivergedNodeos { return .irreversible }
         let (production, fork) = (status.production, fork(from: latest))
@@ -108,7 +108,7 @@ extension Facts {
     }
 }
 
-private struct Activation {
+private struct LatestActivation {
     let region: String
     let epoch: Epoch
     /// The height of the last block that the region has taken over.
@@ -117,10 +117,10 @@ private struct Activation {
     var bases: [String: UInt32] = [:]
 }
 
-extension Activation {
+extension LatestActivation {
     /// The latest one of which any of these peers knows.
     fileprivate init?(latestOf statuses: [StatusDocument]) {
-        var known: [Activation] = []
+        var known: [LatestActivation] = []
         for status in statuses {
             let own = status.production
             known.append(

@@ -34,6 +34,8 @@ private struct TwoRegions {
                 status.peers[index].address = "10.\(net).0.\(status.peers[index].id):8988"
             }
             status.regions = [.init(name: other, ageMS: 300)]
+            // A sole producer's log has every block of the chain.
+            status.production.head?.blockNum = head
             status.nodeos?.finalizerActivation = nil
             status.nodeos?.finalizers = [
                 .init(publicKey: "KEY-\(name)-\(id)", lastVoteBlockNum: head, lastVoteMS: 1, shared: false)
