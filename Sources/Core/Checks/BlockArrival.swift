@@ -54,11 +54,12 @@ public enum BlockArrival: Hashable, Sendable {
         guard case .continues(let block, let wait) = self else { return nil }
         let end = wait.map { "The chain shows that in its next turn, in \(span($0.value))" }
         return Symptom(
-            "region \(region) produces, and only its API is unreachable: its blocks still arrive here, most recently \(block)",
+            "the producer's blocks still arrive here, most recently \(block), so region \(region) seems to produce, and only its API is unreachable",
             remedy:
                 "repair the network to the APIs of \(region); a planned switch works then. If \(region) must stop before that, "
                 + "on one of its machines: " + shell("prodha deactivate --region \(region)")
-                + "; then look again. \(end ?? "The chain shows that within seconds")", severity: severity)
+                + ". If \(region) is off, stop the other nodeos that has the key. Then look again. \(end ?? "The chain shows that within seconds")",
+            severity: severity)
     }
 }
 

@@ -211,7 +211,7 @@ public struct HandOverPolicy: Sendable {
     private static func needsReadyLeader(_ replica: Replica, at now: Instant) -> Bool {
         switch replica.state.region.activity {
         case .active: true
-        case .standby: replica.regions.others.contains { replica.regions.saysItIsActive($0, at: now) }
+        case .standby: replica.regions.isAnyActive(at: now)
         case .activating, .unknown: false
         }
     }

@@ -41,7 +41,7 @@ extension RegionRules {
         change.givenUp = try givenUp(body.givenUp)
         if body.ownBranch == true {
             guard body.base == nil else { throw .malformed("base and own_branch exclude each other") }
-            try requireContinuation(.ownBranch, body.otherSigner)
+            if region.activity != .active || isHeldBack { try requireContinuation(.ownBranch, body.otherSigner) }
             // An active region only needs the higher epoch, and may have made another block by then.
             if region.activity != .active { change.base = replica.state.lastBlock?.bytes }
             return .change(change)
@@ -80,11 +80,12 @@ extension RegionRules {
 
     // MARK: - Starts from the log's own head
 
+    /// The region is active, and does not produce until it has heard the others or an operator.
+    private var isHeldBack: Bool { replica.isRegionUnconfirmed || replica.isReturningByItself }
+
     func confirm(_ body: RegionRequest, _ act: OperatorAct) throws(Refusal) -> Decision {
         // Nothing begins by the confirmation of a standby, or of a region that produces already.
-        if replica.isRegionUnconfirmed || replica.isReturningByItself {
-            try requireContinuation(.confirmation, body.otherSigner)
-        }
+        if isHeldBack { try requireContinuation(.confirmation, body.otherSigner) }
         return .record(.confirm(expects: body.expects ?? region.epoch, act))
     }
 

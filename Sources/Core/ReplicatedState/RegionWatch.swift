@@ -99,6 +99,8 @@ public struct RegionWatch: Sendable {
         return heard.report.activity == .active && now.passed(since: at) <= Self.reportAge
     }
 
+    package func isAnyActive(at now: Instant) -> Bool { others.contains { saysItIsActive($0, at: now) } }
+
     /// The chain of the regions that have just said that they are active; nil unless they name exactly one.
     func chainOfActiveRegion(at now: Instant) -> Checksum256? {
         let chains = Set(heard.filter { saysItIsActive($0.key, at: now) }.compactMap(\.value.chainID))

@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Antelope
 import LongProofs
 import Raft
+import RegionRules
 import Simulation
 import Testing
 
@@ -16,7 +18,9 @@ import Testing
     }
 
     /// A thief of the key does not stop.
-    @Test(.longProof, arguments: [.activate, .forcedSwitch, .confirm, .survive] as [StartCell.Way], [true, false])
+    @Test(
+        .longProof, arguments: [.activate, .forcedSwitch, .ownBranch, .confirm, .survive] as [StartCell.Way],
+        [true, false])
     func theOperatorsWordBetweenTwoTurnsLetsTheRegionBegin(way: StartCell.Way, hasStopped: Bool) {
         let start = StartRun(StartCell(way: way, standing: .several, machines: .witness, evidence: .blocksArrive))
         start.prepare()
@@ -37,6 +41,23 @@ import Testing
         start.plain.stop()
         let stoppedAt = start.run.now
         #expect(start.advance(for: Turn.length * 4) { start.region.lastCommittedAt ?? 0 > stoppedAt })
+    }
+
+    @Test(.longProof) func aNodeosThatDiesAtTheLastBlockIsNoPartOfASoleProducersQuorum() {
+        let start = StartRun(StartCell(way: .activate, standing: .sole, machines: .witness, evidence: .quiet))
+        start.prepare()
+        start.region.machines.first { $0 !== start.region.leader }?.nodeos.stop()
+        start.advance(for: milliseconds(3000))
+        #expect(start.act() == .refused)
+    }
+
+    @Test(.longProof) func aStandbyThatHasLostItsQuorumCanHaveASurvivorWhileAnotherRegionProduces() throws {
+        let start = StartRun(StartCell(way: .activate, standing: .sole, machines: .witness, evidence: .quiet))
+        start.advance(for: milliseconds(15_000))
+        let survivor = start.region.machines[0].host
+        start.region.hosts.filter { $0 != survivor }.forEach(start.region.cutPower)
+        start.advance(for: milliseconds(12_000))
+        try #require(start.region.rules(on: survivor)).checkSurvival(.init(id: survivor + 1))
     }
 
     @Test(.longProof) func aPeerThatHasStartedSinceTheLastTurnFindsItInNodeos() {

@@ -17,6 +17,8 @@ package struct BlocksFromElsewhere {
     private static let mostSuspects = 64
     /// A peer's log can lack the group's own last blocks, whose commit it has not heard of.
     static let slotsInFlight: UInt32 = 3
+    /// For so long a head must have stood still: the `ArrivedBlock.emptySlots` of a sole producer.
+    fileprivate static let offerRest = Duration.seconds(3)
 
     fileprivate struct Accepted {
         let height: UInt32
@@ -137,6 +139,20 @@ extension NodeosGuard {
             $0.report.activity != .active && $0.report.head?.blockNumber ?? 0 >= block.height
         }
         return hasStopped ? nil : block.height
+    }
+
+    /// Rule "offered blocks": a sole producer's peer does not continue alone while the head of a dialled node rises above its log.
+    /// Its gate keeps those blocks from nodeos, so they prove nothing, and the operator's word always outweighs them.
+    ///
+    /// Say peer 3 is cut off from peers 1 and 2 at block 15, and an API node offers it their blocks 44, 45 and 46. As a survivor
+    /// it could not begin, but it would supersede the other two when the network is repaired, and the chain would stop.
+    /// - Returns: the height of that head.
+    package func offeredBlock(_ facts: Facts) -> UInt32? {
+        guard !isAmongOthers, facts.replica.raft.leader == nil, let head = ownAnnouncedHead(at: facts.now),
+            head.showsBlocks(above: facts.state.lastBlock?.block.number ?? 0),
+            let earlier = announced.value(at: facts.now, olderThan: BlocksFromElsewhere.offerRest)
+        else { return nil }
+        return head.height > earlier.height ? head.height : nil
     }
 
     /// A block that proves that another nodeos has the key, unless the alarm is raised already. Call this regularly.

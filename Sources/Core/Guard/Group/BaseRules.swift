@@ -46,7 +46,7 @@ package enum StartMode: Hashable, CaseIterable, Sendable {
         case .byHand: [.ownBlocks, .otherRegions, .laterBlocks, .blocksFromElsewhere, .chainIsSeen]
         case .forcedByHand: [.ownBlocks, .blocksFromElsewhere]
         case .forced: [.ownBlocks]
-        case .ownBranch: []
+        case .ownBranch: [.blocksFromElsewhere]
         case .confirmation: [.blocksFromElsewhere, .chainIsSeen]
         case .survival: [.lastBlockIsKept, .blocksFromElsewhere, .chainIsSeen]
         case .groupReturn: [.blocksFromElsewhere]
@@ -130,9 +130,13 @@ package struct ChainEvidence {
     package var laterBlocks: (_ above: UInt32) -> BaseObjection?
     /// See `NodeosGuard.arrivingBlock`.
     package var arrivingBlock: (OtherSigner) -> UInt32? = { _ in nil }
+    /// See `NodeosGuard.offeredBlock`.
+    package var offeredBlock: () -> UInt32? = { nil }
     /// Why nodeos might not have got the last blocks of a chain with other producers.
     package var blindness: () -> BaseObjection? = { nil }
     package var doesNodeosAnswer = true
+    /// It has just said so.
+    package var isOtherRegionActive = false
 
     package init(
         head: BlockID?, recentBlocks: [BlockID], isAmongOthers: Bool,
@@ -234,9 +238,13 @@ extension Replica {
         case .otherRegions: return objectionOfOtherRegions(to: base)
         case .laterBlocks: return chain?.laterBlocks(base.id.blockNumber)
         case .blocksFromElsewhere:
-            // A sole producer's search has waited for the heads to rest, which proves more.
-            guard let chain, chain.isAmongOthers || mode != .byHand else { return nil }
-            guard let height = chain.arrivingBlock(otherSigner) else { return nil }
+            // A sole producer's search has waited for the heads to rest, which proves more. Its own branch has other blocks
+            // than the one on which the other signer builds, and may be the only one that finality allows.
+            guard let chain, chain.isAmongOthers || ![.byHand, .ownBranch].contains(mode) else { return nil }
+            // A standby's survivor stays standby, and the blocks are those of the active region.
+            if mode == .survival, state.region.activity != .active, chain.isOtherRegionActive { return nil }
+            let offered = mode == .survival && otherSigner == .unknown ? chain.offeredBlock() : nil
+            guard let height = chain.arrivingBlock(otherSigner) ?? offered else { return nil }
             // The switch has just stopped the old region, whose report may not say so yet.
             let isOfOldRegion =
                 mode == .plannedSwitch && height <= base.id.blockNumber + BlocksFromElsewhere.slotsInFlight
@@ -321,6 +329,8 @@ extension NodeosGuard {
             return headInGroup(above: height, at: now).map { .nodeosIsAhead($0) }
         }
         chain.arrivingBlock = { arrivingBlock(from: $0, facts) }
+        chain.offeredBlock = { offeredBlock(facts) }
+        chain.isOtherRegionActive = facts.replica.regions.isAnyActive(at: now)
         chain.blindness = { blindness(at: now) }
         chain.doesNodeosAnswer = status.isReachable
         return chain

@@ -195,7 +195,10 @@ extension NodeosGuard {
         // Among other producers, the own empty turn looks like a chain at rest.
         guard unexpectedProducers(facts).isEmpty else { return wait(for: .otherProducers, facts) }
         if !baseSearch.isChainAtRest(heads: heads, at: now) { return wait(for: .otherNodeosProduces, facts) }
-        let common = highestCommonBlock(with: others, quorum: facts.quorum)
+        let answering = otherNodeos(on: chainID) { peer, nodeos in
+            nodeos.fitness != .unusable || facts.replica.isForbidden(peer)
+        }
+        let common = highestCommonBlock(with: answering, notBelow: others.map(\.irreversible), quorum: facts.quorum)
         if isBelowQuorum(common ?? status.head, on: chainID, facts) || awaitsBlock(above: common, facts) {
             let (goal, height) = (heads.map(\.blockNumber).max() ?? 0, status.head?.blockNumber ?? 0)
             _ = carryOut(
@@ -203,7 +206,7 @@ extension NodeosGuard {
                     upTo: goal, having: height, delay: BlockFetch.catchUpTime, timeout: nil, at: now))
             return nil
         }
-        guard hasReports(of: others.count + 1, needing: facts.quorum, facts) else { return nil }
+        guard hasReports(of: answering.count + 1, needing: facts.quorum, facts) else { return nil }
         guard let id = common else { return wait(for: .noCommonBlock, facts) }
         return candidate(id, facts)
     }
@@ -229,8 +232,13 @@ extension NodeosGuard {
             isAtRest: baseSearch.progress.areHeadsStable(facts.now))
     }
 
-    func otherNodeos(on chainID: Checksum256) -> [GuardReport.Nodeos] {
-        peers.values.compactMap(\.nodeos).filter { $0.chainID == chainID }
+    /// A nodeos that no longer answers is reported with the blocks that it had.
+    func otherNodeos(on chainID: Checksum256, where counts: (PeerID, GuardReport.Nodeos) -> Bool = { _, _ in true })
+        -> [GuardReport.Nodeos]
+    {
+        peers.compactMap { peer, report in
+            report.nodeos.flatMap { $0.chainID == chainID && counts(peer, $0) ? $0 : nil }
+        }
     }
 
     /// Whether a quorum of the other nodeos has a block above this base. The leader's head may be a rival of that block.
@@ -273,13 +281,16 @@ extension NodeosGuard {
     }
 
     /// Rule "common block": the base is the highest block that a quorum's nodeos, including the leader's, have among
-    /// their last 16 heads and irreversible blocks. It is below no irreversible block that any of them has reported.
+    /// their last 16 heads and irreversible blocks. Only those that answer count, because the others would not show a later
+    /// block. It is below no irreversible block that any of them has reported.
     ///
     /// Say the leader's nodeos has 501a, which no other node has got, and those of peers 2 and 3 are at 500. If the
     /// group started from the leader's head, its blocks would follow one that may never have been published. And if
     /// peer 3 reports 503 as irreversible, a start at 500 would leave that nodeos on another branch for good.
-    private func highestCommonBlock(with others: [GuardReport.Nodeos], quorum: Int) -> BlockID? {
-        let irreversible = others.map(\.irreversible).reduce(status.irreversible?.blockNumber ?? 0, max)
+    private func highestCommonBlock(with others: [GuardReport.Nodeos], notBelow heights: [UInt32], quorum: Int)
+        -> BlockID?
+    {
+        let irreversible = heights.reduce(status.irreversible?.blockNumber ?? 0, max)
         return blocksUpToHead.filter { id in
             id.blockNumber >= irreversible && others.count { $0.recentBlocks.contains(id) } + 1 >= quorum
         }.max { $0.blockNumber < $1.blockNumber }

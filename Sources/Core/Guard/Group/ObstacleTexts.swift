@@ -15,10 +15,7 @@ extension BaseSearch.Obstacle {
             "producers: [YOUR_PRODUCER]" under nodeos in every peer's file
             """
         case .otherNodeosProduces:
-            """
-            the group cannot start while another nodeos makes blocks: stop or pause that nodeos. If the chain has other \
-            producers, write "producers: [YOUR_PRODUCER]" under nodeos in every peer's file instead
-            """
+            "the group cannot start while another nodeos makes blocks: stop or pause that nodeos"
         case .awaitsReports: "the region first waits for the other peers to report their nodeos's heads"
         case .tooFewNodeos(let found, let needed):
             """

@@ -70,7 +70,9 @@ public struct FailoverRequest: Hashable, Sendable {
         if purpose == .forced, !acceptsLoss, !isDryRun {
             return "--force needs --accept-loss: blocks that only the old region has are lost; --dry-run shows which"
         }
-        if hasSeenStop, purpose != .forced { return "--old-region-stopped goes with --force" }
+        if hasSeenStop, purpose != .forced, !keepsOwnBranch {
+            return "--old-region-stopped goes with --force or --own-branch"
+        }
         if keepsOwnBranch, purpose != .planned, purpose != .forced {
             return "--own-branch does not go with --drill, --resume or --rollback"
         }

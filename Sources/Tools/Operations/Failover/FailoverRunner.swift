@@ -153,7 +153,8 @@ public final class FailoverRunner {
         }
         if preflight.isActiveAlready {
             var rest = to.openSwitch.map { "; \($0.text) has not ended: prodha failover --resume ends it" } ?? ""
-            if preflight.kind == .forced, view.regions.contains(where: { $0.isActive == nil }) {
+            let arriving = to.answers.map(\.status).arrivingBlocksText
+            if preflight.kind == .forced, view.regions.contains(where: { $0.isActive == nil }), arriving == nil {
                 rest += ". To take back a switch that was forced to a silent region: \(Check.ownBranch(of: region))"
             }
             let message = "\(region) is active already (epoch \(to.epoch ?? .unset)); nothing was done\(rest)"

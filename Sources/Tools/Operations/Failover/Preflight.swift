@@ -20,8 +20,9 @@ public struct Preflight: Sendable {
     public let isOnOwnBranch: Bool
     private let acceptsFaults: Bool
     /// The operator has given `--old-region-stopped`.
-    private let hasSeenStop: Bool
-    private var areOthersStandby = false
+    let hasSeenStop: Bool
+    /// The peers' own answer holds, as for `prodha activate`: no region can have made the arriving blocks, or the peers ask, too.
+    private var isJudgedByPeers = false
     public private(set) var findings: [Finding] = []
     /// The active region, or for a forced switch the most recently activated one. Nil if it is unknown.
     public private(set) var from: RegionView?
@@ -231,8 +232,10 @@ public struct Preflight: Sendable {
         let heard = (others + [new]).flatMap(\.heardEverywhere).filter { $0.name == old.name }
         let epoch = heard.compactMap(\.report?.epoch).reduce(old.epoch ?? .unset, max)
         givenUp = GivenUpRegion(region: old.label, epoch: epoch, known: old.lastKnown(heard))
-        areOthersStandby = new.isActive == false && others.allSatisfy { $0.isActive == false }
-        asksChain = areOthersStandby || !isOnOwnBranch && others.contains { $0.isActive != false && !$0.hasLiveLeader }
+        isJudgedByPeers =
+            new.isActive == false && others.allSatisfy { $0.isActive == false }
+            || isOnOwnBranch && new.isAmongOthers && new.leaderStatus?.production.canProduce != true
+        asksChain = isJudgedByPeers || !isOnOwnBranch && others.contains { $0.isActive != false && !$0.hasLiveLeader }
         _ = checkChainAgain(new.answers.map(\.status), of: old, elapsedMS: 0)
         return old
     }
@@ -277,8 +280,7 @@ public struct Preflight: Sendable {
     private mutating func checkChainAgain(_ statuses: [StatusDocument], of old: RegionView, elapsedMS: Int64) -> Bool {
         guard asksChain else { return true }
         findings.removeAll { [.blocksArrive, .noBlockDue].contains($0.check) }
-        // No region can have made the blocks, so the peers' own answer holds, as for `prodha activate`.
-        guard !areOthersStandby else {
+        guard !isJudgedByPeers else {
             guard let arriving = statuses.arrivingBlocksText else { return true }
             mayHaveStoppedSince = statuses.compactMap(\.liveChain?.nextTurnInMS).min() ?? 0 > 0
             add(

@@ -58,6 +58,7 @@ extension Preflight {
         guard needsOnlyActivation else { return nil }
         var request = RegionRequest(epoch: highest.forced(at: timeOfDay), renew: true, force: true, givenUp: givenUp)
         request.ownBranch = isOnOwnBranch ? true : nil
+        request.producerStopped = isOnOwnBranch && hasSeenStop ? true : nil
         return request
     }
 

@@ -32,6 +32,7 @@ final class StartRun {
     private(set) var refusal: String?
     private var lostNodeos: Nodeos?
     private var survivor = 0
+    private(set) var hasSurvived = false
 
     /// - Parameter startsActive: whether east's files say so.
     init(_ cell: StartCell, startsActive: Bool = true, isPrinted: Bool = false) {
@@ -264,6 +265,7 @@ final class StartRun {
         let act = OperatorAct(
             operation: "survive", who: "simulator", from: "here", reason: "", at: run.now.unixMilliseconds)
         region.group.survive(on: survivor, act)
+        hasSurvived = true
         region.run.machines[survivor]?.peer?.handle(.group(.survived))
         advance(for: milliseconds(3000))
         send(.state(.activate, activation), to: region)
@@ -276,6 +278,10 @@ extension StartCell {
         let run = StartRun(self, isPrinted: isPrinted)
         run.prepare()
         let outcome = run.act()
+        // That cannot be undone, and the signer of those blocks may be the rest of the group.
+        if run.hasSurvived, evidence == .blocksArrive {
+            return "the table of starts: a peer has continued alone while blocks arrive"
+        }
         guard outcome != expected else { return nil }
         return "the table of starts: it has \(expected), but the outcome is \(outcome)"
             + (run.refusal.map { " (\($0))" } ?? "")

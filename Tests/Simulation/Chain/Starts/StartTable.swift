@@ -91,6 +91,8 @@ public struct StartCell: Hashable, Sendable, CustomStringConvertible {
         StartCell(way: .confirm, standing: .several, machines: .witness, evidence: .blocksArrive),
         StartCell(way: .survive, standing: .several, machines: .witness, evidence: .blocksArrive),
         StartCell(way: .activate, standing: .soleWithDefaultFile, machines: .witness, evidence: .blocksArrive),
+        StartCell(way: .ownBranch, standing: .several, machines: .witness, evidence: .blocksArrive),
+        StartCell(way: .survive, standing: .sole, machines: .witness, evidence: .blocksArrive),
     ]
 
     public var description: String { "start-\(way)-\(standing)-\(machines)-\(evidence)" }
@@ -149,9 +151,10 @@ extension StartCell.Way {
                 [.starts, .refused, .starts, .starts], [.starts, .refused, .starts, .starts],
                 [.starts, .refused, .starts, .starts]
             )
+        // A sole producer's own branch is not the one on which the blocks from elsewhere arrive.
         case .ownBranch:
             (
-                [.starts, .starts, .starts, .starts], [.starts, .waits, .starts, .starts],
+                [.starts, .refused, .starts, .starts], [.starts, .waits, .starts, .starts],
                 [.starts, .waits, .starts, .starts]
             )
         // A sole producer's gates keep out the blocks from elsewhere until its return check, which makes the region standby.
