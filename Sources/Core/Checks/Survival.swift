@@ -77,14 +77,20 @@ extension Facts {
         }
     }
 
+    /// Nil if the other peers have a quorum.
+    public func lackOfQuorum(without peers: Set<Int>) -> String? {
+        let (left, quorum) = (
+            ofEachPeer.count { $0.status.canVote && !peers.contains($0.status.peer.id) }, status.raft.quorumSize
+        )
+        return left < quorum ? "\(quorum) votes are needed and \(left) would be left" : nil
+    }
+
     /// - Parameter objection: gets the peers that could lead, and returns why they may not be enough.
     private func survival(of outage: Outage, objection: ([StatusDocument]) -> String? = { _ in nil }) -> Survival {
         let left = ofEachPeer.filter { !outage.peers.contains($0.status.peer.id) }
         let voters = Set(left.map(\.status).filter(\.canVote).map(\.peer.id))
         let quorum = status.raft.quorumSize
-        guard voters.count >= quorum else {
-            return .stops(because: "\(quorum) votes are needed and \(voters.count) would be left")
-        }
+        if let lack = lackOfQuorum(without: outage.peers) { return .stops(because: lack) }
         let candidates = left.filter { $0.status.peer.witness != true }
         guard !candidates.isEmpty else { return .stops(because: "only witnesses would be left") }
         // A peer in maintenance leads if no other can, and the links that matter are counted here.

@@ -69,6 +69,7 @@ extension Reinit {
         var record = pending.flatMap { $0.isLoaded ? nil : $0 } ?? PendingRestore(launch: site.launch)
         (record.launch, record.load) = (site.launch, nil)
         try record.write(in: files.folder)
+        Invocation.current.stopsOnInterrupt()
         do throws(CommandError) {
             try nodeos.stop(with: commands)
             try site.loader.process?.stop()
@@ -101,9 +102,11 @@ extension Reinit {
     /// Waits until that nodeos has the state, and has written it.
     private func completeLoad(by process: NodeosProcess, _ site: Site) throws(CommandError) {
         guard var record = pending, let load = record.load else { return }
+        let info = record.isLoaded ? nil : site.loader.awaitLoad(by: process, place: load.place)
+        // The next run waits for this process again.
+        if Invocation.current.isStopped { throw .halfway("a nodeos continues to load the snapshot") }
         defer { site.loader.remove(place: load.place) }
         if !record.isLoaded {
-            let info = site.loader.awaitLoad(by: process, place: load.place)
             guard let info, info.chainID.description == load.chain, info.head.hex == load.head else {
                 try process.stop()
                 // One that was killed leaves a dirty state, and has said nothing about the snapshot.
@@ -128,6 +131,7 @@ extension Reinit {
     /// Starts nodeos unless it runs, and waits until it has caught up.
     func finish(_ site: Site, _ commands: NodeosCommands, _ begun: ReinitReport) throws(CommandError) -> ReinitReport {
         var report = begun
+        Invocation.current.stopsOnInterrupt()
         do throws(CommandError) {
             if let process = site.loader.process { try completeLoad(by: process, site) }
             site.folder.remove()
@@ -145,6 +149,7 @@ extension Reinit {
             report.lines.append(line)
             report.isReady = isReady
         } catch {
+            if Invocation.current.isStopped { throw Self.unfinished(error) }
             var record = pending
             record?.hasStalled = true
             try record?.write(in: files.folder)
@@ -156,7 +161,7 @@ extension Reinit {
 
     private static func unfinished(_ error: CommandError) -> CommandError {
         .halfway(
-            "\(error.description.trimmingPrefix(CommandError.unchanged)). When that is corrected, repeat this command; it continues where it has stopped"
+            "\(error.description.trimmingPrefix(CommandError.unchanged)). \(RestartSequence.adviceToRepeat); it continues where it has stopped"
         )
     }
 }

@@ -99,8 +99,6 @@ struct RestartCommand: ClientCommand {
             ? restart.run(confirm: nil)
             : restart.run { plan throws(CommandError) in
                 try target.confirm(plan, "Restart?", isConfirmed: yes)
-                // From here on, ^C must leave a message that says how to continue.
-                Invocation.current.stopsOnInterrupt()
             }
         let table = report.lines.map { folded($0, width: Invocation.current.terminal.width) }.joined()
         try target.print(target.output.text(table: table, document: report.document, tsv: report.lines.printedLines))

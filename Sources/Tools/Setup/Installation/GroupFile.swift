@@ -137,11 +137,10 @@ public struct GroupFile {
         let result = ConfigurationLoader.load(
             bytes: Array(text.text.utf8), file: file, environment: [:], purpose: .tool)
         guard let new = result.configuration, names(of: new) == names(of: archive.configuration) else {
-            let lines = ["leader_election_quorum_size", "peers", "regions"].flatMap { archived[$0] ?? [] }
             throw .badConfiguration(
-                "\(file) stays as it is, because its peers or regions were edited in a way that setup cannot follow. "
-                    + "Make them fit the archive's, and repeat this:\n\(lines.joined(separator: "\n"))",
-                findings: result.diagnostics.filter { $0.severity == .error })
+                "\(file) stays as it is, because setup cannot follow how it is written or how its peers or regions were edited. "
+                    + "Write leader_election_quorum_size, peers and regions as this shows them, and repeat the command: "
+                    + shell("tar -xOf \(path) --wildcards '*group.yaml'"))
         }
         let missing = update.unapplied(in: new)
         guard missing.isEmpty else {

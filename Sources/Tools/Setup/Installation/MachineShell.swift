@@ -24,7 +24,7 @@ package enum MachineShell {
                 return .waiting("`\(command)` still runs")
             }
             guard let hasSucceeded = outcome.value else {
-                throw .commandFailed("`\(command)` still runs, as process \(job.child.id)")
+                throw .commandFailed("`\(command)` still runs, as process \(job.child.id), and must end first")
             }
             job.showLastOutput()
             guard hasSucceeded else { throw .commandFailed("`\(command)` has failed\(job.unshownOutput)") }

@@ -76,6 +76,7 @@ public struct MachineStart {
                 }
                 try MachineShell.run(change.preparation)
             }
+            Invocation.current.stopsOnInterrupt()
             do throws(CommandError) {
                 if change.preparation.isEmpty { try nodeos.resume() } else { try nodeos.start(with: change.commands) }
             } catch {

@@ -59,17 +59,17 @@ package struct NodeosCommands {
         guard let service else { return }
         if needsProgram { try service.requireProgram() }
         if keepsState, stop == service.halt { try service.requireTimeToStop() }
-        guard case .container(let engine, let name, let script) = service.manager, let file = service.configFile else {
-            return
-        }
+        guard let file = service.configFile else { return }
         let process = (try? NodeosProcess.all(reading: file))?.first
         let remedy = "give --restart the commands that restart it"
-        if script != nil {
+        guard case .container(let engine, let name, nil) = service.manager else {
             let text = (try? InputFile(reading: file).text) ?? ""
-            guard let folder = process?.container?.unmountedFolder(file: text) else { return }
+            guard let folder = process?.container?.unmountedFolder(file: text), service.mayReplaceContainer else {
+                return
+            }
             throw .refused(
-                "the script makes the container \(name) anew, which would lose \(folder), because that is not mounted; "
-                    + "move it to a mounted folder, or \(remedy)")
+                "a new container would lose \(folder), because that is not mounted; move it to a mounted folder, or, if the "
+                    + "container is kept, \(remedy)")
         }
         let format = "{{if .HostConfig.AutoRemove}}--rm{{end}} {{range .Args}} {{.}}{{end}}"
         let shown = MachineShell.output(of: "\(engine) inspect --format \(format) \(name) 2> /dev/null") ?? ""

@@ -171,6 +171,7 @@ package struct NodeosRestart {
             if isGuarded { try signalProcesses() }
             throw .commandFailed(
                 "\(cause) has started a nodeos that is not behind the gates: \(how). Correct the script or unit")
+        case nil: throw .commandFailed("stopped waiting after \(cause): \(obstacle)")
         default:
             throw .commandFailed(
                 "after \(cause)\(command == .failed ? ", which has failed" : "")\(job?.unshownOutput ?? ""), \(obstacle). See "

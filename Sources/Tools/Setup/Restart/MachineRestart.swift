@@ -48,9 +48,11 @@ public struct MachineRestart {
         let warnings = try validated()
         let before = try firstFacts()
         // A nodeos that has ended makes no blocks, and may be the one that the group is waiting for.
-        let isHarmless = plan.restartPeer == nil && !peer.nodeos.runs
-        let sequence = RestartSequence(peer: peer, timeout: options.wait, isForced: options.isForced || isHarmless)
-        let risk = isHarmless ? nil : RestartSequence.risk(before)
+        let hasEnded = plan.nodeos != nil && !peer.nodeos.runs
+        let isHarmless = plan.restartPeer == nil && hasEnded
+        let sequence = RestartSequence(
+            peer: peer, timeout: options.wait, isForced: options.isForced || isHarmless, hasNodeosEnded: hasEnded)
+        let risk = isHarmless ? nil : sequence.risk(before)
         let lines = plan.lines(before, risk: risk, isForced: options.isForced) + warnings.map { "! \($0)" }
         guard let confirm else {
             if !sequence.isForced, !before.expectsTest, let risk { throw RestartSequence.refusal(.halfway(risk)) }
@@ -121,8 +123,8 @@ public struct MachineRestart {
     private func unfinished(_ error: CommandError) -> CommandError {
         let down = plan.nodeos != nil && !peer.nodeos.runs ? "nodeos is stopped, and " : ""
         let state = "Until then, \(down)\(name) may stay in maintenance. "
-        let next = Invocation.current.isStopped ? "To finish, repeat" : "When that is corrected, repeat"
-        var result = CommandError.halfway("\(error). \(next) this command. \(state)Restart no other machine")
+        var result = CommandError.halfway(
+            "\(error). \(RestartSequence.adviceToRepeat). \(state)Restart no other machine")
         result.findings = error.findings
         return result
     }

@@ -24,14 +24,18 @@ package struct RestartSequence {
     let timeout: Duration
     /// Blocks or votes may be lost.
     var isForced = false
+    /// nodeos has ended, so only the peer's vote can be missed. The other nodeos may even have a fault until this one is back.
+    var hasNodeosEnded = false
 
     // MARK: - May this machine be missed now?
 
     /// A peer in maintenance may stop at any moment, and that holds for a witness, too. Without this rule, a loop that ignores
     /// the failure of peer 1's upgrade would install the same nodeos on peer 2, and two commands at once would each count on
     /// the other's vote.
-    static func risk(_ facts: OwnPeerFacts) -> String? {
-        guard let other = facts.othersInMaintenance.first else { return facts.indispensability }
+    func risk(_ facts: OwnPeerFacts) -> String? {
+        guard let other = facts.othersInMaintenance.first else {
+            return hasNodeosEnded ? facts.lackOfQuorum : facts.indispensability
+        }
         return "peer \(other) is in maintenance, so finish the work on that machine first"
     }
 
@@ -39,12 +43,14 @@ package struct RestartSequence {
     func requireSpare() throws(CommandError) {
         guard !isForced else { return }
         // The machine before this one is tested in a later turn, which can be minutes away.
-        do { try wait(Self.shortTimeout, after: \.expectsTest, for: Self.risk) } catch { throw Self.refusal(error) }
+        do { try wait(Self.shortTimeout, after: \.expectsTest, for: risk) } catch { throw Self.refusal(error) }
     }
 
     /// Returns when the peer is in maintenance, and the group produces and votes without it. After a refusal or ^C, a
     /// maintenance that this call has begun is over.
     func begin(_ purpose: MaintenancePurpose, stopsNodeos: Bool = true) throws(CommandError) {
+        // From here on, ^C must leave a message that says how to continue.
+        Invocation.current.stopsOnInterrupt()
         if stopsNodeos, !isForced {
             do { try waitForSnapshot() } catch { throw Self.refusal(error) }
         }
@@ -67,7 +73,7 @@ package struct RestartSequence {
     /// Of two commands at once, the later one in the log sees the earlier one's maintenance as soon as it sees its own.
     private func obstacleInMaintenance(_ facts: OwnPeerFacts) -> String? {
         guard facts.isInMaintenance, facts.isRelieved else { return "no other peer has taken over" }
-        return isForced ? nil : Self.risk(facts)
+        return isForced ? nil : risk(facts)
     }
 
     private func takeBack(_ purpose: MaintenancePurpose) throws(CommandError) {
@@ -99,6 +105,11 @@ package struct RestartSequence {
         if Invocation.current.isStopped { return interruption }
         if [OutcomeKind.denied, .unreachable].map(\.exitCode).contains(error.exitCode) { return error }
         return .refused("a restart could cost blocks or votes: \(error). To continue all the same, give --force")
+    }
+
+    /// For a command that has ended halfway.
+    package static var adviceToRepeat: String {
+        (Invocation.current.isStopped ? "To finish" : "When that is corrected") + ", repeat this command"
     }
 
     // MARK: - Stop and start

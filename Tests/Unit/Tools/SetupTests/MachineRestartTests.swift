@@ -121,6 +121,15 @@ private final class Machine: OwnPeer {
         #expect(witness.steps == (isRace ? ["on", "off"] : ["on", "peer", "off"]))
     }
 
+    /// The other nodeos has no link while this one is down.
+    @Test(arguments: [true, false]) func aRestartOfAnEndedNodeosNeedsOnlyTheOthersQuorum(hasQuorum: Bool) throws {
+        let machine = try Machine()
+        (machine.nodeosRuns, machine.state.indispensability) = (false, "peer 1's nodeos has no p2p link")
+        machine.state.lackOfQuorum = hasQuorum ? nil : "2 votes are needed and 1 would be left"
+        #expect(machine.restart().code == (hasQuorum ? 0 : 3))
+        #expect(machine.nodeosRuns == hasQuorum)
+    }
+
     /// A status from before the peer's own maintenance would not show that of another one either.
     @Test func aStatusWithoutTheOwnMaintenanceAllowsNoRestart() throws {
         let machine = try Machine()
