@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import Guard
 import LongProofs
 import Raft
 import RegionRules
@@ -58,6 +59,19 @@ import Testing
         start.region.hosts.filter { $0 != survivor }.forEach(start.region.cutPower)
         start.advance(for: milliseconds(12_000))
         try #require(start.region.rules(on: survivor)).checkSurvival(.init(id: survivor + 1))
+    }
+
+    @Test(.longProof) func oneHigherHandshakeDoesNotKeepASoleProducersPeerFromSurviving() throws {
+        let start = StartRun(StartCell(way: .survive, standing: .sole, machines: .witness, evidence: .quiet))
+        start.prepare()
+        let host = try #require(start.region.hosts.first(where: start.region.group.isRunning))
+        let last = start.run.chain.network.head.number
+        for height in [last, last, last, last, last, last + 5] {
+            let head = AnnouncedHead(height: height, by: "a listed node")
+            start.region.run.machines[host]?.peer?.handle(.p2p(.announced(head)))
+            start.advance(for: milliseconds(1000))
+        }
+        try #require(start.region.rules(on: host)).checkSurvival(.init(id: host + 1))
     }
 
     @Test(.longProof) func aPeerThatHasStartedSinceTheLastTurnFindsItInNodeos() {

@@ -17,8 +17,8 @@ package struct BlocksFromElsewhere {
     private static let mostSuspects = 64
     /// A peer's log can lack the group's own last blocks, whose commit it has not heard of.
     static let slotsInFlight: UInt32 = 3
-    /// For so long a head must have stood still: the `ArrivedBlock.emptySlots` of a sole producer.
-    fileprivate static let offerRest = Duration.seconds(3)
+    /// A head that is offered must have risen in each of the last two such times.
+    fileprivate static let offerInterval = Duration.seconds(2)
 
     fileprivate struct Accepted {
         let height: UInt32
@@ -141,7 +141,7 @@ extension NodeosGuard {
         return hasStopped ? nil : block.height
     }
 
-    /// Rule "offered blocks": a sole producer's peer does not continue alone while the head of a dialled node rises above its log.
+    /// Rule "offered blocks": a sole producer's peer does not continue alone while the head of a dialled node keeps rising above its log.
     /// Its gate keeps those blocks from nodeos, so they prove nothing, and the operator's word always outweighs them.
     ///
     /// Say peer 3 is cut off from peers 1 and 2 at block 15, and an API node offers it their blocks 44, 45 and 46. As a survivor
@@ -150,9 +150,11 @@ extension NodeosGuard {
     package func offeredBlock(_ facts: Facts) -> UInt32? {
         guard !isAmongOthers, facts.replica.raft.leader == nil, let head = ownAnnouncedHead(at: facts.now),
             head.showsBlocks(above: facts.state.lastBlock?.block.number ?? 0),
-            let earlier = announced.value(at: facts.now, olderThan: BlocksFromElsewhere.offerRest)
+            let earlier = announced.value(at: facts.now, olderThan: BlocksFromElsewhere.offerInterval),
+            let earliest = announced.value(at: facts.now, olderThan: BlocksFromElsewhere.offerInterval * 2)
         else { return nil }
-        return head.height > earlier.height ? head.height : nil
+        // One step may be a new link's handshake, which names the last block of the lost peers.
+        return head.height > earlier.height && earlier.height > earliest.height ? head.height : nil
     }
 
     /// A block that proves that another nodeos has the key, unless the alarm is raised already. Call this regularly.
