@@ -57,7 +57,10 @@ extension Facts {
             return (isStored ? .irreversible : region.progress(beside: latest)).map { (region: region, progress: $0) }
         }
         guard let best = rivals.map(\.progress).max() else { return nil }
-        let fork = rivals.map { $0.region.fork(from: latest) }.max() ?? 0
+        // A region that never began does not know the fork. Say west is forced from block 35, north follows it, and west is lost.
+        // If east, which began at 11, is activated last, its irreversible block 33 must not count against north's 78.
+        let bases = best == .irreversible ? Array(latest.bases.values) : []
+        let fork = (rivals.map { $0.region.fork(from: latest) } + bases).max() ?? 0
         let witnesses = continued?.peersOnOwnBranch.filter { $0.nodeos?.usableHead != nil } ?? []
         // Only one branch can be irreversible, but both can have certificates.
         guard !witnesses.isEmpty || best == .irreversible else { return nil }

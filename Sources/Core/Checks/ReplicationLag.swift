@@ -32,7 +32,7 @@ extension Facts {
                 // Without nodeos, peers fetch the active region's last block.
                 return peer.regions?.first { $0.name == region }?.held.flatMap { hasNodeos ? nil : ($0.blockNum, nil) }
             }
-            return nodeos.usableHead.map { ($0.blockNum, peer.liveChain?.headAgeMS) }
+            return peer.isAtOrphanedBlock ? nil : nodeos.usableHead.map { ($0.blockNum, peer.liveChain?.headAgeMS) }
         }
         guard let best = heads.max(by: { $0.height < $1.height }) else { return nil }
         let blocks = goal - min(goal, best.height)
@@ -61,6 +61,17 @@ extension Check {
             .eachInvolved("snapshot_pause"), Cause(scope: .eachInvolved, checks: nil), .anywhere("region_switch"),
         ]
     ) { $0.lagOutcome }
+}
+
+extension StatusDocument {
+    /// Its nodeos stands at the region's last block, which another region has orphaned. With Savanna, that block need not be
+    /// irreversible, so nodeos has not diverged.
+    public var isAtOrphanedBlock: Bool {
+        guard let loss = production.superseded, loss.head != loss.base, production.holdsLastBlock == true else {
+            return false
+        }
+        return loss.head?.blockNum == nodeos?.usableHead?.blockNum
+    }
 }
 
 extension StatusDocument.Nodeos {

@@ -41,7 +41,9 @@ extension FailoverPlan {
         if kind == .forced {
             if record.from.isEmpty { record.from = "the old region" }
             describeForced(record, new, lastKnown: preflight.givenUp?.known, isOneStep: preflight.needsOnlyActivation)
-            if preflight.isOnOwnBranch { loss = Self.lossOfBranch(of: record.from, preflight) }
+            // The heights of two branches cannot be subtracted.
+            let hasForked = preflight.from?.superseded.map { $0.by == record.to && $0.head != $0.base } ?? false
+            if preflight.isOnOwnBranch || hasForked { loss = Self.lossOfBranch(of: record.from, preflight) }
             if preflight.isOnOwnBranch, preflight.from?.isActive == true {
                 loss += ". \(record.from) is active, and produces until it hears of the switch"
             } else if preflight.from?.isActive != false {

@@ -59,9 +59,7 @@ extension StatusDocument {
         guard !old.isAmongOthers, let theirs = old.head, let own = nodeos?.usableHead, own != theirs else {
             return false
         }
-        let isAtOrphanedBlock = production.superseded.map { $0.head != $0.base && $0.head?.blockNum == own.blockNum }
-        return isAtOrphanedBlock == true && production.holdsLastBlock == true
-            || Int64(own.blockNum) - Int64(theirs.blockNum) > NodeosReadiness.reach
+        return isAtOrphanedBlock || Int64(own.blockNum) - Int64(theirs.blockNum) > NodeosReadiness.reach
     }
 
     /// How far the chain has come. Among other producers, the log's last block can be minutes old.

@@ -283,6 +283,32 @@ import Vocabulary
         }
         let refusals = Preflight(view.regions, to: "east", kind: .planned).refusals
         #expect(refusals.contains { $0.check == .nodeosNotReady && $0.text.contains("on another branch") })
+        #expect(view.region(named: "east")?.facts?.replicationLag == nil)
+    }
+
+    @Test func aForcedPlanCountsTheLossOfAnotherBranchFromTheFork() throws {
+        let view = afterMistake { if $0.peer.region == "west" { $0.production.regionActive = false } }
+        let loss = try #require(FailoverPlan(Preflight(view.regions, for: Self.force), view.regions)?.loss)
+        #expect(loss.contains("that east has committed since the fork, which is at block 990"), "\(loss)")
+    }
+
+    /// The peers that answer for west stand in for a third region, which has followed the lost one's final branch from block 990.
+    @Test func theBaseOfALostRegionShowsTheFork() {
+        let view = view { status in
+            let isEast = status.peer.region == "east"
+            status.evidence?.chain?.finalizerPolicy = .init(threshold: 4, finalizers: [], certifiedBlockNum: nil)
+            status.nodeos?.lastIrreversibleBlockNum = isEast ? 988 : 1020
+            status.production.inheritedBlockNum = isEast ? 11 : nil
+            if isEast {
+                status.production.activatedEpoch = 6_000_000
+                return
+            }
+            status.nodeos?.condition = .diverged
+            status.regions?[0].report?.region = "lost"
+            status.regions?[0].report?.activatedEpoch = 5_000_000
+            status.regions?[0].report?.inherited = BlockReference(blockNum: 990, blockID: "")
+        }
+        #expect(view.region(named: "west")?.facts?.finalBranch?.regions == ["west"])
     }
 
     @Test func aRegionWithoutFinalityDoesNotContinueItsBranch() {
