@@ -214,6 +214,7 @@ private final class Machine: OwnPeer {
     @Test func aStoppedNodeosIsStartedAlthoughTheGroupIsDegraded() throws {
         let machine = try Machine()
         (machine.nodeosRuns, machine.state.indispensability) = (false, "peer 1 is down")
+        machine.state.lackOfQuorum = "peer 1 is down"
         #expect(machine.restart().code == 3)
         machine.options.subject = .nodeos
         #expect(machine.restart().code == 0 && machine.nodeosRuns)
@@ -249,7 +250,7 @@ private final class Machine: OwnPeer {
         let machine = try upgrading()
         machine.failing = "upgrade"
         _ = machine.restart()
-        machine.state.indispensability = "peer 1 is down"
+        (machine.state.indispensability, machine.state.lackOfQuorum) = ("peer 1 is down", "peer 1 is down")
         let result = machine.restart()
         #expect(result.code == 3 && result.text.contains("prodha restart nodeos") && machine.state.isInMaintenance)
     }
