@@ -411,7 +411,7 @@ complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options 
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha failover" own-branch' -l 'own-branch' -d 'Take a forced switch back: continue from the region\'s own last block.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha failover" accept-loss' -l 'accept-loss' -d 'With --force or --own-branch: blocks that only the old region has may be lost.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha failover" accept-faults' -l 'accept-faults' -d 'Begin a planned switch although peers of the new region have faults.'
-complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha failover" old-region-stopped' -l 'old-region-stopped' -d 'With --force, between turns: you have seen the old region stop since its last blocks arrived.'
+complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha failover" old-region-stopped' -l 'old-region-stopped' -d 'With --force or --own-branch, between turns: you have seen the old region stop since its last blocks arrived.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha failover" drill' -l 'drill' -d 'Rehearse: switch there, wait for a block, switch back, and measure the times.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha failover" resume' -l 'resume' -d 'Continue an unfinished switch.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha failover" rollback' -l 'rollback' -d 'Undo an unfinished switch, if that is still possible.'

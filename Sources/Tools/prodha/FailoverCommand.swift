@@ -61,7 +61,10 @@ struct FailoverCommand: ClientCommand, SessionCommand {
     @Flag(help: "Begin a planned switch although peers of the new region have faults.")
     var acceptFaults = false
 
-    @Flag(help: "With --force, between turns: you have seen the old region stop since its last blocks arrived.")
+    @Flag(
+        help:
+            "With --force or --own-branch, between turns: you have seen the old region stop since its last blocks arrived."
+    )
     var oldRegionStopped = false
 
     @Flag(help: "Rehearse: switch there, wait for a block, switch back, and measure the times.")

@@ -17,7 +17,7 @@ package struct BlocksFromElsewhere {
     private static let mostSuspects = 64
     /// A peer's log can lack the group's own last blocks, whose commit it has not heard of.
     static let slotsInFlight: UInt32 = 3
-    /// A head that is offered must have risen in each of the last two such times.
+    /// A dialled node's head counts as rising if it has risen in each of the last two intervals of this length.
     fileprivate static let offerInterval = Duration.seconds(2)
 
     fileprivate struct Accepted {

@@ -135,7 +135,7 @@ package struct ChainEvidence {
     /// Why nodeos might not have got the last blocks of a chain with other producers.
     package var blindness: () -> BaseObjection? = { nil }
     package var doesNodeosAnswer = true
-    /// It has just said so.
+    /// Another region has just reported that it is active.
     package var isOtherRegionActive = false
 
     package init(
@@ -238,8 +238,8 @@ extension Replica {
         case .otherRegions: return objectionOfOtherRegions(to: base)
         case .laterBlocks: return chain?.laterBlocks(base.id.blockNumber)
         case .blocksFromElsewhere:
-            // A sole producer's search has waited for the heads to rest, which proves more. Its own branch has other blocks
-            // than the one on which the other signer builds, and may be the only one that finality allows.
+            // A sole producer's search has waited for the heads to rest, which proves more. With `--own-branch`, a sole
+            // producer gives up the other signer's branch, and finality may allow no other way.
             guard let chain, chain.isAmongOthers || ![.byHand, .ownBranch].contains(mode) else { return nil }
             // A standby's survivor stays standby, and the blocks are those of the active region.
             if mode == .survival, state.region.activity != .active, chain.isOtherRegionActive { return nil }

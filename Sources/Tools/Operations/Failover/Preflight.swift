@@ -21,7 +21,8 @@ public struct Preflight: Sendable {
     private let acceptsFaults: Bool
     /// The operator has given `--old-region-stopped`.
     let hasSeenStop: Bool
-    /// The peers' own answer holds, as for `prodha activate`: no region can have made the arriving blocks, or the peers ask, too.
+    /// The peers' own answer about arriving blocks holds, as for `prodha activate`. That is so if all regions are standby, and
+    /// for `--own-branch` among other producers, which the peers would refuse themselves.
     private var isJudgedByPeers = false
     public private(set) var findings: [Finding] = []
     /// The active region, or for a forced switch the most recently activated one. Nil if it is unknown.

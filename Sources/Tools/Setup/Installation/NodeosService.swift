@@ -69,8 +69,8 @@ package struct NodeosService: Hashable, Sendable, Codable {
 
     var isInContainer: Bool { if case .container = manager { true } else { mounts != nil } }
 
-    /// If nodeos runs in a container. Nothing shows whether Compose or another program in a unit keeps that, but systemd keeps
-    /// the root that a unit names.
+    /// Whether a restart could make nodeos's container anew. That cannot be ruled out for a script, or for a unit that runs a
+    /// program such as Compose. Only a unit's `RootDirectory` or `RootImage` is known to stay.
     var mayReplaceContainer: Bool { (try? definition()).flatMap { StartScript($0).unit }?.hasOwnRoot != true }
 
     /// Whether nodeos could use a new folder in /var/lib. A unit that starts a container has no user with a name.
