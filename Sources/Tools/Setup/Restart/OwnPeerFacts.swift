@@ -27,8 +27,8 @@ struct OwnPeerFacts {
     var isRelieved = false
     /// Why blocks or votes could be lost without this machine's peer and nodeos.
     var indispensability: String?
-    /// The same for the peer alone: why the group needs its vote.
-    var lackOfQuorum: String?
+    /// The same for the peer alone: the group needs its vote, or a switch is under way.
+    var indispensabilityOfPeer: String?
     /// The leader is still to replace the finalizer key with which this nodeos votes.
     var awaitsFinalizerKey = false
     var snapshot: Snapshot?
@@ -70,7 +70,7 @@ extension OwnPeerFacts {
         let leader = region.peers.first { $0.isLeader && $0.id != id }?.status
         isRelieved = leader != nil && (leader?.nodeos != nil || status.nodeos == nil)
         indispensability = region.risk(ofRestarting: id)
-        lackOfQuorum = region.facts?.lackOfQuorum(without: [id])
+        indispensabilityOfPeer = region.openSwitch == nil ? region.facts?.lackOfQuorum(without: [id]) : indispensability
         expectsTest = region.expectsProductionTest(besides: id)
         failedTest = region.findings.first { $0.peer == id && $0.severity >= .fault && $0.check == .productionTest }
             .flatMap { $0.isOwn ? $0.sentence : nil }

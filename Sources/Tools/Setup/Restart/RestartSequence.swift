@@ -34,7 +34,7 @@ package struct RestartSequence {
     /// the other's vote.
     func risk(_ facts: OwnPeerFacts) -> String? {
         guard let other = facts.othersInMaintenance.first else {
-            return hasNodeosEnded ? facts.lackOfQuorum : facts.indispensability
+            return hasNodeosEnded ? facts.indispensabilityOfPeer : facts.indispensability
         }
         return "peer \(other) is in maintenance, so finish the work on that machine first"
     }

@@ -125,7 +125,7 @@ private final class Machine: OwnPeer {
     @Test(arguments: [true, false]) func aRestartOfAnEndedNodeosNeedsOnlyTheOthersQuorum(hasQuorum: Bool) throws {
         let machine = try Machine()
         (machine.nodeosRuns, machine.state.indispensability) = (false, "peer 1's nodeos has no p2p link")
-        machine.state.lackOfQuorum = hasQuorum ? nil : "2 votes are needed and 1 would be left"
+        machine.state.indispensabilityOfPeer = hasQuorum ? nil : "2 votes are needed and 1 would be left"
         #expect(machine.restart().code == (hasQuorum ? 0 : 3))
         #expect(machine.nodeosRuns == hasQuorum)
     }
@@ -214,7 +214,7 @@ private final class Machine: OwnPeer {
     @Test func aStoppedNodeosIsStartedAlthoughTheGroupIsDegraded() throws {
         let machine = try Machine()
         (machine.nodeosRuns, machine.state.indispensability) = (false, "peer 1 is down")
-        machine.state.lackOfQuorum = "peer 1 is down"
+        machine.state.indispensabilityOfPeer = "peer 1 is down"
         #expect(machine.restart().code == 3)
         machine.options.subject = .nodeos
         #expect(machine.restart().code == 0 && machine.nodeosRuns)
@@ -250,7 +250,7 @@ private final class Machine: OwnPeer {
         let machine = try upgrading()
         machine.failing = "upgrade"
         _ = machine.restart()
-        (machine.state.indispensability, machine.state.lackOfQuorum) = ("peer 1 is down", "peer 1 is down")
+        (machine.state.indispensability, machine.state.indispensabilityOfPeer) = ("peer 1 is down", "peer 1 is down")
         let result = machine.restart()
         #expect(result.code == 3 && result.text.contains("prodha restart nodeos") && machine.state.isInMaintenance)
     }
