@@ -1,6 +1,7 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 """A nodeos: its config.ini, its process and its API."""
 import functools
+import re
 import shutil
 import subprocess
 import time
@@ -12,7 +13,7 @@ from . import antelope, slow_disk
 from .daemon import Daemon
 from .keys import FinalizerKey, SigningKey
 from .machine import Machine
-from .slots import slot_in
+from .slots import slot_in, time_in
 from .waiting import NO_ANSWER, until
 from .workspace import LOOPBACK, PROJECT, Address, written
 
@@ -88,6 +89,12 @@ class Nodeos(Daemon):
         needs_line = 'max-transaction-time' in self.config and 'producer-name' not in self.config
         return self.config + 'read-only-threads = 0\n' * needs_line
 
+    @property
+    def votes_folder(self) -> Path:
+        """Where Spring keeps the finalizer's record of votes."""
+        given = re.search(r'^finalizers-dir *= *(.+)$', self.config, re.M)
+        return self.folder / 'data' / (given[1] if given else 'finalizers')
+
     def write_configuration(self) -> Path:
         self.folder.mkdir(exist_ok=True)
         file = self.folder / 'config.ini'
@@ -123,7 +130,8 @@ class Nodeos(Daemon):
     def restart_from(self, snapshot: Path, is_slow: bool = False) -> None:
         """Only the finalizer's record of votes is kept."""
         self.stop()
-        shutil.rmtree(self.folder / 'data')
+        for entry in set((self.folder / 'data').iterdir()) - {self.votes_folder}:
+            shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
         self.start('--snapshot', snapshot, is_slow=is_slow)
 
     # The API
@@ -171,7 +179,9 @@ class Nodeos(Daemon):
 
     def transaction(self, *actions: antelope.Action) -> tuple[str, bytes]:
         """The id, and the body for send_transaction."""
-        return antelope.transaction(*self.reference(), int(time.time()) + 120, actions)
+        # The chain's clock may be a fast one.
+        now = max(time.time(), time_in(self.info()['head_block_time']))
+        return antelope.transaction(*self.reference(), int(now) + 120, actions)
 
     def push(self, what: str, actions: Sequence[antelope.Action]) -> None:
         """Repeats the transaction until nodeos takes it, because what it needs may come only with the next block."""
