@@ -67,7 +67,7 @@ extension StatusDocument {
     /// Its nodeos stands at the region's last block, which another region has orphaned. With Savanna, that block need not be
     /// irreversible, so nodeos has not diverged.
     public var isAtOrphanedBlock: Bool {
-        guard let loss = production.superseded, loss.head != loss.base, production.holdsLastBlock == true else {
+        guard let loss = production.superseded, loss.hasOrphans, production.holdsLastBlock == true else {
             return false
         }
         return loss.head?.blockNum == nodeos?.usableHead?.blockNum

@@ -20,11 +20,20 @@ extension Facts {
 
     /// Another region has left out blocks of this one, from which this one could still continue.
     public var hasOrphanedBranch: Bool {
-        status.production.superseded.map { $0.base != $0.head } == true && holdsLastBlock
+        status.production.superseded?.hasOrphans == true && holdsLastBlock
     }
 
     /// A nodeos holds a block as irreversible that another region has left out.
     public var hasDivergedNodeos: Bool { all.contains { $0.nodeos?.orphanedBy != nil } }
+
+    /// They have followed a region whose branch was left, and no other nodeos could continue the chain.
+    public var hasOnlyDivergedNodeos: Bool { hasDivergedNodeos && all.allSatisfy { $0.nodeos?.usableHead == nil } }
+
+    /// What to add to the advice to restore nodeos, for an operator who needs a forced switch to this region.
+    public var lastResort: String {
+        guard hasOnlyDivergedNodeos else { return "" }
+        return "; only if no other region can continue the chain, continue their branch: \(Check.ownBranch(of: name))"
+    }
 
     var regions: [Facts] { [self] + (survey?.otherRegions ?? []) }
 
@@ -61,6 +70,11 @@ extension Facts {
             ? "if the forced switch was right, \(remedy); if it was a mistake, and \(keep)"
             : "if \(keep); only otherwise, \(remedy)"
     }
+}
+
+extension LossDocument.Superseded {
+    /// The other region has left out blocks of this one.
+    public var hasOrphans: Bool { head != base }
 }
 
 extension StatusDocument.OtherRegion {

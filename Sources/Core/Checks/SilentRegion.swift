@@ -47,7 +47,9 @@ extension Facts {
             ).from(region.hosts)
         case .perhapsActive:
             let force = shell("prodha failover --region \(status.peer.region) --force --accept-loss")
-            let choice = hasOrphanedBranch ? caution(before: "restore nodeos with prodha reinit, and look again") : nil
+            let restore = "restore nodeos with prodha reinit, and look again"
+            var choice = hasOrphanedBranch ? caution(before: restore) : nil
+            if hasOnlyDivergedNodeos { choice = caution(before: restore) ?? restore + lastResort }
             return Symptom(
                 "region \(region.name) does not answer, and no other one is active",
                 remedy:

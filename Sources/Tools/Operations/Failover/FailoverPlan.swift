@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Checks
 import SwitchEngine
 import Vocabulary
 
@@ -42,7 +43,7 @@ extension FailoverPlan {
             if record.from.isEmpty { record.from = "the old region" }
             describeForced(record, new, lastKnown: preflight.givenUp?.known, isOneStep: preflight.needsOnlyActivation)
             // The heights of two branches cannot be subtracted.
-            let hasForked = preflight.from?.superseded.map { $0.by == record.to && $0.head != $0.base } ?? false
+            let hasForked = preflight.from?.superseded.map { $0.by == record.to && $0.hasOrphans } ?? false
             if preflight.isOnOwnBranch || hasForked { loss = Self.lossOfBranch(of: record.from, preflight) }
             if preflight.isOnOwnBranch, preflight.from?.isActive == true {
                 loss += ". \(record.from) is active, and produces until it hears of the switch"

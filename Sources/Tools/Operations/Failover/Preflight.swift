@@ -423,11 +423,9 @@ public struct Preflight: Sendable {
         let why = troubles.isEmpty ? "" : ": " + troubles.joined(separator: "; ")
         let isAccepted = acceptsFaults && !ready.isEmpty
         let repair =
-            "bring them up and let them catch up; one that does not, or is on another branch, must be restored with prodha reinit"
-        let orKeep =
-            kind == .forced && new.hasOnlyDivergedNodeos
-            ? "; only if no other region can continue the chain, continue their branch: \(Check.ownBranch(of: target))"
-            : ""
+            "bring them up and let them catch up (prodha status says why one does not); "
+            + "one that is on another branch must be restored with prodha reinit"
+        let orKeep = kind == .forced ? new.facts?.lastResort ?? "" : ""
         add(
             .nodeosNotReady, new,
             troubles.count == 1 && readiness.attached.count >= quorum

@@ -69,8 +69,7 @@ extension Preflight {
 }
 
 extension RegionView {
-    /// They have followed a region whose branch was left.
-    var hasOnlyDivergedNodeos: Bool { facts?.hasDivergedNodeos == true && highestNodeos == nil }
+    var hasOnlyDivergedNodeos: Bool { facts?.hasOnlyDivergedNodeos == true }
 
     /// Whether it can continue a branch that may differ from another region's.
     fileprivate func mayHaveForked(from others: [RegionView]) -> Bool {

@@ -333,6 +333,7 @@ import Vocabulary
         }
         let refusals = Preflight(view.regions, for: Self.force).refusals
         #expect(refusals.map(\.check) == [.nodeosNotReady] && refusals[0].remedy.contains("--own-branch"))
+        #expect(!screen(view).contains("--force") && screen(view).contains(Check.ownBranch(of: "west")))
         let own = Preflight(
             view.regions, for: FailoverRequest(.planned, region: "west", acceptsLoss: true, keepsOwnBranch: true))
         #expect(own.passes && own.kind == .forced && own.soleRequest(above: 5, timeOfDay: 0) == nil)
