@@ -99,6 +99,9 @@ extension ConfigurationRules {
             findings.error(key, "prodha reaches a keosd by http:// only", "\(remedy), with keosd's http-server-address")
         } else if isOfKeosd, !url.path.hasPrefix(SigningSecret.route) {
             findings.error(key, "keosd signs at \(SigningSecret.route), and not at \(url.path.quoted)", remedy)
+        } else if segments.isEmpty || isOfKeosd, url.endpoint == configuration.nodeos.http?.endpoint {
+            findings.error(
+                key, "\(url.endpoint) is nodeos.http, and nodeos has no wallet", "write keosd's http-server-address")
         }
     }
 

@@ -101,6 +101,9 @@ struct Case: CustomTestStringConvertible, Sendable {
         Case(#""nodeos": {"signer": {}}"#, "nodeos.signer.key_file", "nothing to sign with"),
         Case(
             #""nodeos": {"signer": {"key_file": "/k", "keosd_url": "http://a:1"}}"#, "nodeos.signer.keosd_url", "both"),
+        Case(
+            #""nodeos": {"http": "http://a:1", "signer": {"keosd_url": "http://a:1"}}"#, "nodeos.signer.keosd_url",
+            "no wallet"),
         Case(#""nodeos": {"signer": {"keosd_url": "https://a:1"}}"#, "nodeos.signer.keosd_url", "http:// only"),
         Case(#""nodeos": {"signer": {"keosd_url": "http://a:1/v1/wallet"}}"#, "nodeos.signer.keosd_url", "signs at"),
         Case(
