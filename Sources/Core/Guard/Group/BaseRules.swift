@@ -36,19 +36,19 @@ package enum StartMode: Hashable, CaseIterable, Sendable {
 
     fileprivate var rules: [BaseRule] {
         switch self {
-        case .plannedSwitch: [.ownBlocks, .provisionalBlock, .localNodeos, .lateBlock, .blocksFromElsewhere]
+        case .plannedSwitch: [.ownBlocks, .provisionalBlock, .localNodeos, .lateBlock, .blocksBeyondSwitch]
         case .rollback: [.laterBlocks, .blocksFromElsewhere]
         case .namedBase:
             [
                 .ownBlocks, .provisionalBlock, .localNodeos, .otherRegions, .laterBlocks, .blocksFromElsewhere,
                 .chainIsSeen,
             ]
-        case .byHand: [.ownBlocks, .otherRegions, .laterBlocks, .blocksFromElsewhere, .chainIsSeen]
+        case .byHand: [.ownBlocks, .otherRegions, .laterBlocks, .blocksAmongOthers, .chainIsSeen]
         case .forcedByHand: [.ownBlocks, .blocksFromElsewhere]
         case .forced: [.ownBlocks]
-        case .ownBranch: [.blocksFromElsewhere]
+        case .ownBranch: [.blocksAmongOthers]
         case .confirmation: [.blocksFromElsewhere, .chainIsSeen]
-        case .survival: [.lastBlockIsKept, .blocksFromElsewhere, .chainIsSeen]
+        case .survival: [.lastBlockIsKept, .blocksBesideSurvivor, .chainIsSeen]
         case .groupReturn: [.blocksFromElsewhere]
         }
     }
@@ -98,6 +98,13 @@ private enum BaseRule {
     case laterBlocks
     /// No blocks of the producer arrive from elsewhere.
     case blocksFromElsewhere
+    /// The same, only among other producers. A sole producer's search has waited for the heads to rest, which proves more.
+    /// With `--own-branch`, a sole producer gives up the other signer's branch, and finality may allow no other way.
+    case blocksAmongOthers
+    /// The same, except for the last blocks of the region that the switch has stopped, whose report may not say so yet.
+    case blocksBeyondSwitch
+    /// The same, and none are offered to a peer that is cut off. A standby's survivor stays standby, so it is exempt.
+    case blocksBesideSurvivor
     /// nodeos follows the chain of the other producers, and so would have got such blocks.
     case chainIsSeen
     /// nodeos has the base or a later block, because a survivor's log keeps no earlier one to give it.
@@ -213,6 +220,7 @@ extension Replica {
         by rule: BaseRule, to base: BaseCandidate, _ mode: StartMode, _ otherSigner: OtherSigner,
         _ chain: ChainEvidence?
     ) -> BaseObjection? {
+        var arriving: UInt32? { chain?.arrivingBlock(otherSigner) }
         switch rule {
         case .ownBlocks:
             // Rule "own blocks": the base is the region's last committed block, or a higher one. Force lifts this only
@@ -237,18 +245,15 @@ extension Replica {
         case .lateBlock: return state.hasLateBlock ? .hasLateBlock : nil
         case .otherRegions: return objectionOfOtherRegions(to: base)
         case .laterBlocks: return chain?.laterBlocks(base.id.blockNumber)
-        case .blocksFromElsewhere:
-            // A sole producer's search has waited for the heads to rest, which proves more. With `--own-branch`, a sole
-            // producer gives up the other signer's branch, and finality may allow no other way.
-            guard let chain, chain.isAmongOthers || ![.byHand, .ownBranch].contains(mode) else { return nil }
-            // A standby's survivor stays standby, and the blocks are those of the active region.
-            if mode == .survival, state.region.activity != .active, chain.isOtherRegionActive { return nil }
-            let offered = mode == .survival && otherSigner == .unknown ? chain.offeredBlock() : nil
-            guard let height = chain.arrivingBlock(otherSigner) ?? offered else { return nil }
-            // The switch has just stopped the old region, whose report may not say so yet.
-            let isOfOldRegion =
-                mode == .plannedSwitch && height <= base.id.blockNumber + BlocksFromElsewhere.slotsInFlight
-            return isOfOldRegion ? nil : .blocksArrive(height: height)
+        case .blocksFromElsewhere: return arriving.map(BaseObjection.blocksArrive)
+        case .blocksAmongOthers: return chain?.isAmongOthers == true ? arriving.map(BaseObjection.blocksArrive) : nil
+        case .blocksBeyondSwitch:
+            guard let arriving, arriving > base.id.blockNumber + BlocksFromElsewhere.slotsInFlight else { return nil }
+            return .blocksArrive(height: arriving)
+        case .blocksBesideSurvivor:
+            guard let chain, state.region.activity == .active || !chain.isOtherRegionActive else { return nil }
+            let offered = otherSigner == .unknown ? chain.offeredBlock() : nil
+            return (arriving ?? offered).map(BaseObjection.blocksArrive)
         case .chainIsSeen: return otherSigner == .unknown ? chain?.blindness() : nil
         case .lastBlockIsKept:
             guard let chain, state.head != nil else { return nil }
