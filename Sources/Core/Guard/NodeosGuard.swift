@@ -97,6 +97,7 @@ package struct NodeosGuard {
     /// The heads of their nodeos.
     var headsOfLostPeers = RecentMaximum<AnnouncedHead>(over: AnnouncedHead.lifetime)
     package internal(set) var elsewhere = BlocksFromElsewhere()
+    var risingHead = RisingHead()
     var lastTurnSearch = LastTurnSearch.due
     package internal(set) var turns = OwnTurns()
     package internal(set) var finalizer: FinalizerActivation?

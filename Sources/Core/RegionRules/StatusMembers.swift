@@ -55,7 +55,7 @@ extension StatusDocument.Nodeos {
     /// Fills in the members about the producer's blocks from elsewhere.
     package mutating func describeBlocksFromElsewhere(at nodeosGuard: NodeosGuard, _ facts: NodeosGuard.Facts) {
         signedElsewhere = nodeosGuard.elsewhere.finding(at: facts.now).map { BlockReference($0) }
-        arrivingBlockNum = nodeosGuard.arrivingBlock(from: .unknown, facts) ?? nodeosGuard.offeredBlock(facts)
+        arrivingBlockNum = nodeosGuard.arrivingBlock(from: .unknown, facts) ?? nodeosGuard.risingHeight(facts)
         guard facts.followsOtherRegion, let (last, due) = nodeosGuard.arrivals(facts) else { return }
         arrivals = .init(last: last, dueAgeMS: due)
     }

@@ -74,6 +74,23 @@ import Testing
         try #require(start.region.rules(on: host)).checkSurvival(.init(id: host + 1))
     }
 
+    /// The seconds are those at which Leap 4.1 announced a new head to a peer that was cut off from its group.
+    @Test(.longProof) func aHeadThatRisesOnlyInHandshakesKeepsASoleProducersPeerFromSurviving() throws {
+        let start = StartRun(StartCell(way: .survive, standing: .sole, machines: .witness, evidence: .quiet))
+        start.prepare()
+        let host = try #require(start.region.hosts.first(where: start.region.group.isRunning))
+        let last = start.run.chain.network.head.number
+        let rises: [UInt32] = [2, 15, 35, 45]
+        let refusedAt = try (2..<80).filter { (second: UInt32) in
+            let head = AnnouncedHead(height: last + 2 * (rises.last { $0 <= second } ?? 0), by: "a listed node")
+            start.region.run.machines[host]?.peer?.handle(.p2p(.announced(head)))
+            let rules = try #require(start.region.rules(on: host))
+            defer { start.advance(for: milliseconds(1000)) }
+            return (try? rules.checkSurvival(.init(id: host + 1))) == nil
+        }
+        #expect(refusedAt.starts(with: 15..<74) && refusedAt.allSatisfy { $0 < 76 }, "\(refusedAt)")
+    }
+
     @Test(.longProof) func aPeerThatHasStartedSinceTheLastTurnFindsItInNodeos() {
         let start = StartRun(StartCell(way: .activate, standing: .several, machines: .witness, evidence: .blocksArrive))
         start.prepare()

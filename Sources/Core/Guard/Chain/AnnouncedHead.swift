@@ -60,6 +60,7 @@ extension NodeosGuard {
         }
         let known = max(announced.value(at: facts.now)?.height ?? 0, status.head?.blockNumber ?? 0)
         announced.note(head, at: facts.now)
+        noteRise(head, facts)
         let isAwaited = headInquiry.occasion != nil || !isAmongOthers && !facts.isActive
         guard isAwaited, head.height > known, let leader = facts.replica.raft.leader, leader != facts.id else { return }
         actions.append(.sendReport(to: leader))

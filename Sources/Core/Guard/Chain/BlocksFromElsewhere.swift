@@ -17,8 +17,6 @@ package struct BlocksFromElsewhere {
     private static let mostSuspects = 64
     /// A peer's log can lack the group's own last blocks, whose commit it has not heard of.
     static let slotsInFlight: UInt32 = 3
-    /// A dialled node's head counts as rising if it has risen in each of the last two intervals of this length.
-    fileprivate static let offerInterval = Duration.seconds(2)
 
     fileprivate struct Accepted {
         let height: UInt32
@@ -139,22 +137,6 @@ extension NodeosGuard {
             $0.report.activity != .active && $0.report.head?.blockNumber ?? 0 >= block.height
         }
         return hasStopped ? nil : block.height
-    }
-
-    /// Rule "offered blocks": a sole producer's peer does not continue alone while the head of a dialled node keeps rising above its log.
-    /// Its gate keeps those blocks from nodeos, so they prove nothing, and the operator's word always outweighs them.
-    ///
-    /// Say peer 3 is cut off from peers 1 and 2 at block 15, and an API node offers it their blocks 44, 45 and 46. As a survivor
-    /// it could not begin, but it would supersede the other two when the network is repaired, and the chain would stop.
-    /// - Returns: the height of that head.
-    package func offeredBlock(_ facts: Facts) -> UInt32? {
-        guard !isAmongOthers, facts.replica.raft.leader == nil, let head = ownAnnouncedHead(at: facts.now),
-            head.showsBlocks(above: facts.state.lastBlock?.block.number ?? 0),
-            let earlier = announced.value(at: facts.now, olderThan: BlocksFromElsewhere.offerInterval),
-            let earliest = announced.value(at: facts.now, olderThan: BlocksFromElsewhere.offerInterval * 2)
-        else { return nil }
-        // One step may be a new link's handshake, which names the last block of the lost peers.
-        return head.height > earlier.height && earlier.height > earliest.height ? head.height : nil
     }
 
     /// A block that proves that another nodeos has the key, unless the alarm is raised already. Call this regularly.

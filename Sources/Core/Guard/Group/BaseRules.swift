@@ -103,7 +103,7 @@ private enum BaseRule {
     case blocksAmongOthers
     /// The same, except for the last blocks of the region that the switch has stopped, whose report may not say so yet.
     case blocksBeyondSwitch
-    /// The same, and none are offered to a peer that is cut off. A standby's survivor stays standby, so it is exempt.
+    /// The same, and no head rises beside a peer that is cut off. A standby's survivor stays standby, so it is exempt.
     case blocksBesideSurvivor
     /// nodeos follows the chain of the other producers, and so would have got such blocks.
     case chainIsSeen
@@ -137,8 +137,8 @@ package struct ChainEvidence {
     package var laterBlocks: (_ above: UInt32) -> BaseObjection?
     /// See `NodeosGuard.arrivingBlock`.
     package var arrivingBlock: (OtherSigner) -> UInt32? = { _ in nil }
-    /// See `NodeosGuard.offeredBlock`.
-    package var offeredBlock: () -> UInt32? = { nil }
+    /// See `NodeosGuard.risingHeight`.
+    package var risingHeight: () -> UInt32? = { nil }
     /// Why nodeos might not have got the last blocks of a chain with other producers.
     package var blindness: () -> BaseObjection? = { nil }
     package var doesNodeosAnswer = true
@@ -252,8 +252,8 @@ extension Replica {
             return .blocksArrive(height: arriving)
         case .blocksBesideSurvivor:
             guard let chain, state.region.activity == .active || !chain.isOtherRegionActive else { return nil }
-            let offered = otherSigner == .unknown ? chain.offeredBlock() : nil
-            return (arriving ?? offered).map(BaseObjection.blocksArrive)
+            let rising = otherSigner == .unknown ? chain.risingHeight() : nil
+            return (arriving ?? rising).map(BaseObjection.blocksArrive)
         case .chainIsSeen: return otherSigner == .unknown ? chain?.blindness() : nil
         case .lastBlockIsKept:
             guard let chain, state.head != nil else { return nil }
@@ -334,7 +334,7 @@ extension NodeosGuard {
             return headInGroup(above: height, at: now).map { .nodeosIsAhead($0) }
         }
         chain.arrivingBlock = { arrivingBlock(from: $0, facts) }
-        chain.offeredBlock = { offeredBlock(facts) }
+        chain.risingHeight = { risingHeight(facts) }
         chain.isOtherRegionActive = facts.replica.regions.isAnyActive(at: now)
         chain.blindness = { blindness(at: now) }
         chain.doesNodeosAnswer = status.isReachable

@@ -23,8 +23,4 @@ package struct RecentMaximum<Value: Comparable> {
     package mutating func forget(where isVoid: (Value) -> Bool) { seconds.removeAll { isVoid($0.value) } }
 
     package func value(at now: Instant) -> Value? { seconds.filter { now - $0.at < length }.map(\.value).max() }
-
-    func value(at now: Instant, olderThan age: Duration) -> Value? {
-        seconds.filter { (age..<length).contains(now - $0.at) }.map(\.value).max()
-    }
 }
