@@ -82,8 +82,8 @@ struct SigningKeys {
         }
         let held = files.indices.map { index in
             let keys = lines[index].isEmpty ? "no key" : enumeration(lines[index].map(\.provider.publicKey))
-            return
-                "\(files[index].file) has \(keys) for \(names[index].isEmpty ? "nobody" : enumeration(names[index].sorted()))"
+            let producers = names[index].isEmpty ? "and no producer-name" : "for \(enumeration(names[index].sorted()))"
+            return "\(files[index].file) has \(keys) \(producers)"
         }
         let facts = "the files' signing keys or producers differ: \(held.joined(separator: ", ")); \(doubt)"
         guard mayAsk || isOneUnable else {
