@@ -36,7 +36,7 @@ deb: $(PROGRAM)
 	mkdir -p $(DEB_TREE)
 	cp -R Packaging/debian $(DEB_TREE)/debian
 	sed -i 's/@MAINTAINER@/$(DEB_MAINTAINER)/' $(DEB_TREE)/debian/control $(DEB_TREE)/debian/copyright
-	printf 'prodha (%s) stable; urgency=medium\n\n  * Version %s.\n\n -- %s  %s\n' '$(DEB_VERSION)' '$(DEB_VERSION)' \
+	printf 'prodha (%s) stable; urgency=medium\n\n  * Version %s; see CHANGELOG.md.\n\n -- %s  %s\n' '$(DEB_VERSION)' '$(DEB_VERSION)' \
 	    '$(DEB_MAINTAINER)' "$$(date -R -u -d @$(SOURCE_DATE_EPOCH))" > $(DEB_TREE)/debian/changelog
 	cd $(DEB_TREE) && PRODHA_ROOT='$(CURDIR)' PRODHA_PROGRAM='$(abspath $(PROGRAM))' \
 	    dpkg-buildpackage --build=binary --no-sign --no-pre-clean
