@@ -2,6 +2,7 @@
 """Whether the memory of a group's peers levels off once their windows of recent blocks and transactions are full.
 
 The group has two nodeos, a witness and the files of `prodha setup`. Its blocks have transactions, and the lead moves at regular heights.
+A node outside is a second producer, so that the windows of blocks that arrive from outside fill, too.
 A window of 20,000 blocks takes nearly three hours to fill, so all peers and nodeos share a fast clock. It needs root and a C compiler.
 """
 import argparse
@@ -13,10 +14,11 @@ from functools import partial
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'Tests/Support/Python'))
-from harness import antelope, fast_clock
+from harness import antelope, chain, fast_clock
 from harness.group import Group
+from harness.machine import Machine
 from harness.networks import Switch
-from harness.nodeos import Nodeos
+from harness.nodeos import DEVELOPMENT_KEY, Nodeos
 from harness.slots import SLOT_SECONDS, time_in
 from harness.usage import megabytes
 from harness.waiting import eventually, until
@@ -59,24 +61,32 @@ class Load:
             self.accepted += sum('error' not in answer['processed'] for answer in answers)
 
 
-def start_group(workspace: Workspace, speed: int) -> Group:
-    group = Group.on_new_machines(workspace, network=Switch(workspace))
+def start_group(workspace: Workspace, speed: int, is_sole: bool) -> Group:
+    network = Switch(workspace)
+    group = Group.on_new_machines(workspace, network=network)
     group[3].is_witness = True
+    outside = Nodeos(Machine(workspace, 9, network, name='outside'))
+    outside.add(f'producer-name = {chain.RIVAL}', 'enable-stale-production = true', DEVELOPMENT_KEY)
     plain = Nodeos(group[1].machine)
     plain.produce_as_eosio()
-    group.setup('--nodeos-config', plain.write_configuration(), '--witness', group[3].machine.host, '--sole-producer', '--yes')
+    plain.dial((outside.machine.host, outside.p2p[1]))
+    group.setup('--nodeos-config', plain.write_configuration(), '--witness', group[3].machine.host, *['--sole-producer'] * is_sole, '--yes')
     clock = fast_clock.library(workspace, speed)
+    outside.machine.variables['LD_PRELOAD'] = str(clock)
+    outside.start()
     for peer in group.peers:
         peer.file.write_text(f'{peer.file.read_text()}heart_beat_interval_ms: {HEARTBEAT_MS}\n')
         peer.machine.variables['LD_PRELOAD'] = str(clock)
     group.start(with_nodeos=True)
     eventually('the group is activated', lambda: ((result := group[3].prodha('activate', '--yes'))[0] == 0, result), every=1)
     until('both nodeos have blocks', lambda: all(peer.nodeos.head() > 20 for peer in group.guards()))
+    if not is_sole:
+        chain.add_rival(outside)
     return group
 
 
-def run(workspace: Workspace, speed: int, blocks: int, per_block: int) -> None:
-    group = start_group(workspace, speed)
+def run(workspace: Workspace, speed: int, blocks: int, per_block: int, is_sole: bool) -> None:
+    group = start_group(workspace, speed, is_sole)
     load, start = Load(group, per_block), time.monotonic()
     for step in (load.send_to_peer, load.send_to_nodeos):
         workspace.repeat(step, 2 * SLOT_SECONDS / speed)
@@ -104,8 +114,9 @@ parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.R
 parser.add_argument('--prodha', type=program, required=True)
 parser.add_argument('--nodeos', type=program, required=True)
 parser.add_argument('--speed', type=int, default=4, help='how many times as fast the clock runs')
-parser.add_argument('--blocks', type=int, default=48_000)
+parser.add_argument('--blocks', type=int, default=56_000, help='of the chain; the group makes half of them')
 parser.add_argument('--per-block', type=int, default=13, help='transactions; from 13 on, 20,000 blocks fill the index of 250,000')
+parser.add_argument('--sole', action='store_true', help='the node outside only follows, and the group makes all blocks')
 options = parser.parse_args()
 with Workspace(options.prodha, options.nodeos) as space:
-    run(space, options.speed, options.blocks, options.per_block)
+    run(space, options.speed, options.blocks, options.per_block, options.sole)
