@@ -81,6 +81,7 @@ def main() -> None:
     parser.add_argument('--rounds', type=int, default=10, help='of each kind')
     parser.add_argument('--only', nargs='*', choices=KINDS, default=KINDS, metavar='KIND', help=', '.join(KINDS))
     parser.add_argument('--distance', type=float, default=0, help='the round trip between the regions and to the node outside, in ms')
+    parser.add_argument('--addresses', action='store_true', help='use no host names; versions up to 0.5.0 need this')
     options = parser.parse_args()
     tally = Tally()
     with tally.reported():
@@ -89,6 +90,8 @@ def main() -> None:
                 deployment = Deployment(
                     is_sole_producer=kind != 'several', has_witness=True, has_savanna=is_spring(workspace.nodeos), has_full_blocks=False)
                 regions = Regions(workspace, deployment, options.distance)
+                if options.addresses:
+                    regions.use_addresses()
                 regions.start()
                 figures = measure_forced(regions, options.rounds) if kind == 'forced' else measure_planned(regions, kind, options.rounds)
                 tally.ok(f'{kind}, {options.rounds} rounds: {figures}')
