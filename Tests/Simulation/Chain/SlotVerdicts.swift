@@ -143,11 +143,14 @@ private struct SlotTruth {
     let filled: Set<BlockTimestamp>
     /// The chain has the group's block in these. A sole producer's chain is its log.
     let kept: Set<BlockTimestamp>
+    /// The log and the chain have another nodeos's block in these. A peer that ends before it has verified one still calls it committed.
+    let adopted: Set<BlockTimestamp>
 
     init(of chain: Chain) {
         plan = chain.plan
         made = Set(chain.committedBlocks.filter(\.isSignedByGate).map(\.slot))
         kept = plan.isSole ? made : Set(chain.keptBlocks.filter { $0.isCommitted && $0.isSignedByGate }.map(\.slot))
+        adopted = Set(chain.keptBlocks.filter { $0.isCommitted && !$0.isSignedByGate }.map(\.slot))
         filled = Set((chain.keptBlocks + (plan.isSole ? chain.committedBlocks : [])).map(\.slot))
     }
 
@@ -155,7 +158,7 @@ private struct SlotTruth {
         switch verdict {
         case .notJudged: true
         case .kept: filled.contains(slot)
-        case .committed, .unverifiable: made.contains(slot)
+        case .committed, .unverifiable: made.contains(slot) || adopted.contains(slot)
         case .lost(.dropped): made.contains(slot) && !kept.contains(slot)
         case .lost:
             plan.producer(in: Turn(containing: slot)) == ChainPlan.ownProducer && !kept.contains(slot)
