@@ -58,7 +58,18 @@ extension NodeosGuard {
 
     func record(of id: BlockID, _ facts: Facts) -> Provenance.Record {
         if id == comparison.firstOrphan, facts.state.region.activity != .active { return .orphaned }
-        return .of(id, in: committedIDs, facts.state, ofAllProducers: !isAmongOthers, shared: lastSharedBlock)
+        return .of(id, in: committedIDs, facts.state, ofAllProducers: !isAmongOthers, shared: sharedBlock(facts))
+    }
+
+    /// A later activation can return to this region's branch, and the log records no new loss then. Say west is forced from block 3,
+    /// and is stopped. Its nodeos change to east's branch, and a second force continues from east's last block, 39. If 39 still
+    /// counted as orphaned, a nodeos of east that is at 38 could never follow the chain.
+    private func sharedBlock(_ facts: Facts) -> SharedBlock? {
+        guard let loss = facts.state.region.superseded?.by,
+            let latest = facts.replica.regions.activated(after: facts.state),
+            latest.activatedEpoch > loss.activatedEpoch, let base = latest.inherited, base == facts.state.head?.block.id
+        else { return lastSharedBlock }
+        return SharedBlock(base, inChainOf: loss.activatedEpoch)
     }
 
     /// Rule "may be orphaned": a block's arrival from outside is no proof if the region may have orphaned that block,

@@ -245,6 +245,24 @@ import Vocabulary
         #expect(peer.value.keepsFinalBlocks(afterSnapshotOf: peer.groupState) == isAmongOthers)
     }
 
+    @Test(arguments: [false, true]) func aLaterActivationAtTheLastBlockEndsTheLoss(isAtLastBlock: Bool) throws {
+        let block = try header(on: BlockID(number: 49, digest: .zero))
+        let last = try #require(peer.groupState.head?.block.id)
+        for id in [block.id, last] { peer.value.committedIDs.insert(id) }
+        (peer.groupState.region.epoch, peer.groupState.region.activity) = (2, .standby)
+        func west(_ epoch: Epoch, from base: BlockID) -> RegionReport {
+            RegionReport(
+                name: "west", epoch: epoch, activity: .active, activatedEpoch: epoch, isCurrent: true, inherited: base)
+        }
+        let first = west(9, from: BlockID(number: 40, digest: .zero))
+        peer.groupState.region.superseded = .init(by: first, orphanedFrom: 1, head: last, at: 0)
+        peer.facts.replica.regions = RegionWatch(others: ["west"])
+        let second = west(20, from: isAtLastBlock ? last : BlockID(number: last.blockNumber, digest: .sha256([7])))
+        peer.facts.replica.regions.hear(second, from: PeerID(1), at: peer.facts.now)
+        let verdict = peer.judgeIncoming(block, signature: signature, isFromUnlistedNode: false)
+        #expect(verdict == (isAtLastBlock ? .pass : .drop(.orphaned)))
+    }
+
     @Test func aTakeOverFromAboveTheHeadBarsNoBlockThatTheChainMayHave() throws {
         let block = try header(on: BlockID(number: 49, digest: .zero))
         peer.value.committedIDs.insert(block.id)
