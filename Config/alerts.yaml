@@ -63,7 +63,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }}: only {{ $value }} peers of region {{ $labels.region }} answer: too few to produce"
+          summary: "{{ $labels.job }}: region {{ $labels.region }} cannot produce with only {{ $value }} of its peers answering"
           action: "start the others, or repair the network to them"
       - alert: ProdhaSeveralMayProduce
         expr: sum by (job, region) (prodha:can_produce) > 1

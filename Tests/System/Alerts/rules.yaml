@@ -65,7 +65,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: prodha, region: east}
             exp_annotations:
-              summary: "prodha: only 1 peers of region east answer: too few to produce"
+              summary: "prodha: region east cannot produce with only 1 of its peers answering"
               action: "start the others, or repair the network to them"
 
   - name: three peers take turns at leading
@@ -130,7 +130,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: prodha, region: east}
             exp_annotations:
-              summary: "prodha: only 2 peers of region east answer: too few to produce"
+              summary: "prodha: region east cannot produce with only 2 of its peers answering"
               action: "start the others, or repair the network to them"
 
   - name: both regions are gone after a switch
