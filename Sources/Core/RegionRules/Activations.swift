@@ -103,8 +103,8 @@ extension RegionRules {
                 .memberRefused,
                 "the nodeos of peer \(replica.raft.id) must run and have block \(head.blockNumber) first. If it stays on another "
                     + "block of that height, run on that machine: prodha reinit; nothing was done")
-        case .blocksArrive(let height):
-            throw .objection(.blocksArrive, BaseObjection.blocksArrive(height: height).text(ofChainEnd: head))
+        case let objection? where objection.isOfOtherSigner:
+            throw .objection(.blocksArrive, objection.text(ofChainEnd: head))
         // nodeos may only need a moment to catch up.
         case let objection?: throw .objection(.busy, objection.text(ofChainEnd: head))
         }

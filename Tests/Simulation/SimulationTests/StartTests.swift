@@ -86,7 +86,13 @@ import Testing
             start.region.run.machines[host]?.peer?.handle(.p2p(.announced(head)))
             let rules = try #require(start.region.rules(on: host))
             defer { start.advance(for: milliseconds(1000)) }
-            return (try? rules.checkSurvival(.init(id: host + 1))) == nil
+            do {
+                try rules.checkSurvival(.init(id: host + 1))
+                return false
+            } catch {
+                #expect("\(error)".contains("stood still for 30 s"))
+                return true
+            }
         }
         #expect(refusedAt.starts(with: 15..<74) && refusedAt.allSatisfy { $0 < 76 }, "\(refusedAt)")
     }

@@ -14,7 +14,8 @@ import Vocabulary
 struct RisingHead {
     /// A node soon stops sending blocks to a nodeos that takes none. Its head then shows only in handshakes, which come every
     /// 10 s (`p2p-keepalive-interval-ms`), and the first of them after 20 s.
-    private static let memory = Duration.seconds(30)
+    static let memorySeconds = 30
+    private static let memory = Duration.seconds(memorySeconds)
     /// Rises within this time may be the handshakes of new links, which name the last blocks of the lost peers.
     private static let shortestRise = Duration.seconds(2)
 

@@ -182,9 +182,19 @@ package enum BaseObjection: Hashable {
     case nodeosIsAhead(AnnouncedHead)
     /// nodeos has accepted the producer's block of this height from elsewhere, and such blocks have not stopped.
     case blocksArrive(height: UInt32)
+    /// See `RisingHead`.
+    case headRises(height: UInt32)
     case nodeosIsSilent
     /// See `LastTurnSearch`.
     case readsLastTurn
+
+    /// Another nodeos still seems to sign the producer's blocks.
+    package var isOfOtherSigner: Bool {
+        switch self {
+        case .blocksArrive, .headRises: true
+        default: false
+        }
+    }
 }
 
 extension Replica {
@@ -253,7 +263,7 @@ extension Replica {
         case .blocksBesideSurvivor:
             guard let chain, state.region.activity == .active || !chain.isOtherRegionActive else { return nil }
             let rising = otherSigner == .unknown ? chain.risingHeight() : nil
-            return (arriving ?? rising).map(BaseObjection.blocksArrive)
+            return arriving.map(BaseObjection.blocksArrive) ?? rising.map(BaseObjection.headRises)
         case .chainIsSeen: return otherSigner == .unknown ? chain?.blindness() : nil
         case .lastBlockIsKept:
             guard let chain, state.head != nil else { return nil }

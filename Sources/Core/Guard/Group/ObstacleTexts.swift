@@ -65,6 +65,12 @@ extension BaseObjection {
             that signs them. The chain shows that when six of the producer's slots have stayed empty. If you have stopped it \
             since its last turn, give --old-producer-stopped to prodha activate, confirm or survive before the next one
             """
+        case .headRises(let height):
+            """
+            this peer cannot continue alone while the head of a node in nodeos.p2p.peers keeps rising, most recently to \(height): \
+            the other peers may still produce. Stop them, and wait until it has stood still for \(RisingHead.memorySeconds) s. If you \
+            know that they have stopped, give --old-producer-stopped to prodha survive
+            """
         case .nodeosIsSilent:
             "the leader's nodeos does not answer, so it cannot show whether the producer's blocks arrive from elsewhere: start it"
         case .readsLastTurn: "the leader first asks its nodeos for the blocks of the producer's last turn"
@@ -99,7 +105,7 @@ extension BaseObjection {
             "\(name(base)), is not on top of the log's block \(height), which may have been published: "
                 + "only a forced switch or a rebase goes back"
         case .nodeosLacksBase: "the nodeos of peer \(leader) has not come to \(name(base))"
-        case .hasLateBlock, .nodeosIsAhead, .chainIsLonger, .blocksArrive, .nodeosIsSilent, .readsLastTurn:
+        case .hasLateBlock, .nodeosIsAhead, .chainIsLonger, .blocksArrive, .headRises, .nodeosIsSilent, .readsLastTurn:
             text(ofChainEnd: base)
         }
     }
