@@ -25,6 +25,8 @@ final class Machine {
     let slowPort: Port
     /// How long the key takes for a signature, as behind a keosd.
     var signingTime: Time = 0
+    /// Its nodeos had signed a block ahead of the slot of its last production test, as with a clock that was fast.
+    var wasTestedInSpentSlot = false
     /// The keys in the peer's file.
     private(set) var keys = ChainPlan.signingKeys
     /// The next signature reaches nodeos only after it has stopped waiting.

@@ -81,12 +81,15 @@ extension Nodeos {
         !production.hasSeenRecentBlock && chain.plan.producer(in: Turn(containing: pendingSlot)) == producer
     }
 
+    /// Before Savanna, nodeos then leaves the slot empty, even if that block was dropped.
+    func knowsOwnBlock(from slot: BlockTimestamp) -> Bool { production.watermark.map { $0.slot >= slot } ?? false }
+
     private func mayProduce(_ slot: BlockTimestamp) -> Bool {
         let turn = Turn(containing: slot)
         guard !production.isPaused, production.hasSeenRecentBlock, chain.plan.producer(in: turn) == producer,
             !chain.absentTurns.contains(turn), !isPausedForVotes, handicap != .asksForNoSignature
         else { return false }
-        return production.watermark.map { $0.number <= head.number && $0.slot < slot } ?? true
+        return !knowsOwnBlock(from: slot) && production.watermark?.number ?? 0 <= head.number
     }
 
     /// `start_block`: begins the next block, to be signed or a speculative one.

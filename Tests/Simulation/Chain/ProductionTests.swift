@@ -13,6 +13,7 @@ extension GuardedRun {
     func productionTestBegan(on machine: Machine) {
         let (nodeos, began) = (machine.nodeos, timeline.time)
         group.note(machine.host) { "begins a production test at \(nodeos.head)" }
+        machine.wasTestedInSpentSlot = nodeos.knowsOwnBlock(from: nodeos.head.slot.next)
         if lastProductionTest == nil, let fault = plan.faultInTest {
             timeline.after(fault.at) { [self] in inject(PlannedFault(at: timeline.time, kind: fault.kind)) }
         }
@@ -45,8 +46,9 @@ extension GuardedRun {
     func productionTestEnded(_ result: ProductionTest.Result, on machine: Machine) {
         group.note(machine.host) { "production test: \(result)" }
         checkers.count(result == .passed ? "production tests passed" : "production tests failed")
+        let wasUnable = machine.nodeos.handicap != nil || machine.wasTestedInSpentSlot
         checkers.check(
-            result == .passed || machine.nodeos.handicap != nil || plan.badTimes != nil, "no false alarm",
+            result == .passed || wasUnable || plan.badTimes != nil, "no false alarm",
             "peer \(machine.host + 1) has failed its production test")
     }
 

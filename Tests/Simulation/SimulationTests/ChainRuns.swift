@@ -52,6 +52,15 @@ import Testing
         if runner.seeds >= 100 { #expect(report.shortfallsOfLastingFaults() == []) }
     }
 
+    /// The clocks run fast and then slow, so a spare's nodeos has signed a block for a slot that is still to come.
+    @Test func aNodeosThatHasSignedAheadRightlyFailsItsProductionTest() {
+        var plan = ChainPlan(seed: 228)
+        plan.drawLastingFaults()
+        let (report, violation) = plan.run()
+        #expect(violation == nil)
+        #expect(report.counts["production tests failed", default: 0] > 0)
+    }
+
     @Test func blocksComeSoonAfterLeadershipHasFlapped() {
         var cases = 0
         for seed in UInt64(1)...6 {
