@@ -49,10 +49,12 @@ extension Guarded {
                 for machine in restored { try await machine.nodeos.terminate() }
                 _ = try await leader.peer.post("/v1/prodha/region/rebase", ["base": base]).document()
                 if isOnStandby {
-                    // No report of the nodeos that have ended may object.
-                    try await eventually("the region is activated at the base") {
-                        try await leader.peer.post("/v1/prodha/region/activate", ["base": base]).status == 200
-                    }
+                    // The chain shows no other producer, so later blocks hold a start that is not forced.
+                    let refused = try await leader.peer.post("/v1/prodha/region/activate", ["base": base])
+                    try #require(
+                        refused.status == 409 && "\(refused)".contains("the region cannot start"), "\(refused)")
+                    _ = try await leader.peer.post("/v1/prodha/region/activate", ["base": base, "force": true])
+                        .document()
                 }
                 for machine in restored {
                     try machine.nodeos.wipe()
