@@ -37,6 +37,16 @@ def make_nodeos_package(folder, name, relations=''):
     return folder / f'{name}.deb'
 
 
+def read_until_ready(process):
+    """Whether `activate --take-over` waits for the old producer, and what it has printed so far. A warning may come first."""
+    output = ''
+    while line := process.stdout.readline():
+        output += line
+        if line.startswith('Ready'):
+            return True, output
+    return False, output
+
+
 def prepare(machine, heading, index=0, **variables):
     """Types a block that the procedures only refer to, and that does not count among their commands."""
     for _, commands in pages.read()[0][heading][index].parts:

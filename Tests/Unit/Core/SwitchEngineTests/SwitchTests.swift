@@ -408,7 +408,9 @@ struct SwitchTests {
             isOld = false
             return true
         }
-        guard case .done? = stage.run() else { return fail("not done\n\(stage.world.story)") }
+        // If the command ended there, nothing would make east standby.
+        let ending = stage.run { $0.world.east.activity == .activating && $0.world.facts("east").openSwitch == nil }
+        guard case .done? = ending else { return fail("not done\n\(stage.world.story)") }
         #expect(stage.world.east.activity == .standby)
     }
 
