@@ -238,7 +238,10 @@ let ioTests = folder(
     [
         tests(
             "NetworkingTests",
-            uses: ["Networking", "Vocabulary", "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOPosix"]),
+            uses: [
+                "DemoAndBench", "Networking", "Vocabulary", "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded",
+                "NIOPosix",
+            ]),
         tests(
             "StorageTests",
             uses: [
@@ -248,14 +251,14 @@ let ioTests = folder(
         tests(
             "TransportTests",
             uses: [
-                "Configuration", "Networking", "Raft", "Transport", "Vocabulary", "Logging", "NIOConcurrencyHelpers",
-                "NIOCore", "NIOPosix", "NIOSSL",
+                "Configuration", "DemoAndBench", "Networking", "Raft", "Transport", "Vocabulary", "Logging",
+                "NIOConcurrencyHelpers", "NIOCore", "NIOPosix", "NIOSSL",
             ]),
         tests(
             "HTTPTests",
             uses: [
-                "HTTP", "Networking", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded",
-                "NIOHTTP1", "NIOPosix",
+                "DemoAndBench", "HTTP", "Networking", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore",
+                "NIOEmbedded", "NIOHTTP1", "NIOPosix",
             ]),
         tests("NodeosAPITests", uses: ["Antelope", "Keys", "NodeosAPI", "Vocabulary", "NIOCore"]),
         tests(
@@ -289,9 +292,9 @@ let toolsTests = folder(
         tests(
             "OperationsTests",
             uses: [
-                "APITypes", "Checks", "CommandKit", "Configuration", "HTTP", "LongProofs", "Operations", "ScratchFiles",
-                "StatusFixtures", "SwitchEngine", "Vocabulary", "Logging", "NIOConcurrencyHelpers", "NIOCore",
-                "NIOHTTP1", "NIOPosix",
+                "APITypes", "Checks", "CommandKit", "Configuration", "DemoAndBench", "HTTP", "LongProofs", "Operations",
+                "ScratchFiles", "StatusFixtures", "SwitchEngine", "Vocabulary", "Logging", "NIOConcurrencyHelpers",
+                "NIOCore", "NIOHTTP1", "NIOPosix",
             ], exclude: ["Snapshots"]),
         tests(
             "SetupTests",

@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import DemoAndBench
 import Foundation
 import Guard
 import Logging
@@ -180,7 +181,7 @@ final class FakeNode: Sendable {
         port = server.localAddress?.port ?? 0
     }
 
-    static func start(port: Int = 0, autoRead: Bool = true) async throws -> FakeNode {
+    static func start(port: Int? = nil, autoRead: Bool = true) async throws -> FakeNode {
         let wires = NIOLockedValueBox<[Wire]>([])
         let server = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -192,7 +193,7 @@ final class FakeNode: Sendable {
                 // A test may use the wire as soon as it is listed.
                 return channel.pipeline.addHandler(wire).map { wires.withLockedValue { $0.append(wire) } }
             }
-            .bind(host: "127.0.0.1", port: port).get()
+            .bind(host: "127.0.0.1", port: port ?? Ports.free()).get()
         return FakeNode(server, wires)
     }
 

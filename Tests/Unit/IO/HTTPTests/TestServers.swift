@@ -1,4 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import DemoAndBench
 import HTTP
 import Logging
 import NIOConcurrencyHelpers
@@ -42,9 +43,8 @@ struct TestServer {
                 handler: { handler.handle($0) })
             return NIOLoopBound(server, eventLoop: loop)
         }.get()
-        let port = try await loop.flatSubmit {
-            server.value.start(host: "127.0.0.1", port: 0).map { server.value.port ?? 0 }
-        }.get()
+        let port = try Ports.free()
+        try await loop.flatSubmit { server.value.start(host: "127.0.0.1", port: port) }.get()
         let test = TestServer(loop: loop, server: server, port: port)
         do {
             try await body(test)
@@ -242,7 +242,7 @@ struct OddServer {
                     try channel.pipeline.syncOperations.addHandler(Heads { onRequest(channel, number) })
                 }
             }
-            .bind(host: "127.0.0.1", port: 0).get()
+            .bind(host: "127.0.0.1", port: Ports.free()).get()
         return OddServer(channel: channel, connections: connections)
     }
 

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import DemoAndBench
 import Glibc
 import NIOConcurrencyHelpers
 import NIOCore
@@ -13,8 +14,11 @@ private let hasIPv6 = (try? SocketAddress(ipAddress: "::1", port: 0))?.isOfThisM
 
 /// Real sockets on one port of several loopback addresses.
 private final class Listeners {
-    private(set) var port = 0
+    let port: Int
     private var sockets: [Int32] = []
+
+    // A port that the kernel chooses at one address may be taken at another.
+    init() throws { port = try Ports.free() }
 
     deinit { for socket in sockets { close(socket) } }
 
@@ -24,20 +28,13 @@ private final class Listeners {
         let descriptor = socket(address.protocol.rawValue, Int32(SOCK_STREAM.rawValue), 0)
         sockets.append(descriptor)
         let result = address.withSockAddr { use(descriptor, $0, socklen_t($1)) }
-        try #require(result == 0)
+        let code = errno
+        try #require(result == 0, "\(address): \(String(cString: strerror(code)))")
         return descriptor
     }
 
     /// The port is taken, but nothing listens.
-    @discardableResult func refuse(at host: String) throws -> Int32 {
-        let descriptor = try makeSocket(host) { bind($0, $1, $2) }
-        var (name, length) = ([UInt8](repeating: 0, count: 128), socklen_t(128))
-        _ = name.withUnsafeMutableBytes {
-            getsockname(descriptor, $0.assumingMemoryBound(to: sockaddr.self).baseAddress, &length)
-        }
-        port = Int(name[2]) << 8 | Int(name[3])
-        return descriptor
-    }
+    @discardableResult func refuse(at host: String) throws -> Int32 { try makeSocket(host) { bind($0, $1, $2) } }
 
     func accept(at host: String) throws { listen(try refuse(at: host), 16) }
 
@@ -68,9 +65,11 @@ private final class Listeners {
         [["127.0.0.2", "127.0.0.1"]] + (hasIPv6 ? [["::1", "127.0.0.1"], ["127.0.0.1", "::1"]] : [])
 
     private let loop = MultiThreadedEventLoopGroup.singleton.next()
-    private let listeners = Listeners()
+    private let listeners: Listeners
     private let initialized = NIOLockedValueBox(0)
     private var place: HostPort { HostPort(host: "name", port: listeners.port) }
+
+    init() throws { listeners = try Listeners() }
 
     /// The kernel refuses TCP to a multicast address without sending anything.
     private func withoutRoute(like host: String) -> String { host.contains(":") ? "ff05::1" : "224.0.0.1" }
@@ -137,6 +136,18 @@ private final class Listeners {
         let names = resolver(["192.0.2.77"] + hosts + ["2001:db8::77"])
         let servers = try await loop.flatSubmit { [loop, place] in
             ServerBootstrap(group: loop).bind(to: place, on: loop, names: names)
+        }.get()
+        #expect(servers.map(\.localAddress?.ipAddress) == hosts)
+        #expect(servers.allSatisfy { $0.localAddress?.port == place.port })
+        for server in servers { try await server.close() }
+    }
+
+    @Test func aPortThatTheKernelChoosesIsUsedAtEachAddress() async throws {
+        // No connection comes from these addresses, so a port that is free at the first is free at the second.
+        let hosts = ["127.0.0.77", "127.0.0.78"]
+        let names = resolver(["192.0.2.77"] + hosts)
+        let servers = try await loop.flatSubmit { [loop] in
+            ServerBootstrap(group: loop).bind(to: HostPort(host: "name", port: 0), on: loop, names: names)
         }.get()
         #expect(servers.map(\.localAddress?.ipAddress) == hosts)
         #expect(Set(servers.map(\.localAddress?.port)).count == 1)

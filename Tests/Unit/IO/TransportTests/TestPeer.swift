@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import DemoAndBench
 import Foundation
 import Logging
 import NIOCore
@@ -140,14 +141,17 @@ struct PeerHandle: Sendable {
         self.peer = peer
     }
 
+    /// A peer whose own port is 0 gets one that nobody else takes while it is stopped.
     static func make(
         _ settings: LinkSettings, on eventLoop: (any EventLoop)? = nil, wallClockAhead: Int64 = 0,
         greets: @escaping @Sendable (Greeting) -> Greeting = { $0 }
     ) async throws -> PeerHandle {
+        var settings = settings
+        if settings.peers[settings.id]?.port == 0 { settings.peers[settings.id]?.port = try Ports.free() }
         let eventLoop = eventLoop ?? MultiThreadedEventLoopGroup.singleton.next()
         let peer = try await eventLoop.submit { NIOLoopBound(TestPeer(), eventLoop: eventLoop) }.get()
         let handle = PeerHandle(eventLoop: eventLoop, id: settings.id, peer: peer)
-        try await handle.on {
+        try await handle.on { [settings] in
             $0.greets = greets
             $0.make(eventLoop: eventLoop, settings: settings, lines: handle.log, wallClockAhead: wallClockAhead)
         }

@@ -2,8 +2,8 @@
 
 import APITypes
 import CommandKit
+import DemoAndBench
 import Foundation
-import Glibc
 import HTTP
 import Logging
 import NIOConcurrencyHelpers
@@ -53,21 +53,8 @@ final class Loopback: Sendable {
         return channel.localAddress?.port ?? 0
     }
 
-    /// A port that nothing listens on. A socket is bound to it until the end, so that nobody else takes it.
-    func closedPort() throws -> Int {
-        let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-        var address = sockaddr_in()
-        address.sin_family = sa_family_t(AF_INET)
-        address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-        var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-        let isBound = withUnsafeMutablePointer(to: &address) { pointer in
-            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { address in
-                bind(descriptor, address, length) == 0 && getsockname(descriptor, address, &length) == 0
-            }
-        }
-        try #require(isBound)
-        return Int(UInt16(bigEndian: address.sin_port))
-    }
+    /// A port that nothing listens on, and that nobody else takes.
+    func closedPort() throws -> Int { try Ports.free() }
 
     func inspector(_ source: PeerSource, timeout: Duration = .seconds(2), token: String? = nil) -> Inspector {
         Inspector(
