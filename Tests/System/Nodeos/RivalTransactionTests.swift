@@ -14,7 +14,12 @@ extension Guarded {
         private static let tooSlow = [3_080_004, 3_080_006]
 
         @Test func outsideTheScheduleTransactionsEndInOtherProducersBlocks() async throws {
-            try await RivalChain.run { chain in
+            let relay = try Relay()
+            defer { relay.stop() }
+            var inserted: Network?
+            func prepare(_ group: GuardedChain) throws { inserted = try Network(group.cluster, through: relay) }
+            try await RivalChain.run(prepare: prepare) { chain in
+                let network = try #require(inserted)
                 try await chain.voteOut()
                 for machine in chain.machines {
                     let answer = try await value("a transaction is answered") { () -> JSON? in
@@ -35,8 +40,9 @@ extension Guarded {
                     }
                 }
                 // Without a quorum no nodeos gets the transaction, but the rival's blocks show that it has expired.
-                let (machine, others) = (chain.machines[0], chain.machines.dropFirst())
-                for other in others { try await other.kill(.prodha) }
+                // The gates stay, because with Savanna the votes that make those blocks irreversible pass them.
+                let machine = chain.machines[0]
+                network.separateAll(by: .drop)
                 try await eventually("it may not produce") {
                     try await machine.peer.canProduce()["can_produce"]?.bool == false
                 }
@@ -45,7 +51,7 @@ extension Guarded {
                 try await eventually("nothing waits") {
                     try await machine.peer.status()["transactions.waiting"]?.int == 0
                 }
-                for other in others { try await other.restart(.prodha) }
+                try network.join()
             }
         }
 
