@@ -40,7 +40,7 @@ extension Guarded {
                     }
                 }
                 // Without a quorum no nodeos gets the transaction, but the rival's blocks show that it has expired.
-                // The gates stay, because with Savanna the votes that make those blocks irreversible pass them.
+                // The peers keep running: with Savanna, those blocks need the votes that go through their gates.
                 let machine = chain.machines[0]
                 network.separateAll(by: .drop)
                 try await eventually("it may not produce") {
