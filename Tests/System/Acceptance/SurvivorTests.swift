@@ -17,6 +17,17 @@ extension Acceptance {
             return finished
         }
 
+        private func crashWhileStoringThatItIsSuperseded(_ peer: Peer) async throws {
+            let command = [
+                "/usr/bin/env", "strace", "-f", "-o", "/dev/null", "-e", "trace=/^rename", "-e",
+                "inject=/^rename:error=EIO:signal=KILL", try Program.path(), "run", "--config",
+                peer.configurationFile.path,
+            ]
+            let traced = try await Finished.running(command, in: peer.directory, within: .seconds(60))
+            try #require(traced.ending == .signal(SIGKILL), "\(traced)")
+            try #require(!traced.everything.contains("until prodha rejoin"), "a restart could undo this: \(traced)")
+        }
+
         @Test func aSurvivorGoesOnAndTheOthersStopUntilTheyRejoin() async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
@@ -33,6 +44,7 @@ extension Acceptance {
                 try await run(survivor, "survive", "--confirm", "default")
                 try await cluster.commit(try chain.next(3))
 
+                try await crashWhileStoringThatItIsSuperseded(lost[0])
                 for peer in lost { try await peer.startAndServe() }
                 for peer in lost { try await peer.says("until prodha rejoin") }
                 try await lost[0].kill()

@@ -71,18 +71,19 @@ final class SurvivorWatch {
         else { return }
         group.perform { [self] replica, _ in
             guard replica.supersede(by: successor) else { return [] }
-            group.eventLoop.assumeIsolated().execute { self.wasSuperseded(by: successor, source: peer) }
+            // Before anything can show it: whoever has seen that the peer stops relies on that after a crash, too.
+            do { try marks.markSuperseded(by: successor) } catch { group.logger.error("\(error)") }
+            group.eventLoop.assumeIsolated().execute { self.wasSuperseded(source: peer) }
             return []
         }
         guard takesAlong else { return }
         do { try rejoin() } catch { group.logger.error("\(error)") }
     }
 
-    private func wasSuperseded(by successor: GroupID, source: PeerID) {
+    private func wasSuperseded(source: PeerID) {
         group.announce(
             .member, "peer \(source) reports that a survivor continues the group; this peer stops until prodha rejoin",
             ["peer": .integer(Int64(source.value))], level: .critical)
-        do { try marks.markSuperseded(by: successor) } catch { group.logger.error("\(error)") }
         group.links?.closeAll(because: "a survivor continues the group")
     }
 
