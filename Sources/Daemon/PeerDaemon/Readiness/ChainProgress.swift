@@ -24,13 +24,17 @@ struct ChainProgress {
     /// - Parameters:
     ///   - head: nil while nodeos does not answer.
     ///   - stamp: changes with each vote of another producer.
-    mutating func saw(head: UInt32?, irreversible number: UInt32?, vote stamp: UInt64?, at now: Instant) {
+    ///   - showsVotes: whether the gate would see such a vote. Only blocks of that time count as blocks without votes.
+    mutating func saw(
+        head: UInt32?, irreversible number: UInt32?, vote stamp: UInt64?, showsVotes: Bool, at now: Instant
+    ) {
         guard let head else {
             self = ChainProgress()
             return
         }
         self.head = head
         if vote == nil || vote?.value != stamp { vote = Sighting(value: stamp, head: head) }
+        if !showsVotes { vote = nil }
         if irreversible == nil || irreversible?.value != number { irreversible = Sighting(value: number, head: head) }
         if let irreversible, irreversible.blocks(until: head) < Self.blocksForFinality { finalityDueSince = now }
     }

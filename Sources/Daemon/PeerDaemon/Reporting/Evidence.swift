@@ -103,8 +103,7 @@ extension NodeosAttachment {
         chain.rejectedBlockNum = p2p.linkEvidence.rejectedHeight
         chain.unreachedNode = p2p.linkEvidence.reachesNodeos ? nil : gate.node?.description
         chain.expectsLinks = !gate.peers.isEmpty || !gate.listeners.isEmpty
-        // nodeos passes a vote on only over the links from which it did not come.
-        if probe?.hasOtherFinalizers == true, isAmongOthers, chain.linkedNodes.count > 1 {
+        if probe?.hasOtherFinalizers == true, isAmongOthers {
             chain.blocksWithoutVotes = readiness.progress.blocksWithoutVotes
         }
         return chain

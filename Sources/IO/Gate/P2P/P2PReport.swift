@@ -31,6 +31,9 @@ public struct P2PLinkEvidence: Hashable, Sendable {
     /// When the links to an entry of `nodeos.p2p.peers` have ended with a fork.
     public var forkPeriods: [String: ClosedRange<Instant>] = [:]
     public var reachesNodeos = true
+    /// The gate sees the votes that nodeos gets. nodeos passes a vote on only over the links from which it did not come, so
+    /// that takes two. Those of unlisted nodes do not count: such a node can make nodeos send it none.
+    public var showsVotes = false
     /// See `P2PRejectedBlock`.
     public var rejectedHeight: UInt32?
 }
@@ -55,6 +58,7 @@ extension P2PGate {
                 forkedNodes: forkedNodes.names(at: now(), besides: Set(lasting.map(\.nodeName))),
                 forkPeriods: forkedNodes.periods(at: now()),
                 reachesNodeos: nodeos.isFirstWait || nodeos.wait.isPortOpen,
+                showsVotes: working.count { !$0.isUnlisted } > 1,
                 rejectedHeight: rejectedBlock.height(whileHeadIs: facts.nodeosHead)
             ),
             finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),

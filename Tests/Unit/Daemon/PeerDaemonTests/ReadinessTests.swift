@@ -25,13 +25,22 @@ import Testing
 
     @Test func finalityIsLateOnlyWhileBlocksCome() {
         var progress = ChainProgress()
-        progress.saw(head: 10, irreversible: 8, vote: 1, at: at(0))
-        progress.saw(head: 10, irreversible: 8, vote: 1, at: at(100))
+        progress.saw(head: 10, irreversible: 8, vote: 1, showsVotes: true, at: at(0))
+        progress.saw(head: 10, irreversible: 8, vote: 1, showsVotes: true, at: at(100))
         #expect(progress.irreversibleAge(at: at(100)) == .zero && progress.blocksWithoutVotes == 0)
-        progress.saw(head: 30, irreversible: 8, vote: 1, at: at(110))
+        progress.saw(head: 30, irreversible: 8, vote: 1, showsVotes: true, at: at(110))
         #expect(progress.irreversibleAge(at: at(110)) == .seconds(10) && progress.blocksWithoutVotes == 20)
-        progress.saw(head: 31, irreversible: 29, vote: 2, at: at(111))
+        progress.saw(head: 31, irreversible: 29, vote: 2, showsVotes: true, at: at(111))
         #expect(progress.irreversibleAge(at: at(111)) == .zero && progress.blocksWithoutVotes == 0)
+    }
+
+    @Test func blocksLackVotesOnlyWhileVotesCanBeSeen() {
+        var progress = ChainProgress()
+        let counts = [(10, true), (20, true), (30, false), (50, false), (51, true), (70, true)].map { head, shows in
+            progress.saw(head: UInt32(head), irreversible: 8, vote: 1, showsVotes: shows, at: at(0))
+            return progress.blocksWithoutVotes
+        }
+        #expect(counts == [0, 10, nil, nil, 0, 19])
     }
 
     @Test func aLeadersOwnReasonForLeavingReplacesOtherPeersGuesses() {

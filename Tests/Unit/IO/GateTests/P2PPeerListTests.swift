@@ -86,6 +86,18 @@ import Vocabulary
         for fake in [node, other] { await fake.stop() }
     }
 
+    @Test(arguments: [false, true]) func onlyTwoListedLinksShowVotes(areListed: Bool) async throws {
+        let node = try await FakeNode.start()
+        let limits = quick { $0.doubtAfter = .seconds(3600) }
+        try await TestGate.run(node: node.port, limits: limits, members: areListed ? ["127.0.0.1"] : []) { gate in
+            _ = try await gate.link(node, 1)
+            #expect(try await gate.on(\.report.linkEvidence.showsVotes) == false)
+            _ = try await gate.link(node, 3)
+            #expect(try await gate.on(\.report.linkEvidence.showsVotes) == areListed)
+        }
+        await node.stop()
+    }
+
     @Test(arguments: [false, true]) func onlyASilentLinkIsMadeAnewToAskForItsHead(isSilent: Bool) async throws {
         let (node, listed) = (try await FakeNode.start(), try await FakeNode.start())
         var limits = P2PLimits()
