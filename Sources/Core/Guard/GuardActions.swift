@@ -33,8 +33,11 @@ extension NodeosGuard {
         case verdict(ProofQueue.Verdict)
         /// Send this committed block to the other nodes.
         case release(BlockRef, [UInt8], isFirstSender: Bool)
-        /// End all links, so that nodeos asks for blocks again.
+        /// End all links, so that nodeos begins its synchronization anew. See `StalledSync`.
         case relink
+        /// Ask every linked node for the blocks after this one; nil if nodeos's head is not known. See `BlockFetch`.
+        /// The links with listed nodes are made anew, except those that they have opened if `keepsAcceptedLinks`.
+        case askForBlocks(after: BlockID?, keepsAcceptedLinks: Bool)
         /// Connect again to the listed nodes whose links are silent or down. See `HeadInquiry`.
         case askForHeads
         /// `defersIncomingBlocks` has ended.

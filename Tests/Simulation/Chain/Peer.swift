@@ -245,7 +245,7 @@ final class Peer {
         case .verdict(let verdict): carryOut(verdict)
         case .release(let reference, _, _):
             if let block = run.chain.block(reference.id) { release(block) }
-        case .relink: for port in nodeos.ports { port.close() }
+        case .relink, .askForBlocks: for port in nodeos.ports { port.close() }
         case .askForHeads: askForHeads()
         case .judgeDeferredBlocks: if !links.deferred.isEmpty { after(0) { $0.passDeferredIn() } }
         case .setPeerFinalizerKeys(let keys): links.votes.peerKeys = keys

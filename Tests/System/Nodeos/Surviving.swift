@@ -18,7 +18,8 @@ extension GroupSettings {
 
 extension Peer {
     func survive() async throws {
-        try await eventually("the peer continues alone") {
+        // The rule "rising head" can refuse it for 30 s.
+        try await eventually("the peer continues alone", within: .seconds(60)) {
             try await self.post("/v1/prodha/survive", ["id": .int(self.id)]).status == 200
         }
         try await eventually("the survivor leads") { try await self.leaderID() == self.id }

@@ -253,7 +253,7 @@ extension NodeosGuard {
     }
 
     /// Rule "time to spread": once the heads are at rest, a sole producer waits 3 s more for a higher block that fewer
-    /// than a quorum's nodeos have, or that a dialled node has announced. The leader makes its p2p links anew
+    /// than a quorum's nodeos have, or that a dialled node has announced. The leader asks for that block
     /// meanwhile. It does not wait for a block that is at most one above the log's last one.
     ///
     /// Say the former producer's last block, 501, has reached an API node and peer 3's nodeos, but not those of peers 1

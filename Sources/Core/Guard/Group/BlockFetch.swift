@@ -1,13 +1,14 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Antelope
 import Raft
 
-/// Makes nodeos ask for blocks that another node is said to have. Every start that lacks blocks uses it, and has its own rule
+/// Brings nodeos the blocks that another node is said to have. Every start that lacks blocks uses it, and has its own rule
 /// for what follows if they never come.
 ///
-/// nodeos asks only after a handshake, so the gate ends all p2p links, and repeats that while no block comes. On a chain that
-/// stands still, Spring can end its synchronization one block short. It also starts no new request for 5 s after one that went
-/// unanswered (`net_plugin.cpp`, `sync_recently_active`), so only the third round is certain to bring a request.
+/// The gate asks every linked node for them (`P2PBlockRequest`), and repeats that while no block comes. nodeos's own requests
+/// are not enough. On a chain that stands still, Spring can end its synchronization one block short. It also starts no new
+/// request for 5 s after one that went unanswered (`net_plugin.cpp`, `sync_recently_active`).
 struct BlockFetch {
     /// How long a nodeos that is behind may catch up by itself.
     static let catchUpTime = Duration.seconds(1)
@@ -15,7 +16,7 @@ struct BlockFetch {
     static let round = Duration.seconds(3)
 
     enum Step: Equatable {
-        case relink
+        case ask
         case wait
         /// No block has come within the timeout.
         case over
@@ -26,7 +27,7 @@ struct BlockFetch {
         let goal: UInt32
         var reached: UInt32
         var since: Instant
-        var relinkDue: Instant
+        var requestDue: Instant
     }
 
     private var progress: Progress?
@@ -42,27 +43,35 @@ struct BlockFetch {
     mutating func step(upTo goal: UInt32, having height: UInt32, delay: Duration, timeout: Duration?, at now: Instant)
         -> Step
     {
-        var current = progress ?? Progress(goal: goal, reached: height, since: now, relinkDue: now + delay)
+        var current = progress ?? Progress(goal: goal, reached: height, since: now, requestDue: now + delay)
         defer { progress = current }
         if min(height, current.goal) > current.reached {
-            (current.reached, current.since, current.relinkDue) = (height, now, now + Self.catchUpTime)
+            (current.reached, current.since, current.requestDue) = (height, now, now + Self.catchUpTime)
         }
         let end = timeout.map { current.since + $0 }
         if let end, now >= end {
             nextWake = nil
             return .over
         }
-        let isDue = now >= current.relinkDue
-        if isDue { current.relinkDue = now + Self.round }
-        nextWake = earlier(current.relinkDue, end)
-        return isDue ? .relink : .wait
+        let isDue = now >= current.requestDue
+        if isDue { current.requestDue = now + Self.round }
+        nextWake = earlier(current.requestDue, end)
+        return isDue ? .ask : .wait
     }
 }
 
 extension NodeosGuard {
     /// - Returns: whether the wait for the blocks continues.
-    mutating func carryOut(_ step: BlockFetch.Step) -> Bool {
-        if step == .relink { actions.append(.relink) }
+    mutating func carryOut(_ step: BlockFetch.Step, keepsAcceptedLinks: Bool = false) -> Bool {
+        if step == .ask {
+            actions.append(.askForBlocks(after: lastPublicBlock, keepsAcceptedLinks: keepsAcceptedLinks))
+        }
         return step != .over
+    }
+
+    /// A block of nodeos's chain that the other nodes have, too. The head may be the group's own uncommitted block, and they
+    /// may have another of that height.
+    private var lastPublicBlock: BlockID? {
+        status.head.map { head in head.blockNumber > 1 ? committedIDs[head.blockNumber - 1] ?? head : head }
     }
 }

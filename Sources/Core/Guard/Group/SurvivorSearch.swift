@@ -201,9 +201,14 @@ extension NodeosGuard {
         return survivorSearch.offers.hasOffer(above: status.head?.blockNumber ?? 0, at: now)
     }
 
+    /// Rule "lost blocks": a sole producer's survivor asks every linked node for later blocks, even if none was offered. The
+    /// answer comes while its activation waits for the heads to rest.
+    ///
+    /// Say peers 2 and 3 made blocks 41 to 46 while peer 1 was down, and only an API node that dials in has them. Peer 1's
+    /// nodeos may have asked for none yet, and a start at 40 would sign them again.
     mutating func noteSurvival(_ facts: Facts) {
         (survivorSearch.survivedAt, survivorSearch.lostBlocks) = (facts.now, BlockFetch())
-        requestLostBlocks(facts)
+        if !isAmongOthers { askForLostBlocks(facts) }
     }
 
     mutating func requestLostBlocks(_ facts: Facts) {
@@ -211,8 +216,13 @@ extension NodeosGuard {
             survivorSearch.lostBlocks = BlockFetch()
             return
         }
-        let height = status.head?.blockNumber ?? 0
-        _ = carryOut(
-            survivorSearch.lostBlocks.step(upTo: .max, having: height, delay: .zero, timeout: nil, at: facts.now))
+        askForLostBlocks(facts)
+    }
+
+    private mutating func askForLostBlocks(_ facts: Facts) {
+        let (height, isFirst) = (status.head?.blockNumber ?? 0, !survivorSearch.lostBlocks.hasBegun)
+        let step = survivorSearch.lostBlocks.step(upTo: .max, having: height, delay: .zero, timeout: nil, at: facts.now)
+        // A node that dials in may run on a listed machine, and would not be back in time.
+        _ = carryOut(step, keepsAcceptedLinks: isFirst)
     }
 }

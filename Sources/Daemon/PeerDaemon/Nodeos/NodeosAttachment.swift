@@ -160,6 +160,7 @@ final class NodeosAttachment {
         case .verdict(let verdict): proofWaiters.resume(with: verdict)
         case .release(let block, let bytes, let isFirstSender): release(block, bytes, isFirstSender: isFirstSender)
         case .relink: p2p?.relink()
+        case .askForBlocks(let id, let keeps): p2p?.askForBlocks(after: id, keepsAcceptedLinks: keeps)
         case .askForHeads: p2p?.askForHeads()
         case .judgeDeferredBlocks: deferredBlocks.resume(with: ())
         case .setPeerFinalizerKeys(let keys): p2p?.setPeerFinalizerKeys(keys)

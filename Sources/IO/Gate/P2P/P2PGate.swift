@@ -72,6 +72,7 @@ final class P2PGate {
     var announced = P2PAnnouncements()
     var forkedNodes = P2PForkedNodes()
     var rejectedBlock = P2PRejectedBlock()
+    var blockRequest: P2PBlockRequest?
     var counters = StatusDocument.P2P()
     private(set) var turnedAway: UInt64 = 0
     /// Why hosts were refused since the last sweep or the end of a link. A flood then costs only the system's calls.
@@ -237,6 +238,7 @@ final class P2PGate {
 
     func established(_ link: P2PLink) {
         logger.info("p2p link \(link.number) (\(link.direction.rawValue)) to \(link.outsideAddress) is established")
+        sendBlockRequest(over: link)
         guard let peer = peer(of: link) else { return }
         peer.lastFailure = nil
         // An activation may be waiting for the node's head.

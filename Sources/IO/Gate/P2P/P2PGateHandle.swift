@@ -67,9 +67,13 @@ public final class P2PGateHandle {
         command { $0.release(block, header, isFirstSender: isFirstSender) }
     }
 
-    /// Ends all links and connects again at once. After the new handshakes, nodeos asks for the blocks that it lacks,
-    /// also for those that the gate has dropped.
+    /// Ends all links and connects again at once, so that nodeos begins its synchronization anew.
     public func relink() { command { $0.relink() } }
+
+    /// Asks every linked node for the blocks after this one: see `P2PBlockRequest`.
+    public func askForBlocks(after id: BlockID?, keepsAcceptedLinks: Bool) {
+        command { $0.askForBlocks(after: id, keepsAcceptedLinks: keepsAcceptedLinks) }
+    }
 
     /// Connects again at once to the listed nodes whose links are silent or down, so that their handshakes name their heads.
     public func askForHeads() { command { $0.askForHeads() } }

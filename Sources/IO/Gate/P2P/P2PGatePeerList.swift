@@ -48,7 +48,7 @@ extension P2PGate {
     }
 
     /// An attempt that began while the network was down may not try again for a second.
-    private func dialAtOnce() {
+    func dialAtOnce() {
         for peer in peers {
             switch peer.state {
             case .pausing(let timer): timer.cancel()

@@ -75,6 +75,8 @@ public struct P2PLimits: Sendable {
     var doubtAfter: Duration = .seconds(15)
     /// A link that has brought something within this time has brought all earlier blocks, too.
     var currentFor: Duration = .seconds(1)
+    /// A request for blocks also goes over the links that are established within this time.
+    var blockRequestLife: Duration = .seconds(3)
     /// How long a closing link waits until earlier bytes are sent.
     var lingerTimeout: Duration = .seconds(1)
     /// The pause before the next connection to a peer: from the first to the last value, doubling.

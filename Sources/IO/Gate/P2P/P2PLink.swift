@@ -72,7 +72,9 @@ final class P2PLink {
     static let longestEarlyNotice = 256
 
     /// Blocks that the other node has, because it sent or received them.
-    var known: RecentIDs<BlockID>
+    private(set) var known: RecentIDs<BlockID>
+    /// The highest of them, or the head in its last handshake. It decides only what that node is asked for.
+    var outsideHeight: UInt32 = 0
     /// Blocks that nodeos sent over this link and that were held back.
     var swallowed: RecentIDs<BlockID>
     /// Blocks that were released here and that nodeos has not sent over this link yet. Its copy will be a duplicate.
@@ -105,6 +107,14 @@ final class P2PLink {
     var outsideAddress: String { outside?.address ?? peer?.description ?? "?" }
     var isUp: Bool { upSince != nil && phase == .joined }
     var limits: P2PLimits { gate.limits }
+
+    /// The other node has this block.
+    /// - Returns: whether that is news.
+    @discardableResult
+    func noteKnown(_ id: BlockID) -> Bool {
+        outsideHeight = max(outsideHeight, id.blockNumber)
+        return known.insert(id)
+    }
 
     func other(than end: P2PLinkEnd) -> P2PLinkEnd? { end.side == .outside ? local : outside }
 

@@ -69,7 +69,7 @@ extension P2PLink {
         }
         // nodeos has passed these heights and will not send those blocks any more.
         expectedCopies.removeAll { $0.blockNumber <= block.number }
-        known.insert(block.id)
+        noteKnown(block.id)
         forward(frame, from: .local)
     }
 
@@ -111,7 +111,7 @@ extension P2PLink {
     }
 
     func write(_ block: P2PReleasedBlock) {
-        guard known.insert(block.id) else { return }
+        guard noteKnown(block.id) else { return }
         if !swallowed.contains(block.id) {
             if expectedCopies.count >= limits.maxRememberedBlocks { expectedCopies.removeFirst() }
             expectedCopies.append(block.id)

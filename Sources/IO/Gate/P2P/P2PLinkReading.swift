@@ -124,7 +124,7 @@ extension P2PLink {
             return .swallow
         }
         if let block = message.block {
-            known.insert(block.id)
+            noteKnown(block.id)
             // A node that is in step sends no further handshakes.
             if let head = announcedHead, block.id.blockNumber > head.height { announce(height: block.id.blockNumber) }
             return .queue(.block(block, frame: frame.bytes))
@@ -145,10 +145,11 @@ extension P2PLink {
     }
 
     private func noteHead(in handshake: P2PFrame) {
-        guard direction != .dialedIn,
-            let head = handshake.content.withUnsafeReadableBytes(P2PMessageLayout.head(inHandshake:)),
+        guard let head = handshake.content.withUnsafeReadableBytes(P2PMessageLayout.head(inHandshake:)),
             head.chainID == gate.facts.chainID
         else { return }
+        outsideHeight = head.height
+        guard direction != .dialedIn else { return }
         announce(height: head.height)
     }
 

@@ -112,7 +112,7 @@ import Vocabulary
         defer { peer.value.actions = [] }
         return peer.value.actions.compactMap {
             switch $0 {
-            case .relink: "relink"
+            case .askForBlocks: "ask"
             case .call(.base, .rawBlock(let id)): "start at \(id.blockNumber)"
             default: nil
             }
@@ -177,7 +177,7 @@ import Vocabulary
             announce()
             #expect(search(forSeconds: 1) == [] && peer.value.baseSearch.lastingObstacle == .fetchesBlocks(head))
         }
-        #expect(search(forSeconds: 3) == ["relink"])
+        #expect(search(forSeconds: 3) == ["ask"])
         #expect(search(forSeconds: 1) == ["start at 120"], "the rest cannot be had")
     }
 
@@ -186,7 +186,7 @@ import Vocabulary
         setHeads(110, 110)
         _ = peer.value.step(.p2p(.announced(AnnouncedHead(height: 111, by: "10.0.0.9:9876"))), peer.facts)
         activate(isForced: true)
-        #expect(search(forSeconds: 1) == ["relink"])
+        #expect(search(forSeconds: 1) == ["ask"])
         setHeads(111, 110)
         #expect(search(forSeconds: 1) == ["start at 111"])
     }
@@ -206,7 +206,7 @@ import Vocabulary
         peer.nodeosStatus.head = BlockID(number: 111, digest: .sha256([9]))
         peer.noteStatus()
         activate(isForced: isForced)
-        #expect(Set(search(forSeconds: 7)) == (isForced ? [] : ["relink"]))
+        #expect(Set(search(forSeconds: 7)) == (isForced ? [] : ["ask"]))
         #expect(peer.value.baseSearch.lastingObstacle == .leaderLacksBlock(height: 111))
         #expect(successors == (isForced ? [PeerID(2), PeerID(3)] : []))
     }
@@ -227,12 +227,12 @@ import Vocabulary
         setHeads(110, 110, isLeaders ? 110 : 112)
         if isLeaders { setHeads(112) }
         activate(isForced: false)
-        #expect(Set(search(forSeconds: 8)) == ["relink"])
+        #expect(Set(search(forSeconds: 8)) == ["ask"])
         let head = AnnouncedHead(height: 112, by: isLeaders ? "the leader's nodeos" : "the nodeos of peer 3")
         #expect(peer.value.baseSearch.lastingObstacle == .refused(.nodeosIsAhead(head), chainEnd: block(110)))
         #expect(hindrance(at: block(110), isForced: true) == nil)
         _ = peer.value.step(.group(.heard(nil, from: PeerID(3))), peer.facts)
-        #expect(search(forSeconds: 14).allSatisfy { $0 == "relink" })
+        #expect(search(forSeconds: 14).allSatisfy { $0 == "ask" })
         #expect(search(forSeconds: 1) == (isLeaders ? [] : ["start at 110"]))
     }
 
@@ -270,7 +270,7 @@ import Vocabulary
         setHeads(110, 110, 110)
         _ = peer.value.step(.p2p(.announced(AnnouncedHead(height: 111, by: "10.0.0.9:9876"))), peer.facts)
         activate(isForced: false)
-        #expect(search(forSeconds: 4) == ["relink"])
+        #expect(search(forSeconds: 4) == ["ask"])
         #expect(search(forSeconds: 1) == ["start at 110"], "it may never have been published")
     }
 
@@ -307,7 +307,7 @@ import Vocabulary
         activate(isForced: false)
         #expect(search(forSeconds: 6) == [])
         peer.value.control.production = .paused
-        #expect(search(forSeconds: 3) == ["relink"])
+        #expect(search(forSeconds: 3) == ["ask"])
         #expect(search(forSeconds: 1) == ["start at 110"])
     }
 

@@ -16,15 +16,15 @@ import Testing
         }
     }
 
-    private func relinks(_ steps: [BlockFetch.Step]) -> [Int] { steps.indices.filter { steps[$0] == .relink } }
+    private func requests(_ steps: [BlockFetch.Step]) -> [Int] { steps.indices.filter { steps[$0] == .ask } }
 
-    @Test func aNodeosThatIsBehindGetsNewLinksOnlyAfterItHasHadTimeToCatchUp() {
-        #expect(relinks(steps(heights: Array(repeating: 100, count: 10), delay: BlockFetch.catchUpTime)) == [1, 4, 7])
+    @Test func aNodeosThatIsBehindIsHelpedOnlyAfterItHasHadTimeToCatchUp() {
+        #expect(requests(steps(heights: Array(repeating: 100, count: 10), delay: BlockFetch.catchUpTime)) == [1, 4, 7])
     }
 
     @Test func blocksThatKeepComingAreNotInterrupted() {
         let steps = steps(heights: Array(100...109), delay: .zero, timeout: .seconds(4))
-        #expect(relinks(steps) == [0] && !steps.contains(.over))
+        #expect(requests(steps) == [0] && !steps.contains(.over))
     }
 
     @Test func blocksBeyondTheFirstGoalDoNotProlongTheWait() {
@@ -36,7 +36,7 @@ import Testing
         var search = SurvivorSearch()
         if let offered { search.offers.wasOffered(height: offered, at: start) }
         let steps = (0...3 * rounds).map { search.listen(above: 100, at: start + .seconds($0)) }
-        #expect(relinks(steps).count == rounds && steps.firstIndex(of: .over) == 3 * rounds)
+        #expect(requests(steps).count == rounds && steps.firstIndex(of: .over) == 3 * rounds)
     }
 
     @Test func anUnlistedNodesHigherOfferDoesNotShortenTheLifeOfARealOne() {

@@ -1,0 +1,48 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import ReplicatedState
+import Testing
+
+@testable import Guard
+
+/// What a survivor asks the linked nodes for.
+@Suite struct LostBlocksTests {
+    private let peer: GuardRig
+    private let committed: BlockID
+
+    init() throws {
+        peer = try GuardRig()
+        committed = try #require(peer.groupState.head?.block.id)
+        peer.value.committedIDs.insert(committed)
+        peer.nodeosStatus.head = committed
+    }
+
+    private func takeRequests() -> [(after: BlockID?, keepsLinks: Bool)] {
+        defer { peer.value.actions = [] }
+        return peer.value.actions.compactMap {
+            if case .askForBlocks(let id, let keeps) = $0 { (id, keeps) } else { nil }
+        }
+    }
+
+    @Test(arguments: [(false, 1), (true, 3)]) func aSurvivorAsksOnceOrWhileOfferedBlocksFailToCome(
+        isOffered: Bool, rounds: Int
+    ) {
+        if isOffered { peer.value.noteOffer(of: 106, peer.facts) }
+        peer.value.noteSurvival(peer.facts)
+        while let wake = peer.value.survivorSearch.lostBlocks.nextWake {
+            peer.facts.now = wake
+            peer.value.requestLostBlocks(peer.facts)
+        }
+        let requests = takeRequests()
+        #expect(requests.map(\.after) == Array(repeating: committed, count: rounds))
+        #expect(requests.map(\.keepsLinks) == (0..<rounds).map { $0 == 0 })
+    }
+
+    @Test func theRequestBeginsBelowAnUncommittedHead() {
+        peer.nodeosStatus.head = BlockID(number: committed.blockNumber + 1, digest: .zero)
+        peer.value.noteSurvival(peer.facts)
+        #expect(takeRequests().map(\.after) == [committed])
+    }
+}
