@@ -52,6 +52,9 @@ package struct P2PVotes {
     /// - Parameter learnsFrom: until then, nodeos may pass on votes that it got through an earlier gate.
     package init(learnsFrom: Instant? = nil) { self.learnsFrom = learnsFrom }
 
+    /// Those of the local nodeos and of the other peers'. Only a vote with another key shows that the chain is heard.
+    package var groupKeys: Set<FinalizerKey.Fingerprint> { Set(own.map(\.key.fingerprint)).union(peerKeys) }
+
     package mutating func nodeosReported(head number: UInt32, at now: Instant) {
         head = number
         if number > reached.last?.number ?? 0 { reached.append((number, now)) }
@@ -86,7 +89,7 @@ package struct P2PVotes {
         let isOld = head.map { UInt64(vote.blockID.blockNumber) + UInt64(Self.recentBlocks) < $0 } ?? false
         let isNews = !isOld || arrivals[id].map { now - $0.at <= Self.longestRelay } ?? false
         defer {
-            let isOfGroup = peerKeys.contains(key.fingerprint) || own.contains { $0.key == key }
+            let isOfGroup = groupKeys.contains(key.fingerprint)
             if isNews, isOfGroup { latest.ofGroup = now }
             if isNews, !isOfGroup { latest.ofOthers = now }
         }

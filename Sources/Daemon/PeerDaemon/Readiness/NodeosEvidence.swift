@@ -57,8 +57,10 @@ extension FinalizerInfo {
         return entries.isEmpty ? nil : .init(threshold: threshold, finalizers: entries, certifiedBlockNum: newest)
     }
 
-    func hasFinalizers(besides own: GuardedProducers) -> Bool {
-        active.contains { (try? Name($0.description)).map(own.contains) != true }
+    /// The keys of the entries that are not named after these producers.
+    func keys(besides own: GuardedProducers) -> Set<FinalizerKey.Fingerprint> {
+        let others = active.filter { (try? Name($0.description)).map(own.contains) != true }
+        return Set(others.compactMap { FinalizerKey(text: $0.publicKey)?.fingerprint })
     }
 }
 

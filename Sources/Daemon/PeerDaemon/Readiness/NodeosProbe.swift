@@ -35,8 +35,8 @@ struct NodeosProbe: Sendable {
 
     /// Only the members that this probe finds out are set.
     private(set) var chain = StatusDocument.Chain()
-    /// The finalizer policy has other producers.
-    private(set) var hasOtherFinalizers = false
+    /// Those of the finalizer policy that are not named after the group's producers.
+    private(set) var otherFinalizerKeys: Set<FinalizerKey.Fingerprint> = []
     /// Those of the last test that passed.
     private var provedKeys: [PublicKey] = []
     private var connectionsRound: UInt64?
@@ -103,7 +103,7 @@ struct NodeosProbe: Sendable {
             $0.info.activeFinalizers(of: producers, in: schedule.turns.producers, head: $0.head)
         }
         chain.finalizerPolicy = readings.finalizers?.info.policy
-        hasOtherFinalizers = readings.finalizers?.info.hasFinalizers(besides: producers) ?? false
+        otherFinalizerKeys = readings.finalizers?.info.keys(besides: producers) ?? []
         chain.finalizerRegistered = finalizerKey.flatMap { readings.finalizerKeys?.contains($0) }
     }
 

@@ -78,7 +78,8 @@ final class Readiness {
                 head: status.isReachable ? status.head?.blockNumber : nil,
                 irreversible: status.irreversible?.blockNumber,
                 vote: attachment.latestVotes.ofOthers.map { UInt64(clamping: $0.nanoseconds) },
-                showsVotes: attachment.p2p?.linkEvidence.showsVotes == true, at: now)
+                showsVotes: attachment.p2p?.linkEvidence.showsVotes(of: probes.nodeos?.otherFinalizerKeys ?? [])
+                    == true, at: now)
             attachment.passOnNodeID()
             attachment.reviewProductionTests(
                 areOn: live.configuration.nodeos.testsProduction, probe: probes.nodeos)

@@ -103,9 +103,7 @@ extension NodeosAttachment {
         chain.rejectedBlockNum = p2p.linkEvidence.rejectedHeight
         chain.unreachedNode = p2p.linkEvidence.reachesNodeos ? nil : gate.node?.description
         chain.expectsLinks = !gate.peers.isEmpty || !gate.listeners.isEmpty
-        if probe?.hasOtherFinalizers == true, isAmongOthers {
-            chain.blocksWithoutVotes = readiness.progress.blocksWithoutVotes
-        }
+        chain.blocksWithoutVotes = isAmongOthers ? readiness.progress.blocksWithoutVotes : nil
         return chain
     }
 }

@@ -31,11 +31,18 @@ public struct P2PLinkEvidence: Hashable, Sendable {
     /// When the links to an entry of `nodeos.p2p.peers` have ended with a fork.
     public var forkPeriods: [String: ClosedRange<Instant>] = [:]
     public var reachesNodeos = true
-    /// The gate sees the votes that nodeos gets. nodeos passes a vote on only over the links from which it did not come, so
-    /// that takes two. Those of unlisted nodes do not count: such a node can make nodeos send it none.
-    public var showsVotes = false
+    /// How many of the working links are with listed nodes.
+    var listedLinks = 0
+    /// See `P2PVotes.groupKeys`.
+    var groupFinalizerKeys: Set<FinalizerKey.Fingerprint> = []
     /// See `P2PRejectedBlock`.
     public var rejectedHeight: UInt32?
+
+    /// Whether some of these keys are not the group's, and the gate would see their votes. nodeos passes a vote on only over
+    /// the links from which it did not come, so that takes two. An unlisted node can make nodeos send it none.
+    public func showsVotes(of keys: Set<FinalizerKey.Fingerprint>) -> Bool {
+        listedLinks > 1 && !keys.isSubset(of: groupFinalizerKeys)
+    }
 }
 
 extension P2PGate {
@@ -58,7 +65,8 @@ extension P2PGate {
                 forkedNodes: forkedNodes.names(at: now(), besides: Set(lasting.map(\.nodeName))),
                 forkPeriods: forkedNodes.periods(at: now()),
                 reachesNodeos: nodeos.isFirstWait || nodeos.wait.isPortOpen,
-                showsVotes: working.count { !$0.isUnlisted } > 1,
+                listedLinks: working.count { !$0.isUnlisted },
+                groupFinalizerKeys: votes.groupKeys,
                 rejectedHeight: rejectedBlock.height(whileHeadIs: facts.nodeosHead)
             ),
             finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),

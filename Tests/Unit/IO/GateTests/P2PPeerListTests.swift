@@ -86,14 +86,19 @@ import Vocabulary
         for fake in [node, other] { await fake.stop() }
     }
 
-    @Test(arguments: [false, true]) func onlyTwoListedLinksShowVotes(areListed: Bool) async throws {
+    @Test(arguments: [false, true]) func onlyTwoListedLinksShowTheVotesOfOthers(areListed: Bool) async throws {
         let node = try await FakeNode.start()
         let limits = quick { $0.doubtAfter = .seconds(3600) }
         try await TestGate.run(node: node.port, limits: limits, members: areListed ? ["127.0.0.1"] : []) { gate in
             _ = try await gate.link(node, 1)
-            #expect(try await gate.on(\.report.linkEvidence.showsVotes) == false)
+            #expect(try await gate.on { $0.report.linkEvidence.showsVotes(of: [7]) } == false)
             _ = try await gate.link(node, 3)
-            #expect(try await gate.on(\.report.linkEvidence.showsVotes) == areListed)
+            let evidence = try await gate.on { gate in
+                gate.votes.peerKeys = [8]
+                return gate.report.linkEvidence
+            }
+            #expect(evidence.showsVotes(of: [7, 8]) == areListed)
+            #expect(!evidence.showsVotes(of: [8]) && !evidence.showsVotes(of: []))
         }
         await node.stop()
     }
