@@ -35,13 +35,19 @@ public struct P2PMessageLayout {
         return layout.rewrittenUpTo == 0 ? nil : layout.rewritten + content[layout.rewrittenUpTo...]
     }
 
-    /// The chain that a handshake names, and the height of its sender's head; nil if it is malformed.
-    public static func head(inHandshake content: UnsafeRawBufferPointer) -> (chainID: Checksum256, height: UInt32)? {
+    /// The chain that a handshake names, and the heights of its sender's head and last irreversible block; nil if it is
+    /// malformed.
+    public static func head(inHandshake content: UnsafeRawBufferPointer) -> (
+        chainID: Checksum256, height: UInt32, irreversible: UInt32
+    )? {
         var layout = Self(bytes: content)
         guard let offset = try? layout.handshake(), let chainID = Checksum256(Array(content[2..<2 + 32])) else {
             return nil
         }
-        return (chainID, UInt32(littleEndian: content.loadUnaligned(fromByteOffset: offset, as: UInt32.self)))
+        func height(at offset: Int) -> UInt32 {
+            UInt32(littleEndian: content.loadUnaligned(fromByteOffset: offset, as: UInt32.self))
+        }
+        return (chainID, height(at: offset), height(at: offset - (4 + 32)))
     }
 
     private init(bytes: UnsafeRawBufferPointer) { self.bytes = bytes }

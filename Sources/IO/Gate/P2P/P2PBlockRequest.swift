@@ -15,15 +15,23 @@ struct P2PBlockRequest {
     /// `net_plugin/protocol.hpp`, `id_list_modes`.
     private enum Mode: UInt32 { case none, catchUp }
 
+    /// What another node has at least.
+    struct Heights {
+        var head: UInt32 = 0
+        var irreversible: UInt32 = 0
+    }
+
     let after: BlockID
     let madeAt: NIODeadline
 
-    /// The message for a node that is known to have a block of this height. Nil if it may lack the block `after`, because
-    /// it would then end the link.
-    func frame(forNodeAt height: UInt32) -> ByteBuffer? {
-        guard height >= after.blockNumber else { return nil }
+    /// Nil if that node may lack the block `after`, because it would then end the link.
+    ///
+    /// Like nodeos, it asks for irreversible blocks in portions, and for all reversible ones at once. nodeos asks for the next
+    /// portion itself when it has got one.
+    func frame(forNodeAt heights: Heights) -> ByteBuffer? {
+        guard heights.head >= after.blockNumber else { return nil }
         var content = ByteBuffer()
-        guard height - after.blockNumber <= Self.mostBlocks else {
+        guard Int64(heights.irreversible) - Int64(after.blockNumber) <= Self.mostBlocks else {
             // `sync_request_message`: the first and the last block.
             content.writeInteger(after.blockNumber + 1, endianness: .little)
             content.writeInteger(after.blockNumber + Self.mostBlocks, endianness: .little)
@@ -42,7 +50,7 @@ struct P2PBlockRequest {
 
 extension P2PGate {
     /// The links with listed nodes are made anew first, which takes tenths of a second and renews those nodes' heads. Any
-    /// other link continues, because it might not be back for 30 s.
+    /// other link continues, because it might not be back for a minute.
     /// - Parameter keepsAcceptedLinks: also those from a listed address continue. They may be of another node on that machine.
     func askForBlocks(after id: BlockID?, keepsAcceptedLinks: Bool) {
         blockRequest = id.map { P2PBlockRequest(after: $0, madeAt: .now()) }
@@ -65,7 +73,8 @@ extension P2PGate {
     /// Call this also when a link is established.
     func sendBlockRequest(over link: P2PLink) {
         guard let blockRequest, .now() - blockRequest.madeAt < TimeAmount(limits.blockRequestLife),
-            link.isUp, link.traffic.carries(.signedBlock), let frame = blockRequest.frame(forNodeAt: link.outsideHeight)
+            link.isUp, link.traffic.carries(.signedBlock),
+            let frame = blockRequest.frame(forNodeAt: link.outsideHeights)
         else { return }
         link.forward(frame, from: .local)
         link.outside?.flush()

@@ -73,8 +73,8 @@ final class P2PLink {
 
     /// Blocks that the other node has, because it sent or received them.
     private(set) var known: RecentIDs<BlockID>
-    /// The highest of them, or the head in its last handshake. It decides only what that node is asked for.
-    var outsideHeight: UInt32 = 0
+    /// From its last handshake, and those blocks. They decide only what that node is asked for.
+    var outsideHeights = P2PBlockRequest.Heights()
     /// Blocks that nodeos sent over this link and that were held back.
     var swallowed: RecentIDs<BlockID>
     /// Blocks that were released here and that nodeos has not sent over this link yet. Its copy will be a duplicate.
@@ -112,7 +112,7 @@ final class P2PLink {
     /// - Returns: whether that is news.
     @discardableResult
     func noteKnown(_ id: BlockID) -> Bool {
-        outsideHeight = max(outsideHeight, id.blockNumber)
+        outsideHeights.head = max(outsideHeights.head, id.blockNumber)
         return known.insert(id)
     }
 

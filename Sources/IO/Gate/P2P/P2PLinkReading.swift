@@ -148,7 +148,7 @@ extension P2PLink {
         guard let head = handshake.content.withUnsafeReadableBytes(P2PMessageLayout.head(inHandshake:)),
             head.chainID == gate.facts.chainID
         else { return }
-        outsideHeight = head.height
+        outsideHeights = .init(head: head.height, irreversible: head.irreversible)
         guard direction != .dialedIn else { return }
         announce(height: head.height)
     }

@@ -16,16 +16,25 @@ import Testing
     /// Requests stay current for the whole test.
     private let limits = quick { $0.blockRequestLife = .seconds(3600) }
 
-    private func frame(forNodeAhead distance: Int) -> [UInt8]? {
-        P2PBlockRequest(after: Self.own, madeAt: .now())
-            .frame(forNodeAt: UInt32(Int(Self.own.blockNumber) + distance)).map { Array(buffer: $0) }
+    /// The heights count from nodeos's block.
+    private func frame(forNodeAhead head: Int, irreversible: Int = -2) -> [UInt8]? {
+        func height(_ distance: Int) -> UInt32 { UInt32(Int(Self.own.blockNumber) + distance) }
+        return P2PBlockRequest(after: Self.own, madeAt: .now())
+            .frame(forNodeAt: .init(head: height(head), irreversible: height(irreversible))).map { Array(buffer: $0) }
     }
 
     @Test func aNodeIsAskedOnlyForWhatItHasAndForABoundedRange() {
         #expect(frame(forNodeAhead: -1) == nil)
-        #expect(frame(forNodeAhead: 0) == Self.catchUp && frame(forNodeAhead: 1000) == Self.catchUp)
+        #expect(frame(forNodeAhead: 0) == Self.catchUp && frame(forNodeAhead: 3000) == Self.catchUp)
+        #expect(frame(forNodeAhead: 1002, irreversible: 1000) == Self.catchUp)
         #expect(Self.own.blockNumber == 4)
-        #expect(frame(forNodeAhead: 1001) == Frames.frame(6, [5, 0, 0, 0, 0xec, 3, 0, 0]))
+        #expect(frame(forNodeAhead: 1003, irreversible: 1001) == Frames.frame(6, [5, 0, 0, 0, 0xec, 3, 0, 0]))
+    }
+
+    @Test func aRealHandshakeShowsBothHeights() throws {
+        let handshake = try #require(Frames.split(Frames.springSession.dialled).first { $0[4] == 0 })
+        let head = Array(handshake[5...]).withUnsafeBytes(P2PMessageLayout.head(inHandshake:))
+        #expect(head?.height == 70 && head?.irreversible == 68)
     }
 
     @Test(arguments: [false, true], [false, true])
@@ -63,7 +72,7 @@ import Testing
             try await outside.send(Frames.handshake(1, asUnlisted: false))
             try await eventually("the link is established") { try await gate.on { $0.links.first?.isUp } == true }
             try await local.send(Frames.time(1))
-            let request = isInTime ? try #require(frame(forNodeAhead: 1001)) : []
+            let request = isInTime ? try #require(frame(forNodeAhead: 1003, irreversible: 1001)) : []
             try await outside.receives(Frames.handshake(2) + request + Frames.time(1))
         }
         for fake in [node, listed] { await fake.stop() }
