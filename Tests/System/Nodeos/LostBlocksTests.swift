@@ -11,6 +11,8 @@ extension Guarded {
     @Suite struct LostBlocksTests {
         enum Link: CaseIterable {
             case dialsIn, isDialled
+            /// Its link has ended when the command begins, and is back only after the leader's usual search.
+            case returnsLate
         }
 
         @Test(arguments: Link.allCases) func aSurvivorContinuesAfterThem(outsideNode link: Link) async throws {
@@ -36,16 +38,31 @@ extension Guarded {
                     try await droppedBlocks(stranded.survivor) > dropped + 2
                 }
 
+                let gate = JSON.string("127.0.0.1:\(stranded.survivor.gatePort)")
+                if link == .returnsLate { try await chain.outside.ask("/v1/net/disconnect", gate) }
+                async let returned: Void =
+                    link == .returnsLate ? connectLate(chain.outside, to: gate, of: survivor) : ()
                 let command = ["survive", "--confirm", "default", "--config", survivor.configurationFile.path]
                 let finished = try await value("the command is not refused", within: .seconds(90)) {
-                    let finished = try await Program.run(command, in: survivor.directory, within: .seconds(60))
+                    let finished = try await Program.run(command, in: survivor.directory, within: .seconds(120))
                     return finished.ending == .exit(3) ? nil : finished
                 }
+                try await returned
                 try #require(finished.ending == .exit(0), "\(finished)")
                 #expect(try await stranded.survivor.nodeos.id(at: last.number) == last.id, "\(finished)")
                 try await chain.advances()
                 try chain.watch.check()
             }
+        }
+
+        private func connectLate(_ node: Nodeos, to gate: JSON, of survivor: Peer) async throws {
+            try await eventually("the survivor leads", within: .seconds(90)) {
+                try await survivor.leaderID() == survivor.id
+            }
+            try await always("the survivor waits", for: .seconds(15)) {
+                try await survivor.status()["production.region_active"]?.bool == false
+            }
+            try await node.ask("/v1/net/connect", gate)
         }
 
         private func droppedBlocks(_ machine: Machine) async throws -> Int {
@@ -59,7 +76,7 @@ extension Guarded {
         private func restartOutsideNode(of chain: GuardedChain, _ link: Link) async throws {
             try await chain.outside.terminate()
             try useDefaultCleanup(chain.outside)
-            try await chain.outside.startAndServe(.usual, link == .dialsIn ? chain.dialling(chain.machines) : [])
+            try await chain.outside.startAndServe(.usual, link == .isDialled ? [] : chain.dialling(chain.machines))
             for machine in chain.machines where link == .isDialled {
                 let ports = chain.others(than: machine).map(\.gatePort) + [chain.outside.p2p]
                 try machine.peer.edit { $0["nodeos.p2p.peers"] = .array(ports.map { .string("127.0.0.1:\($0)") }) }

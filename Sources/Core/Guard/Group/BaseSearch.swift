@@ -220,8 +220,14 @@ extension NodeosGuard {
     /// - Returns: whether the local nodeos's head can be trusted to be the last one that it will get by itself.
     mutating func observe(_ heads: Set<BlockID>, _ facts: Facts) -> Bool {
         baseSearch.progress.observe(heads, isDeferred: doesAnyGateDefer, at: facts.now)
-        guard !isKnownPaused || awaitsLostBlocks(at: facts.now) else { return true }
-        baseSearch.wait(for: isKnownPaused ? .fetchesLostBlocks : .nodeosIsNotReady, at: facts.now)
+        guard isKnownPaused else {
+            baseSearch.wait(for: .nodeosIsNotReady, at: facts.now)
+            return false
+        }
+        guard let end = endOfWaitForLostBlocks(at: facts.now) else { return true }
+        baseSearch.wait(for: .fetchesLostBlocks, at: facts.now)
+        // A command repeats a request that is refused at once, and gives up after a whole search.
+        if let deadline = baseSearch.activation?.deadline, deadline <= end { giveUpActivation() }
         return false
     }
 

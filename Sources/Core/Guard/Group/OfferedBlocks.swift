@@ -12,12 +12,11 @@ struct OfferedBlocks {
     private var offer: (height: UInt32, at: Instant)?
 
     mutating func wasOffered(height: UInt32, at now: Instant) {
-        let recent = offer.flatMap { now - $0.at < Self.memory ? $0 : nil }
         // An unlisted node's higher offer must not make a later, real one expire early.
-        offer = (max(height, recent?.height ?? 0), now)
+        offer = (max(height, self.height(at: now) ?? 0), now)
     }
 
-    func hasOffer(above height: UInt32, at now: Instant) -> Bool {
-        offer.map { $0.height > height && now - $0.at < Self.memory } ?? false
-    }
+    func height(at now: Instant) -> UInt32? { offer.flatMap { now - $0.at < Self.memory ? $0.height : nil } }
+
+    func hasOffer(above height: UInt32, at now: Instant) -> Bool { self.height(at: now) ?? 0 > height }
 }

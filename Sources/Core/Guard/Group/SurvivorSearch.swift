@@ -10,8 +10,11 @@ import Vocabulary
 struct SurvivorSearch {
     /// How often a group that returns asks for blocks that were offered, but do not come.
     static let mostRounds = 4
-    /// How long a survivor waits for blocks that were offered: until the third round of `BlockFetch` has had time to bring them.
-    static let longestFetch = BlockFetch.round * 2 + .milliseconds(1500)
+    /// How long a survivor waits for one block that was offered: until the third round of `BlockFetch` has had time to bring it.
+    static let waitForOneBlock = BlockFetch.round * 2 + .milliseconds(1500)
+    /// How long it waits for more. nodeos has then asked for irreversible blocks in vain, and ends such a link after 5 s. A
+    /// node that dials in is back within two `connection-cleanup-period` of 30 s.
+    static let waitForMoreBlocks = Duration.seconds(65)
 
     /// In milliseconds: the time of a takeover, and far less than anybody needs to start another producer.
     static let recentBlockMS: Int64 = 2000
@@ -22,7 +25,8 @@ struct SurvivorSearch {
     private var latestReturn: ReturnCheck.Return?
     /// The replica has been told that the check is over, and has not answered yet.
     var isEnding = false
-    fileprivate var survivedAt: Instant?
+    /// The highest block that had been offered when this peer went on alone, and the end of the wait for it.
+    fileprivate var lostOffer: (height: UInt32, until: Instant)?
     /// For the blocks of the peers that this survivor has lost.
     fileprivate(set) var lostBlocks = BlockFetch()
 
@@ -195,24 +199,29 @@ extension NodeosGuard {
 
     // MARK: - This peer has gone on alone
 
-    /// The chain seems to have blocks that only the lost peers committed. An activation without them would fork it.
-    func awaitsLostBlocks(at now: Instant) -> Bool {
-        guard let since = survivorSearch.survivedAt, now - since < SurvivorSearch.longestFetch else { return false }
-        return survivorSearch.offers.hasOffer(above: status.head?.blockNumber ?? 0, at: now)
+    /// Nil unless the chain seems to have blocks that only the lost peers committed. An activation without them would fork it.
+    func endOfWaitForLostBlocks(at now: Instant) -> Instant? {
+        guard let (height, until) = survivorSearch.lostOffer, now < until else { return nil }
+        return height > status.head?.blockNumber ?? 0 ? until : nil
     }
 
     /// Rule "lost blocks": a sole producer's survivor asks every linked node for later blocks, even if none was offered. The
-    /// answer comes while its activation waits for the heads to rest.
+    /// answer comes while its activation waits for the heads to rest. For blocks that were offered in the last minute, it waits
+    /// until their sender has had time to return. An unlisted node can delay the activation by that time, and no further.
     ///
     /// Say peers 2 and 3 made blocks 41 to 46 while peer 1 was down, and only an API node that dials in has them. Peer 1's
     /// nodeos may have asked for none yet, and a start at 40 would sign them again.
     mutating func noteSurvival(_ facts: Facts) {
-        (survivorSearch.survivedAt, survivorSearch.lostBlocks) = (facts.now, BlockFetch())
+        let next = Provenance.highestOwnHeight(above: status.head?.blockNumber ?? 0)
+        survivorSearch.lostOffer = survivorSearch.offers.height(at: facts.now).map {
+            ($0, facts.now + ($0 > next ? SurvivorSearch.waitForMoreBlocks : SurvivorSearch.waitForOneBlock))
+        }
+        survivorSearch.lostBlocks = BlockFetch()
         if !isAmongOthers { askForLostBlocks(facts) }
     }
 
     mutating func requestLostBlocks(_ facts: Facts) {
-        guard awaitsLostBlocks(at: facts.now) else {
+        guard endOfWaitForLostBlocks(at: facts.now) != nil else {
             survivorSearch.lostBlocks = BlockFetch()
             return
         }
@@ -220,9 +229,9 @@ extension NodeosGuard {
     }
 
     private mutating func askForLostBlocks(_ facts: Facts) {
-        let (height, isFirst) = (status.head?.blockNumber ?? 0, !survivorSearch.lostBlocks.hasBegun)
+        let height = status.head?.blockNumber ?? 0
         let step = survivorSearch.lostBlocks.step(upTo: .max, having: height, delay: .zero, timeout: nil, at: facts.now)
         // A node that dials in may run on a listed machine, and would not be back in time.
-        _ = carryOut(step, keepsAcceptedLinks: isFirst)
+        _ = carryOut(step, keepsAcceptedLinks: true)
     }
 }

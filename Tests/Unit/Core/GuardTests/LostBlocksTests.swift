@@ -26,10 +26,10 @@ import Testing
         }
     }
 
-    @Test(arguments: [(false, 1), (true, 3)]) func aSurvivorAsksOnceOrWhileOfferedBlocksFailToCome(
-        isOffered: Bool, rounds: Int
-    ) {
-        if isOffered { peer.value.noteOffer(of: 106, peer.facts) }
+    /// A round takes 3 s, and nodeos is at block 100.
+    @Test(arguments: [(nil, 1), (100, 1), (101, 3), (102, 22), (.max, 22)] as [(UInt32?, Int)])
+    func aSurvivorAsksOnceOrWhileOfferedBlocksFailToCome(offered: UInt32?, rounds: Int) {
+        if let offered { peer.value.survivorSearch.offers.wasOffered(height: offered, at: peer.facts.now) }
         peer.value.noteSurvival(peer.facts)
         while let wake = peer.value.survivorSearch.lostBlocks.nextWake {
             peer.facts.now = wake
@@ -37,7 +37,17 @@ import Testing
         }
         let requests = takeRequests()
         #expect(requests.map(\.after) == Array(repeating: committed, count: rounds))
-        #expect(requests.map(\.keepsLinks) == (0..<rounds).map { $0 == 0 })
+        #expect(requests.map(\.keepsLinks) == Array(repeating: true, count: rounds))
+    }
+
+    @Test func theWaitEndsWithTheOfferedBlock() {
+        peer.value.noteOffer(of: 106, peer.facts)
+        peer.value.noteSurvival(peer.facts)
+        let waits = [105, 106].map { height in
+            peer.nodeosStatus.head = BlockID(number: UInt32(height), digest: .zero)
+            return !peer.value.observe([], peer.facts)
+        }
+        #expect(waits == [true, false])
     }
 
     @Test func theRequestBeginsBelowAnUncommittedHead() {

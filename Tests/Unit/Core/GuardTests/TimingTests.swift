@@ -70,7 +70,7 @@ import Testing
         #expect(BootstrapProgress.stableTime + BootstrapProgress.reportWait < Activation.usualLimit)
         #expect(BootstrapProgress.stableTime + BootstrapProgress.spreadTime < Activation.usualLimit)
         #expect(HeadInquiry.followersTime + BootstrapProgress.fetchTime < Activation.usualLimit)
-        #expect(SurvivorSearch.longestFetch < Activation.usualLimit)
+        #expect(SurvivorSearch.waitForOneBlock < Activation.usualLimit)
     }
 
     @Test func anAnnouncementOutlastsEverySearchForItsBlocks() {

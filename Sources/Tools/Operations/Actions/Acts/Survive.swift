@@ -52,6 +52,9 @@ extension RegionView {
 }
 
 extension ActRunner {
+    /// The survivor waits up to 65 s for blocks that were offered, and then searches for the base.
+    private static let survivorsPatienceMS: Int64 = 80_000
+
     /// Lets the best of the peers that answer continue as the group, and activates the region if it was active.
     /// - Parameter confirmation: the region's name, in place of the question.
     public func survive(
@@ -83,10 +86,12 @@ extension ActRunner {
                 return run.outcome(.done, nil, "\(done). The region is standby, as before")
             }
             // The checks would find the missing peers.
-            var outcome = ActRunner(inspector, progress: progress, skipsChecks: true)
-                .carryOut(
-                    ActivateAct(hasOldProducerStopped: hasOldProducerStopped), region: name,
-                    metadata.with(suffix: "activate"))
+            var outcome = ActRunner(
+                inspector, patienceMS: Self.survivorsPatienceMS, progress: progress, skipsChecks: true
+            )
+            .carryOut(
+                ActivateAct(hasOldProducerStopped: hasOldProducerStopped), region: name,
+                metadata.with(suffix: "activate"))
             let isActive = outcome.kind.exitCode == 0
             if !isActive { outcome.kind = .halfway }
             outcome.message =
