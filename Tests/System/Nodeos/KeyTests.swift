@@ -83,10 +83,7 @@ extension Guarded {
                     }
                     #expect(reported == key(of: leader, chain))
                     let next = try #require(chain.others(than: leader).first)
-                    let moved = try await value("the leader has recorded the activation") {
-                        let answer = try await leader.peer.post("/v1/prodha/transfer", ["to": .int(next.peer.id)])
-                        return answer.reason == "busy" ? nil : answer
-                    }
+                    let moved = try await leader.peer.post("/v1/prodha/transfer", ["to": .int(next.peer.id)])
                     #expect(moved.status == 200, "\(moved)")
                 }
             }
