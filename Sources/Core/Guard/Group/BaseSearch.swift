@@ -362,6 +362,7 @@ extension NodeosGuard {
         case .idOnly(let head): first.assumedHead = head
         }
         tell(.startsAt(height: base.blockNumber))
+        giveUpLostBlocks(above: base.blockNumber)
         if baseSearch.isForced, let head = announcedHeads(at: facts.now).max(), isAhead(head, of: base.blockNumber) {
             tell(.startsWithoutBlocks(head))
         }

@@ -24,7 +24,11 @@ extension BaseSearch.Obstacle {
             """
         case .noCommonBlock:
             "the region cannot start: no quorum of its nodeos has one recent block. Link them to each other and to the chain"
-        case .fetchesLostBlocks: "the region first fetches the last blocks of the lost peers"
+        case .fetchesLostBlocks:
+            """
+            the region first fetches the last blocks of the lost peers, which a node has offered. That ends \
+            \(SurvivorSearch.waitForMoreBlocks.components.seconds) s after prodha survive at the latest
+            """
         case .cannotRead(let height, let failure):
             """
             the region cannot start, because the leader's nodeos does not give its block \(height) (\(failure)). After a start \

@@ -220,6 +220,12 @@ extension NodeosGuard {
         if !isAmongOthers { askForLostBlocks(facts) }
     }
 
+    /// Call this when the region starts.
+    mutating func giveUpLostBlocks(above base: UInt32) {
+        guard let offer = survivorSearch.lostOffer.take(), offer.height > base else { return }
+        tell(.startsWithoutBlocks(AnnouncedHead(height: offer.height, by: "another node")))
+    }
+
     mutating func requestLostBlocks(_ facts: Facts) {
         guard endOfWaitForLostBlocks(at: facts.now) != nil else {
             survivorSearch.lostBlocks = BlockFetch()

@@ -50,6 +50,17 @@ import Testing
         #expect(waits == [true, false])
     }
 
+    @Test(arguments: [(105, [106]), (106, [])] as [(UInt32, [UInt32])])
+    func aStartBelowTheOfferedBlockIsReportedOnce(base: UInt32, reported: [UInt32]) {
+        peer.value.noteOffer(of: 106, peer.facts)
+        peer.value.noteSurvival(peer.facts)
+        for _ in 0..<2 { peer.value.giveUpLostBlocks(above: base) }
+        let heights = peer.value.actions.compactMap {
+            if case .notice(.startsWithoutBlocks(let head)) = $0 { head.height } else { nil }
+        }
+        #expect(heights == reported)
+    }
+
     @Test func theRequestBeginsBelowAnUncommittedHead() {
         peer.nodeosStatus.head = BlockID(number: committed.blockNumber + 1, digest: .zero)
         peer.value.noteSurvival(peer.facts)
