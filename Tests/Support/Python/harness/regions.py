@@ -125,6 +125,9 @@ class Regions:
             self.outside.produce_as_eosio()
             for name in OTHERS:
                 self.outside.produce_as(name)
+            if self.deployment.has_savanna:
+                # Real producers hear each other's votes. This one nodeos stands for all, and would stop when the group's key is lost.
+                self.outside.add('production-pause-vote-timeout-ms = 0')
         if (third_place := self.folder / 'third-place.ini').exists():
             self.outside.add(third_place.read_text())
         else:
