@@ -188,11 +188,14 @@ final class ConsoleSession: Sendable {
         }
     }
 
-    /// Presses `key` until `condition` holds.
-    func press(_ key: PseudoTerminal.Key, _ promise: String, until condition: (TerminalScreen) -> Bool) async throws {
+    /// Presses `keys` and types `text`, until `condition` holds.
+    func press(
+        _ keys: PseudoTerminal.Key..., then text: String = "", promise: String,
+        until condition: (TerminalScreen) -> Bool
+    ) async throws {
         let deadline = ContinuousClock.now + Bound.outcome
         repeat {
-            try await terminal.press(key)
+            try await terminal.type(keys.map(\.rawValue).joined() + text)
             do { return try await terminal.shows(promise, within: .seconds(1), until: condition) } catch {}
         } while ContinuousClock.now < deadline
         throw Violation(description: "\(promise): not within \(Bound.outcome)\n\(terminal)")
@@ -202,7 +205,7 @@ final class ConsoleSession: Sendable {
     func knowsOptions() async throws {
         try await prompt()
         try await terminal.type("status --time")
-        try await press(.tab, "options are known") { Self.edited($0)?.prompt.typed == "status --timeout" }
+        try await press(.tab, promise: "options are known") { Self.edited($0)?.prompt.typed == "status --timeout" }
         try await drop()
     }
 

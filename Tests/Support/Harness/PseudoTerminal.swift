@@ -23,6 +23,7 @@ final class PseudoTerminal: Sendable {
         case endOfInput = "\u{4}"
         case search = "\u{12}"
         case eraseLine = "\u{15}"
+        case clearScreen = "\u{c}"
         case verbatim = "\u{16}"
         case suspend = "\u{1a}"
     }

@@ -241,12 +241,15 @@ extension Acceptance {
                 }
                 // These keys end any paste or command that the garbage began.
                 try await session.terminal.write(Array("\u{1b}[201~".utf8))
-                try await session.terminal.press(.interrupt, .interrupt)
-                // A line that ^O queued may appear only now.
-                try await session.press(.eraseLine, "an empty prompt") { screen in
-                    ConsoleSession.edited(screen).map { $0.prompt.typed.isEmpty && $0.place == 0 } ?? false
+                try await session.terminal.press(.interrupt)
+                // A line that ^O queued may appear only now. And readline cannot know how wide a terminal draws invalid
+                // bytes, so some of them may stay on the screen.
+                let command = "help timing"
+                try await session.press(.interrupt, .clearScreen, .eraseLine, then: command, promise: "a new line") {
+                    ConsoleSession.edited($0).map { $0.prompt.typed == command && $0.place == command.count } ?? false
                 }
-                let shown = try await session.run("help timing")
+                try await session.terminal.press(.enter)
+                let shown = try await session.ended(command, from: 0)
                 #expect(shown.contains { $0.contains("how long each command took") }, "\(session.terminal)")
             }
         }
