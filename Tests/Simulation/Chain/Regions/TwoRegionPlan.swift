@@ -223,8 +223,7 @@ public struct TwoRegionPlan: Sendable {
         case 5: story.append(.outage(random.pick([.power, .freeze, .quorum]), isConfirmed: random.chance(1, in: 2)))
         case 10, 11:
             story.append(
-                .killedCommand(
-                    afterRequests: Int.random(in: 1...7, using: &random), random.pick([.nothing] + Sequel.allCases)))
+                .killedCommand(afterRequests: Int.random(in: 1...7, using: &random), random.pick(Sequel.allCases)))
         case 12:
             let links: [Link] = random.pick([
                 [.apis], [.apis, .p2p], [.apis, .outside], [.p2p], [.outside], [.p2p, .outside],
