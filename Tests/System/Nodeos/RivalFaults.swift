@@ -17,15 +17,22 @@ extension RivalChain {
     /// The leader's gate has a backlog for a slow node, and the leader is cut off at a random slot of its turn. An
     /// unlisted node sends the orphaned block without its signature. The node catches up after that height has become
     /// irreversible.
+    ///
+    /// Leap drops the chain's block of that height if it comes while nodeos produces, and then stays on the orphaned one
+    /// for about 25 s. Such a try is checked, too, but has never shown a gate that judges by height, so another follows.
     /// - Parameter network: the lease must outlast a slot, or the leader signs nothing once it is cut off.
     func orphanBlockBehindBacklog(by network: Network) async throws {
+        var hasOrphaned = false
         for _ in 0..<4 {
             let leader = try await group.producer()
             let (slow, fast) = try await leader.watchWithBacklog(beside: group.others(than: leader)[0])
             defer { for link in [slow, fast] { link.stop() } }
             guard let height = try await orphanBlock(of: leader, by: network) else { continue }
+            hasOrphaned = true
+            var hasStayed = false
             try await eventually("that height is irreversible", within: Self.patience) {
-                try await leader.nodeos.info()["last_irreversible_block_num"]?.int ?? 0 > height + 1
+                if try await leader.status()["condition"]?.string == "diverged" { hasStayed = true }
+                return try await leader.nodeos.info()["last_irreversible_block_num"]?.int ?? 0 > height + 1
             }
             #expect(slow.seen.blocks.allSatisfy { $0.number < height }, "the link has no backlog")
             slow.set(isSlow: false)
@@ -33,9 +40,10 @@ extension RivalChain {
             try await eventually("both nodes have caught up", within: Self.patience) {
                 [slow, fast].allSatisfy { $0.seen.blocks.contains { $0.number > goal } }
             }
-            return try check([slow.seen, fast.seen], from: height - 1, to: goal)
+            try check([slow.seen, fast.seen], from: height - 1, to: goal)
+            if !hasStayed { break }
         }
-        Issue.record("no block was orphaned")
+        #expect(hasOrphaned, "no block was orphaned")
     }
 
     /// Returns the height of the block that the leader has signed after it was cut off, or nil if the chain has
