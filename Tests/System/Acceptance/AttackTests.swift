@@ -303,16 +303,6 @@ private final class Recorder: Sendable {
     }
 }
 
-/// Raises the limit on open files, because the test itself holds many connections.
-private enum OpenFiles {
-    static func raise() {
-        var limit = rlimit()
-        guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return }
-        limit.rlim_cur = limit.rlim_max
-        _ = setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
-    }
-}
-
 extension Peer {
     fileprivate var openFiles: Int {
         pid.flatMap { try? FileManager.default.contentsOfDirectory(atPath: "/proc/\($0)/fd").count } ?? 0

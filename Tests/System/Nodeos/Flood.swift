@@ -7,7 +7,8 @@ import Testing
 
 /// Callers without a token, whose transactions of 2 kB inflate to a megabyte of empty extensions.
 enum Flood {
-    private static let callersForEachPeer = 100
+    /// So many that a fast machine, too, needs longer than a lease to read one request of each.
+    private static let callersForEachPeer = 800
     private static let requestsOfEachCaller = 10
 
     private static let request: [UInt8] = {
@@ -59,6 +60,7 @@ enum Flood {
     /// Sends them to every peer. The callers stay connected while `body` runs, because a peer drops the requests of one that
     /// has left.
     private static func during(at peers: [Peer], _ body: () async throws -> Bool) async throws -> Bool {
+        OpenFiles.raise()
         let ports = peers.flatMap { repeatElement($0.apiPort, count: callersForEachPeer) }
         let requests = Array(repeatElement(request, count: requestsOfEachCaller).joined())
         let deadline = ContinuousClock.now + Bound.call
