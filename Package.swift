@@ -219,8 +219,8 @@ let coreTests = folder(
         tests(
             "TransactionsTests",
             uses: [
-                "APITypes", "Antelope", "CZlib", "LongProofs", "NodeosFaults", "Raft", "ReplicatedState", "Repository",
-                "Transactions", "Vocabulary", "HeapModule",
+                "APITypes", "Antelope", "Deflate", "LongProofs", "NodeosFaults", "Raft", "ReplicatedState",
+                "Repository", "Transactions", "Vocabulary", "HeapModule",
             ]),
         tests(
             "QueueTests",
@@ -370,8 +370,8 @@ let systemTests = [
     tests(
         "NodeosTests",
         uses: [
-            "Antelope", "BrokerHarness", "DemoAndBench", "Harness", "Keys", "NodeosFaults", "Raft", "Repository",
-            "Crypto",
+            "Antelope", "BrokerHarness", "Deflate", "DemoAndBench", "Harness", "Keys", "NodeosFaults", "Raft",
+            "Repository", "Vocabulary", "Crypto",
         ], in: "Tests/System/Nodeos", exclude: ["README.md", "get-nodeos"]),
     tests(
         "AMQPTests",
@@ -387,6 +387,7 @@ let support = folder(
     [
         module("Repository"),
         module("LongProofs"),
+        module("Deflate", uses: ["CZlib"]),
         module("ScratchFiles", uses: ["Vocabulary"]),
         module("CSerialTests"),
         module("CHeldThread"),

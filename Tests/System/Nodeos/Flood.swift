@@ -1,24 +1,29 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Deflate
 import DemoAndBench
 import Testing
+import Vocabulary
 
 @testable import Harness
 
 /// Callers without a token, whose transactions of 2 kB inflate to a megabyte of empty extensions.
 enum Flood {
-    /// So many that a fast machine, too, needs longer than a lease to read one request of each.
-    private static let callersForEachPeer = 800
+    /// Several times as many as may wait for a peer's parser.
+    private static let callersForEachPeer: UInt8 = 200
     private static let requestsOfEachCaller = 10
 
-    private static let request: [UInt8] = {
-        let packed =
-            "78daedc1210100000803b097a0bf230bb1d038026c4b8ee90a" + String(repeating: "00", count: 1014) + "3c2c1a730184"
+    /// Each caller has a transaction of its own. Copies of one would be refused for their number, after a peer has read
+    /// them all, and so would not show that its reading is bounded.
+    private static let requestsByCaller: [[UInt8]] = (0..<callersForEachPeer).map { caller in
+        // The caller is the first byte of the expiration. The last three bytes count the extensions.
+        let header = [caller] + [UInt8](repeating: 0, count: 14) + [0xc8, 0xa6, 0x15]
+        let packed = Hex.encode(deflated(header + [UInt8](repeating: 0, count: 3 * 349_000)))
         let body =
             #"{"signatures":["none"],"compression":"zlib","packed_context_free_data":"","packed_trx":"\#(packed)"}"#
         let head = "POST /v1/chain/send_transaction HTTP/1.1\r\nhost: localhost\r\ncontent-length: \(body.utf8.count)"
-        return Array("\(head)\r\n\r\n\(body)".utf8)
-    }()
+        return Array(String(repeating: "\(head)\r\n\r\n\(body)", count: requestsOfEachCaller).utf8)
+    }
 
     /// A busy machine can cause an election by itself, but not in each of three floods.
     /// - Parameter waitForBlocks: how long a flood lasts at least.
@@ -37,15 +42,23 @@ enum Flood {
             }
             let wasHarmless = try await during(at: chain.cluster.peers) {
                 guard try await keepsItsLeader() else { return false }
-                // A peer reads callers with a low priority, so on a busy machine it may not have met the flood yet.
-                try await eventually("each peer runs out of room") {
-                    zip(try await self.overloads(in: chain), overloads).allSatisfy { $0 > $1 }
-                }
+                try await eachPeerRunsOutOfRoom(in: chain, since: overloads)
                 return try await keepsItsLeader()
             }
             if wasHarmless { return }
         }
         throw Violation(description: "a flood has cost an election, three times in a row")
+    }
+
+    /// A peer reads callers with a low priority, so on a busy machine it may not have met the flood yet.
+    private static func eachPeerRunsOutOfRoom(in chain: GuardedChain, since before: [Int]) async throws {
+        do {
+            try await eventually("each peer runs out of room") {
+                zip(try await overloads(in: chain), before).allSatisfy { $0 > $1 }
+            }
+        } catch let error as TimedOut {
+            throw Violation(description: "a flood was read without a bound: \(error)")
+        }
     }
 
     /// How many transactions each peer has had no room for.
@@ -61,12 +74,11 @@ enum Flood {
     /// has left.
     private static func during(at peers: [Peer], _ body: () async throws -> Bool) async throws -> Bool {
         OpenFiles.raise()
-        let ports = peers.flatMap { repeatElement($0.apiPort, count: callersForEachPeer) }
-        let requests = Array(repeatElement(request, count: requestsOfEachCaller).joined())
+        let calls = peers.flatMap { peer in requestsByCaller.map { (port: peer.apiPort, requests: $0) } }
         let deadline = ContinuousClock.now + Bound.call
-        let callers = try ports.map { try Socket(port: $0, deadline: deadline) }
+        let callers = try calls.map { try Socket(port: $0.port, deadline: deadline) }
         defer { withExtendedLifetime(callers) {} }
-        for caller in callers { try caller.send(requests, deadline: deadline) }
+        for (caller, call) in zip(callers, calls) { try caller.send(call.requests, deadline: deadline) }
         return try await body()
     }
 }

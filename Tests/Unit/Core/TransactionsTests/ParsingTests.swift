@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
-import CZlib
+import Deflate
 import Foundation
 import Repository
 import Testing
@@ -9,14 +9,6 @@ import Testing
 @testable import Transactions
 
 private func hex(_ bytes: [UInt8]) -> String { bytes.map { String(format: "%02x", $0) }.joined() }
-
-private func deflated(_ bytes: [UInt8]) -> [UInt8] {
-    var length = compressBound(UInt(bytes.count))
-    var result = [UInt8](repeating: 0, count: Int(length))
-    let status = compress(&result, &length, bytes, UInt(bytes.count))
-    precondition(status == Z_OK)
-    return Array(result.prefix(Int(length)))
-}
 
 private func read(_ text: String, _ call: TransactionCall = .pushTransaction) -> UnpackedTransaction? {
     call.transaction(in: Array(text.utf8))
