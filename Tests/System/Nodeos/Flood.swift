@@ -33,11 +33,9 @@ enum Flood {
             let before = try #require(try await term())
             let overloads = try await overloads(in: chain)
             func keepsItsLeader() async throws -> Bool {
-                do {
+                try await whereTimeOutMeans("a flood has stopped the group") {
                     try await waitForBlocks()
                     return try await term() == before
-                } catch let error as TimedOut {
-                    throw Violation(description: "a flood has stopped the group: \(error)")
                 }
             }
             let wasHarmless = try await during(at: chain.cluster.peers) {
@@ -52,12 +50,19 @@ enum Flood {
 
     /// A peer reads callers with a low priority, so on a busy machine it may not have met the flood yet.
     private static func eachPeerRunsOutOfRoom(in chain: GuardedChain, since before: [Int]) async throws {
-        do {
+        try await whereTimeOutMeans("a flood was read without a bound") {
             try await eventually("each peer runs out of room") {
                 zip(try await overloads(in: chain), before).allSatisfy { $0 > $1 }
             }
+        }
+    }
+
+    /// Reports a wait in `body` that runs out as a broken promise.
+    private static func whereTimeOutMeans<T>(_ fault: String, _ body: () async throws -> T) async throws -> T {
+        do {
+            return try await body()
         } catch let error as TimedOut {
-            throw Violation(description: "a flood was read without a bound: \(error)")
+            throw Violation(description: "\(fault): \(error)")
         }
     }
 
@@ -70,8 +75,8 @@ enum Flood {
         return counts
     }
 
-    /// Sends them to every peer. The callers stay connected while `body` runs, because a peer drops the requests of one that
-    /// has left.
+    /// Sends each caller's requests to every peer. The callers stay connected while `body` runs, because a peer drops the
+    /// requests of one that has left.
     private static func during(at peers: [Peer], _ body: () async throws -> Bool) async throws -> Bool {
         OpenFiles.raise()
         let calls = peers.flatMap { peer in requestsByCaller.map { (port: peer.apiPort, requests: $0) } }
