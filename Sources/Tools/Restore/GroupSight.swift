@@ -175,8 +175,8 @@ struct GroupSight {
         let answers = inspector.ask(Endpoints.blockID, query: "num=\(number)", of: members.map(\.peer.target))
         let ofPeers = zip(members, answers).flatMap { member, answer -> [RestoreFacts.Testimony] in
             guard let ids = try? answer.get() else { return [] }
-            // The log of a superseded region has orphaned blocks.
-            let inLog = isAuthority(member) ? ids.inLog : nil
+            // The log of a superseded region has orphaned blocks, and other producers may have dropped any block.
+            let inLog = isAuthority(member) && !isAmongOthers ? ids.inLog : nil
             return [(inLog, false), (member.peer.distance > 0 ? ids.inNodeos : nil, true)].compactMap {
                 text, isFromNodeos in
                 text.flatMap { BlockID(hex: $0) }.map {

@@ -58,7 +58,11 @@ struct SnapshotAPI: APISection {
             throw Rejection.malformed("give num=, a block number")
         }
         let none = group.eventLoop.makeSucceededFuture(String?.none)
-        let inLog = group.replica.hasOtherProducers ? none : group.committedBlock(number).map { $0?.block.id.hex }
+        // `reinit` demands this proof whenever the statuses show no other producers, so the same predicate must grant it. A
+        // witness shows nothing of the chain, and knows only what the files allow.
+        let isAmongOthers: Bool =
+            attachment.map { $0.nodeosGuard.showsOtherProducers($0.facts) } ?? group.replica.hasOtherProducers
+        let inLog = isAmongOthers ? none : group.committedBlock(number).map { $0?.block.id.hex }
         var inNodeos = none
         // A block above the irreversible one may be uncommitted, or on a fork.
         if let attachment, attachment.status.condition == .well, let final = attachment.status.irreversible,
