@@ -12,21 +12,26 @@ extension PeerLinks {
     /// unauthenticated connections.
     func begin(with remote: RemotePeer) {
         guard !remote.isDialed else { return dial(remote) }
-        guard remote.isNamed else { return }
-        NameResolver.shared.addresses(of: remote.address, on: eventLoop).assumeIsolated().whenSuccess { addresses in
-            remote.expectedFrom = addresses.map { ClientOrigin($0) }
+        NameResolver.shared.addresses(of: remote.address, on: eventLoop).assumeIsolated().whenSuccess { _ in
             self.noteMembersAddresses()
         }
     }
 
     func dial(_ remote: RemotePeer) {
         guard isRunning, !remote.isBusy, remotes[remote.id] === remote else { return }
-        // Each attempt also looks the name up again, but uses a known address without waiting, in case the name service
-        // is down.
         remote.attemptBegan = .now()
-        lookUp(remote)
-        guard !remote.addresses.isEmpty else { return }
         remote.isBusy = true
+        // The look-up is no part of `remote.dial`, for which the end of the links waits.
+        NameResolver.shared.addresses(of: remote.address, on: eventLoop).assumeIsolated().whenComplete { result in
+            guard self.isRunning, self.remotes[remote.id] === remote else { return }
+            switch result {
+            case .success(let addresses): self.connect(to: remote, at: addresses)
+            case .failure(let error): self.dialFailed(remote, reason: "\(error)")
+            }
+        }
+    }
+
+    private func connect(to remote: RemotePeer, at addresses: [SocketAddress]) {
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         let id = remote.id
         let dial = ClientBootstrap(group: eventLoop)
@@ -35,29 +40,13 @@ extension PeerLinks {
                 channel.eventLoop.makeCompletedFuture { try bound.value.prepare(channel, role: .dialed(id)) }
             }
             .connect(
-                to: remote.address, at: remote.addresses, within: TimeAmount(settings.limits.connectTimeout),
+                to: remote.address, at: addresses, within: TimeAmount(settings.limits.connectTimeout),
                 on: eventLoop)
         remote.dial = dial.map { _ in }
         dial.assumeIsolated().whenComplete { result in
             remote.dial = nil
             // A connection reports its own end.
             if case .failure(let error) = result { self.dialFailed(remote, reason: plainReason(error)) }
-        }
-    }
-
-    private func lookUp(_ remote: RemotePeer) {
-        guard remote.isNamed, !remote.isLookingUp else { return }
-        remote.isLookingUp = true
-        NameResolver.shared.addresses(of: remote.address, on: eventLoop).assumeIsolated().whenComplete { result in
-            remote.isLookingUp = false
-            guard self.isRunning else { return }
-            let isFirst = remote.addresses.isEmpty
-            switch result {
-            case .success(let addresses):
-                remote.addresses = addresses
-                if isFirst { self.dial(remote) }
-            case .failure(let error): if isFirst { self.dialFailed(remote, reason: "\(error)") }
-            }
         }
     }
 

@@ -5,7 +5,7 @@ import Networking
 import Raft
 import Vocabulary
 
-/// The state that `PeerLinks` keeps for another peer: its addresses, the attempts to connect, and the link.
+/// The state that `PeerLinks` keeps for another peer: its address, the attempts to connect, and the link.
 final class RemotePeer {
     /// A peer that runs repeats its attempt to link several times within this time.
     static let otherGroupMemory = TimeAmount.seconds(3)
@@ -13,12 +13,8 @@ final class RemotePeer {
     let id: PeerID
     let address: HostPort
     let isDialed: Bool
-    let isNamed: Bool
-    /// The configured address, or all addresses from the last look-up of the name.
-    var addresses: [SocketAddress]
     /// When the first attempt failed since the last link.
     var unreachedSince: NIODeadline?
-    var isLookingUp = false
     /// There is a connection, or an attempt.
     var isBusy = false
     var attemptBegan = NIODeadline.now()
@@ -29,8 +25,6 @@ final class RemotePeer {
     var connection: Connection?
     /// Where the peer last connected from.
     var linkedFrom: ClientOrigin?
-    /// The addresses that its name had when it became known.
-    var expectedFrom: [ClientOrigin] = []
     var status = LinkStatus()
     var copyWatch = CopyWatch()
     /// When one side last refused the other because their groups differ.
@@ -40,8 +34,6 @@ final class RemotePeer {
         self.id = id
         self.address = address
         self.isDialed = isDialed
-        addresses = [address.numeric].compactMap(\.self)
-        isNamed = addresses.isEmpty
         pause = RetryPause(limits.redialPause)
     }
 
@@ -51,5 +43,7 @@ final class RemotePeer {
         (connection, status, isBusy) = (known.connection, known.status, isDialed && known.connection != nil)
     }
 
-    var origins: [ClientOrigin] { addresses.map { ClientOrigin($0) } + expectedFrom + [linkedFrom].compactMap(\.self) }
+    var origins: [ClientOrigin] {
+        NameResolver.shared.lastAddresses(of: address).map { ClientOrigin($0) } + [linkedFrom].compactMap(\.self)
+    }
 }

@@ -14,37 +14,31 @@ final class HostProbe {
     /// Of one name, because the status goes to every other peer.
     private static let maxAddresses = 8
 
-    private struct Entry {
-        var askedAt: Instant
-        var addresses: [String]
-    }
-
     private let eventLoop: any EventLoop
     private let resolver: NameResolver
-    private var entries: [String: Entry] = [:]
+    private var askedAt: [String: Instant] = [:]
 
     init(on eventLoop: any EventLoop, resolver: NameResolver = .shared) {
         self.eventLoop = eventLoop
         self.resolver = resolver
     }
 
-    /// Without the names whose last look-up failed.
+    /// Without the names that have never resolved, or only to loopback.
     var found: [StatusDocument.Host] {
-        entries.filter { !$0.value.addresses.isEmpty }.sorted { $0.key < $1.key }
-            .map { .init($0.key, addresses: $0.value.addresses) }
+        askedAt.keys.sorted().compactMap { name -> StatusDocument.Host? in
+            let remote: [String] = resolver.lastAddresses(of: HostPort(host: name, port: 0)).compactMap(\.ipAddress)
+                .filter { !HostPort(host: $0, port: 0).isLoopback }
+            return remote.isEmpty ? nil : .init(name, addresses: Array(remote.sorted().prefix(Self.maxAddresses)))
+        }
     }
 
     /// Asks for the names that are new or due, and forgets those that are not among `places`.
     func lookUp(_ places: [HostPort], at now: Instant) {
         let names = Set(places.filter { !$0.isLoopback && $0.numeric == nil }.map { $0.host.lowercased() })
-        entries = entries.filter { names.contains($0.key) }
-        for name in names where entries[name].map({ now - $0.askedAt >= Self.interval }) ?? true {
-            entries[name] = Entry(askedAt: now, addresses: entries[name]?.addresses ?? [])
-            resolver.addresses(of: HostPort(host: name, port: 0), on: eventLoop).recover { _ in [] }
-                .assumeIsolated().whenSuccess { [self] addresses in
-                    let remote = addresses.compactMap(\.ipAddress).filter { !HostPort(host: $0, port: 0).isLoopback }
-                    entries[name]?.addresses = Array(remote.sorted().prefix(Self.maxAddresses))
-                }
+        askedAt = askedAt.filter { names.contains($0.key) }
+        for name in names where askedAt[name].map({ now - $0 >= Self.interval }) ?? true {
+            askedAt[name] = now
+            _ = resolver.addresses(of: HostPort(host: name, port: 0), on: eventLoop)
         }
     }
 }

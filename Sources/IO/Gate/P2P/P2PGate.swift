@@ -83,7 +83,7 @@ final class P2PGate {
     /// See P2PGateDialling.swift.
     var peers: [P2PGatePeer]
     var nodeos = P2PNodeosState()
-    var names: P2PHostNames
+    var nextLookUp: NIODeadline = .distantPast
 
     init(
         on queue: WorkQueue, settings: NodeosSettings.P2P, key: PrivateKey?, limits: P2PLimits,
@@ -105,7 +105,6 @@ final class P2PGate {
         workload = P2PWorkload(on: queue, owner: owner, limits: limits)
         namedBlocks = P2PNamedBlocks(limit: limits.maxRememberedBlocks)
         peers = settings.peers.map { P2PGatePeer($0, pause: RetryPause(limits.redialPause)) }
-        names = P2PHostNames(settings)
     }
 
     static let stoppedError = PlainError("the p2p gate was stopped")
@@ -203,7 +202,7 @@ final class P2PGate {
         let host = channel.remoteAddress?.plainHost ?? ""
         if let reason = refusals[entrance]?[host] { return try turnAway(reason, host) }
         let linked = links.filter { $0.direction == .dialedIn }.compactMap { $0.outside?.host }
-        let admission = P2PAdmission(settings, addresses: names.addresses)
+        let admission = P2PAdmission(settings, addresses: settings.addressesOfHostsWithPlaces)
         let decision = admission.decision(on: host, linked: linked, admitsUnlisted: entrance != .group)
         if case .refused(let reason) = decision {
             refusals[entrance, default: [:]][host] = reason
@@ -308,7 +307,7 @@ final class P2PGate {
         refusals = [:]
         guard isRunning else { return }
         sendReport()
-        names.refresh(at: now, every: limits.lookUpInterval, on: eventLoop)
+        lookUpHostsWithPlaces(at: now)
         sweeper = eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limits.sweepInterval)) {
             self.sweep()
         }

@@ -2,6 +2,7 @@
 
 import Configuration
 import NIOCore
+import Networking
 import Vocabulary
 
 // Changes of the nodes that a running gate connects to.
@@ -11,13 +12,35 @@ extension NodeosSettings.P2P {
     var hostsWithPlaces: [String] {
         listeners.isEmpty && groupListen == nil ? [] : memberHosts + peers.map(\.address.host)
     }
+
+    /// By host, without those whose names have never resolved.
+    var addressesOfHostsWithPlaces: [String: [String]] {
+        hostsWithPlaces.reduce(into: [:]) { known, host in
+            let addresses: [SocketAddress] = NameResolver.shared.lastAddresses(of: HostPort(host: host, port: 0))
+            if !addresses.isEmpty { known[host] = addresses.map(\.plainHost) }
+        }
+    }
+
+    func owner(ofHost host: String) -> NameResolver.Owner {
+        host == node?.host || memberHosts.contains(host) ? .producer : .otherNode
+    }
 }
 
 extension P2PGate {
+    /// The gate may never dial a host for which it reserves places, so it has the resolver renew their addresses.
+    func lookUpHostsWithPlaces(at now: NIODeadline) {
+        guard now >= nextLookUp else { return }
+        nextLookUp = now + TimeAmount(limits.lookUpInterval)
+        for host in settings.hostsWithPlaces {
+            _ = NameResolver.shared.addresses(
+                of: HostPort(host: host, port: 0), owner: settings.owner(ofHost: host), on: eventLoop)
+        }
+    }
+
     func setPeers(_ endpoints: [P2PEndpoint], memberHosts: [String]) {
         guard endpoints != settings.peers || memberHosts != settings.memberHosts else { return }
         (settings.peers, settings.memberHosts) = (endpoints, memberHosts)
-        names = P2PHostNames(settings)
+        nextLookUp = .distantPast
         let former = peers
         peers = endpoints.map { endpoint in
             former.first { $0.address == endpoint.address && $0.traffic == endpoint.traffic }

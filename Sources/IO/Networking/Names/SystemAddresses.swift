@@ -11,7 +11,7 @@ import NIOCore
     hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
     var first: UnsafeMutablePointer<addrinfo>?
     let code = getaddrinfo(name, nil, &hints, &first)
-    guard code == 0 else { return .failure(.unknown(String(cString: gai_strerror(code)))) }
+    guard code == 0 else { return .failure(NameResolver.Failure(code: code)) }
     defer { freeaddrinfo(first) }
     let entries = first.map { Array(sequence(first: $0, next: { $0.pointee.ai_next })) } ?? []
     let addresses =
@@ -26,6 +26,14 @@ import NIOCore
     // /etc/hosts may list an address twice.
     var seen: Set<SocketAddress> = []
     return .success(addresses.filter { seen.insert($0).inserted })
+}
+
+extension NameResolver.Failure {
+    /// - Parameter code: of `getaddrinfo`, which gives `EAI_AGAIN` for a server that is silent, refuses or has failed.
+    init(code: Int32) {
+        let reason: String = String(cString: gai_strerror(code))
+        self = [EAI_AGAIN, EAI_FAIL, EAI_SYSTEM, EAI_MEMORY].contains(code) ? .serviceFailed(reason) : .unknown(reason)
+    }
 }
 
 extension SocketAddress {

@@ -36,8 +36,11 @@ struct ListenerWatch {
             (first, address) = try inspector.wait(for: attempt)
         } catch {
             attempt.whenSuccess { $0.0.close(promise: nil) }
-            throw PlainError(
-                error is NameResolver.Failure ? "is not a known host" : "accepts no connection: \(plainReason(error))")
+            switch error as? NameResolver.Failure {
+            case .unknown?: throw PlainError("is not a known host")
+            case let failure?: throw PlainError("cannot be looked up: \(failure)")
+            case nil: throw PlainError("accepts no connection: \(plainReason(error))")
+            }
         }
     }
 

@@ -32,7 +32,9 @@ import Vocabulary
         try await expect(
             [.init("queue", addresses: ["10.0.0.9", "fd00::9"])], of: "bp1", "Queue", "10.0.0.2", inMinute: 0)
         records.withLockedValue { $0 = ["bp1": ["10.0.0.1", "127.0.1.1"]] }
-        try await expect([.init("bp1", addresses: ["10.0.0.1"])], of: "bp1", "queue", inMinute: 1)
-        try await expect([], of: "queue", inMinute: 1)
+        // The name of the queue no longer resolves, and keeps its last answer.
+        let queue = StatusDocument.Host("queue", addresses: ["10.0.0.9", "fd00::9"])
+        try await expect([.init("bp1", addresses: ["10.0.0.1"]), queue], of: "bp1", "queue", inMinute: 1)
+        try await expect([queue], of: "queue", inMinute: 1)
     }
 }

@@ -51,7 +51,9 @@ import Testing
     @Test func aMemberThatIsGivenByNameHasItsPlacesWithoutBeingDialled() async throws {
         let node = try await FakeNode.start()
         try await TestGate.run(node: node.port, members: ["localhost"]) { gate in
-            try await eventually("the name is looked up") { try await gate.on { !$0.names.addresses.isEmpty } }
+            try await eventually("the name is looked up") {
+                try await gate.on { $0.settings.addressesOfHostsWithPlaces["localhost"] != nil }
+            }
             let wire = try await Wire.dial(gate.groupPort)
             try? await wire.send(Frames.handshake(1))
             try await eventually("the gate accepts or closes the link") { wire.isClosed || node.count == 1 }

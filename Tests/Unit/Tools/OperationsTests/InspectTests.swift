@@ -265,7 +265,12 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         file.peers[0].api = ServiceURL(scheme: .http, endpoint: HostPort(host: "nosuchhost.invalid", port: 9988))
         let inspection = try await net.inspector(.directory(file), timeout: .seconds(5)).inspect().get()
         let failure = try #require(inspection.reports[0].failure)
-        #expect(failure == .cannotConnect("host name not known") || failure == .noAnswer(withinMS: 5000))
+        // Which of them it is depends on this machine's name server.
+        let ofSilentServer = "the name server is silent or has failed: Temporary failure in name resolution"
+        let expected: [PeerFailure?] = [
+            .cannotConnect("host name not known"), .cannotConnect(ofSilentServer), .noAnswer(withinMS: 5000),
+        ]
+        #expect(expected.contains(failure))
     }
 
     @Test func httpsWithoutTLSSettingsIsReported() async throws {
