@@ -1,7 +1,7 @@
 # One region of three peers. The same file on every peer; each is started with its own --self.
 # Edit: region, and the peers' addresses. For anything but a first look add TLS and tokens, as in tls.yaml.
 region: east
-is_active_raft_cluster: true      # what a new group starts with; later the group's own state decides
+is_active_raft_cluster: false     # a new group is standby until `prodha activate`
 leader_election_quorum_size: 2    # more than half of the peers
 
 peers:

@@ -2,7 +2,7 @@
 # others continue by themselves. The same file on every peer; each is started with its own --self. The two `nodeos` of a site are
 # configured as in nodeos.yaml, and TLS and tokens as in tls.yaml.
 region: bp
-is_active_raft_cluster: true
+is_active_raft_cluster: false     # a new group is standby until `prodha activate`
 leader_election_quorum_size: 3    # the peers that are left when any one site is lost
 
 peers:

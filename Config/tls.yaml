@@ -3,7 +3,7 @@
 # Edit: region, addresses, the names in the certificates. Whoever runs prodha must be able to read the files, nobody
 # else the keys and tokens: mode 0600.
 region: east
-is_active_raft_cluster: true
+is_active_raft_cluster: false     # a new group is standby until `prodha activate`
 leader_election_quorum_size: 2
 
 peers:                            # their APIs: the same hosts, port 9988

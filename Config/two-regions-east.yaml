@@ -3,7 +3,7 @@
 # prodha validate --self 1 two-regions-*.yaml
 # Edit: names, addresses, the names in the certificates; files as in tls.yaml.
 region: east
-is_active_raft_cluster: true      # a new group starts the active one; true in one region at most
+is_active_raft_cluster: false     # a new group is standby until `prodha activate`
 leader_election_quorum_size: 2
 
 peers:

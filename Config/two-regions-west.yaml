@@ -3,7 +3,7 @@
 # prodha validate --self 1 two-regions-*.yaml
 # Edit: names, addresses, the names in the certificates; files as in tls.yaml.
 region: west
-is_active_raft_cluster: false     # a new group starts on standby; true in one region at most
+is_active_raft_cluster: false     # a new group is standby; activate only one region
 leader_election_quorum_size: 2
 
 peers:

@@ -3,8 +3,9 @@
 import Raft
 import Vocabulary
 
-// The key `is_active_raft_cluster` of the configuration files. A new group starts with its value. Later, the region
-// follows it if a quorum of files was edited to the same value since an operator or another region last changed it.
+// The key `is_active_raft_cluster` of the configuration files. `FirstActivation.swift` says when a new group follows it.
+// Later, the region follows it if a quorum of files was edited to the same value since an operator or another region
+// last changed it.
 //
 // A `false` that a peer never saw change is in doubt. The operator may have written it for a region that returns, or the
 // machine was reinstalled from its archive. So it counts while the region returns, and not while it runs. Once the peer
@@ -144,7 +145,20 @@ extension Replica {
         if raft.members.voters.contains(peer) { flags.reported[peer] = .some(edit) }
     }
 
-    /// The change that a quorum of edited files demands; nil if there is none, or if this peer does not lead.
+    /// Nil if that peer has not reported on its present link.
+    func fileSaysTrue(of peer: PeerID) -> Bool? {
+        // Some tests run without a file.
+        guard let own = flags.record.lastRead else { return true }
+        guard peer != raft.id else { return own }
+        guard let report = flags.reported[peer] else { return nil }
+        return switch report {
+        case nil: true
+        case .edited(let isActive, _)?, .pending(let isActive)?: isActive
+        case .doubtful?, .leftover?: false
+        }
+    }
+
+    /// The change that a quorum of edited files, or all files of a new group, demand; nil if there is none, or if this peer does not lead.
     public func changeByFiles(at now: Instant) -> RegionChange? {
         let region = state.region
         // Without the lease, an earlier leader may still produce.
@@ -152,12 +166,14 @@ extension Replica {
         let hasBegun = region.epoch.isSet
         guard isSoleLeader, hasBegun, !isShuttingDown else { return nil }
         for activity in [RegionActivity.active, .standby] where region.activity != activity {
-            let editors = editors(to: activity == .active)
+            let isFirst: Bool = activity == .active && isFirstActivationDue
+            let editors: [PeerID] = isFirst ? raft.members.voters.sorted() : editors(to: activity == .active)
             guard editors.count >= raft.members.quorum else { continue }
             let epoch = activity == .active ? regions.epochOfActivation(region) : region.epoch.next
             let act = OperatorAct(
                 .editedFiles, number: epoch.number, from: "peers \(editors.map(\.description).joined(separator: ", "))",
-                reason: "is_active_raft_cluster was edited", at: regions.wall(at: now))
+                reason: isFirst ? "all peers have joined the new group" : "is_active_raft_cluster was edited",
+                at: regions.wall(at: now))
             return RegionChange(
                 expects: region.epoch, epoch: epoch, activity: activity, isPaused: region.isPaused, act: act)
         }

@@ -13,18 +13,27 @@ struct GreetedGroups {
     var takenAlong: Set<PeerID> = []
     /// What each link's peer has greeted with, while this peer knows no group.
     private var links: [PeerID: GroupID?] = [:]
+    /// The same for all links, also after this peer has got its group.
+    private var greetings: [PeerID: GroupID?] = [:]
     /// Some peer has greeted with a group. If none has, these peers found a group together, and their links can stay.
     private var hasMetGroup = false
     /// The group of the leader whose log this peer is about to get. A mere link does not count, because it may bring no log.
     private var followed: GroupID?
 
     mutating func linkUp(_ peer: PeerID, group: GroupID?, own: GroupID?) {
+        greetings[peer] = .some(group)
         guard own == nil else { return }
         links[peer] = .some(group)
         if group != nil { hasMetGroup = true }
     }
 
-    mutating func linkDown(_ peer: PeerID) { links[peer] = nil }
+    mutating func linkDown(_ peer: PeerID) { (links[peer], greetings[peer]) = (nil, nil) }
+
+    /// That peer is linked, and has greeted without a group or with this one.
+    func isPresent(_ peer: PeerID, in own: GroupID?) -> Bool {
+        guard let group = greetings[peer] else { return false }
+        return group == nil || group == own
+    }
 
     func isRival(_ group: GroupID?) -> Bool { followed != nil && group != nil && group != followed }
 

@@ -121,7 +121,9 @@ extension Replica {
         let isUnderWay: Bool
         switch change {
         case .member(let request, let act): return proposeMembers(request, act, at: now, reply)
-        case .region(let change):
+        case .region(var change):
+            // A deactivation must end the wait of a new group, although its region is standby already.
+            if change.activity == .standby, next.awaitsFirstActivation { change.renews = true }
             proposal = Proposal(kind: .region, payload: change.encoded())
             // The base was checked against the committed blocks, and would replace one that is on its way.
             let isBlockPending = next.lastBlock?.index != state.lastBlock?.index
@@ -231,7 +233,7 @@ extension Replica {
     /// nil unless this peer leads.
     public var need: Need? {
         guard options.awaitsBootstrap, pendingBootstrap == nil, let proposed else { return nil }
-        if proposed.groupID == nil || proposed.region.epoch == .unset { return options.startsActive ? .base : .chain }
+        if proposed.groupID == nil || proposed.region.epoch == .unset { return beginsActive ? .base : .chain }
         let hasHead = proposed.head != nil || assumedHead?.activation == proposed.region.activatedEpoch
         return proposed.region.activity == .active && !hasHead ? .base : nil
     }
@@ -260,7 +262,7 @@ extension Replica {
         let reports = regions.heard.values.map(\.report)
         let given = pendingBootstrap?.base.flatMap { try? BlockHeader(parsingPrefixOf: $0).number }
         let base = given ?? pendingBootstrap?.assumedHead?.id.blockNumber ?? .max
-        let wouldBeSuperseded = options.startsActive && reports.contains { $0.activatedEpoch.isSet }
+        let wouldBeSuperseded = beginsActive && reports.contains { $0.activatedEpoch.isSet }
         // A higher epoch wins, so it must not be taken while another region produces, or has blocks that this one lacks.
         let othersStandBy =
             regions.objection(toActivating: GroupState(), at: now) == nil
@@ -274,7 +276,7 @@ extension Replica {
     mutating func bootstrapIfNew(at now: Instant) {
         if options.awaitsBootstrap && pendingBootstrap == nil { return }
         if let proposed, proposed.groupID == nil {
-            let joined = options.startsActive ? nil : regions.chainOfActiveRegion(at: now)
+            let joined = beginsActive ? nil : regions.chainOfActiveRegion(at: now)
             let settings = GroupSettings(
                 groupID: options.newGroupID, producers: options.producers,
                 chainID: pendingBootstrap.map { joined ?? $0.chainID })
@@ -282,9 +284,8 @@ extension Replica {
         }
         if let proposed, proposed.region.epoch == .unset {
             let change = RegionChange(
-                expects: .unset, epoch: firstEpoch(at: now), activity: options.startsActive ? .active : .standby,
-                isPaused: false,
-                base: options.startsActive ? pendingBootstrap?.base : nil)
+                expects: .unset, epoch: firstEpoch(at: now), activity: beginsActive ? .active : .standby,
+                isPaused: false, base: beginsActive ? pendingBootstrap?.base : nil, act: markOfMissingFounders(at: now))
             propose(Proposal(kind: .region, payload: change.encoded()), at: now)
         }
         if proposed?.groupID != nil, proposed?.region.epoch != .unset { pendingBootstrap = nil }

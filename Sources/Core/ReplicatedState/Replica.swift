@@ -12,7 +12,7 @@ public struct Replica: Sendable {
         /// A snapshot is also due after this much payload, because a start reads and checks every entry above the
         /// snapshot. With blocks of 1 MB, `snapshotDistance` alone would make that 7 GB.
         public var snapshotBytes = 64 << 20
-        /// What a new group starts with, if this peer is its first leader.
+        /// What the file says that a new group starts with. `FirstActivation.swift` has the conditions.
         public var startsActive = false
         public var newGroupID: GroupID
         public var producers = ChainProducers.sole

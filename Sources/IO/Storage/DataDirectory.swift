@@ -32,6 +32,14 @@ public final class DataDirectory {
         close(lock)
     }
 
+    /// Makes the absolute path `link` lead to this directory, unless something is there already.
+    public func link(from link: String) throws(StoreError) {
+        let parent: String = "/" + link.split(separator: "/").dropLast().joined(separator: "/")
+        try Self.make(parent)
+        guard symlink(path, link) == 0 || errno == EEXIST else { throw .fromErrno(link) }
+        do { try syncFolder(parent) } catch { throw .cannotOpen(path: parent, reason: "\(error)") }
+    }
+
     private static func make(_ path: String) throws(StoreError) {
         guard !path.isEmpty else { throw .cannotOpen(path: path, reason: "the path is empty") }
         var made = path.hasPrefix("/") ? "" : "."

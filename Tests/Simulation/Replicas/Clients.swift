@@ -13,6 +13,7 @@ extension World {
         agenda.add(.client, at: time + Int64.random(in: interval / 2...interval * 3 / 2, using: &random))
         let running = hosts.indices.filter { hosts[$0].replica != nil && !hosts[$0].isStopped }
         guard !running.isEmpty else { return }
+        activateNewGroup()
         guard time >= quietUntil else { return }
         if program == nil {
             // Blocks go to the peers that believe they lead, and sometimes to another one.

@@ -48,6 +48,14 @@ extension World {
         followFiles(host)
     }
 
+    /// A run without files has no reports, and its new group must start by itself all the same.
+    func activateNewGroup() {
+        guard let leader = newestLeader, hosts[leader].file == nil, !hosts[leader].isStopped,
+            hosts[leader].replica?.state.awaitsFirstActivation == true
+        else { return }
+        followFiles(leader)
+    }
+
     private func followFiles(_ host: Int) {
         let now = hosts[host].clock.reading(at: time)
         guard let replica = hosts[host].replica else { return }

@@ -11,7 +11,9 @@ import Storage
 extension World {
     func start(_ host: Int) {
         guard hosts[host].replica == nil, hosts[host].isInService else { return }
-        let settings = settings(for: host)
+        var settings = settings(for: host)
+        // As in the daemon. The stories of several regions begin with one that is active.
+        if plan.region != nil { settings.bootstrapWait = ReturnCheck.longestWait }
         var group: [UInt8] = []
         for _ in 0..<16 { group.append(UInt8.random(in: 0...255, using: &random)) }
         guard let id = GroupID(bytes: group) else { return }

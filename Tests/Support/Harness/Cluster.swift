@@ -91,6 +91,14 @@ final class Cluster: Sendable {
         }
     }
 
+    /// Starts a new group without some of its peers. It begins as standby, so this activates it, as an operator would.
+    func startAndActivate(_ some: [Peer]) async throws {
+        try await start(some)
+        try await eventually("the new group is activated") {
+            try await leader().post("/v1/prodha/region/activate", [:]).status == 200
+        }
+    }
+
     /// Waits until all running peers name one leader, and it agrees.
     @discardableResult
     func leader() async throws -> Peer {

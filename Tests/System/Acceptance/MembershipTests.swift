@@ -23,7 +23,7 @@ extension Acceptance {
                     try peer.wipe()
                 }
                 cluster.ledger.forget()
-                try await cluster.start(news)
+                try await cluster.startAndActivate(news)
                 var chain = try Chain(startingAt: 1000, producer: "prodha.bp3")
                 try await cluster.commit(try chain.next(3))
 
@@ -58,7 +58,7 @@ extension Acceptance {
         @Test func aPeerWithAnotherQuorumSizeIsRefused() async throws {
             try await withCluster(GroupSettings(ids: [1, 2, 3, 4, 5], quorum: 3)) { cluster in
                 let (good, odd) = (Array(cluster.peers[..<4]), cluster.peers[4])
-                try await cluster.start(good)
+                try await cluster.startAndActivate(good)
                 var chain = try Chain()
                 try await cluster.commit(try chain.next(3))
 

@@ -88,8 +88,7 @@ extension Acceptance {
         func aDiskThatStallsHoldsNobodyElseUp(_ victim: Victim) async throws {
             try await withCluster { cluster in
                 let latecomer = try #require(cluster.peers.last)
-                try await cluster.start(cluster.peers.dropLast())
-                try await cluster.leader()
+                try await cluster.startAndActivate(cluster.peers.dropLast())
                 try await cluster.start([latecomer])
                 try await cluster.underWatch { _ in
                     try await cluster.underLoad { load in

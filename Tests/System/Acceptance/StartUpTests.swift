@@ -155,7 +155,7 @@ extension Acceptance {
         @Test func quorumSizeAndNumberOfPeersAreFixedAddressesAreNot() async throws {
             try await withCluster(GroupSettings(ids: [1, 2, 3, 4, 5], quorum: 3)) { cluster in
                 let members = Array(cluster.peers[..<4])
-                try await cluster.start(members)
+                try await cluster.startAndActivate(members)
                 var chain = try Chain()
                 try await cluster.commit(try chain.next(5))
                 try await cluster.allReach(try #require(chain.head).number)

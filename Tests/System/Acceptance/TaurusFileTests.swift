@@ -92,21 +92,23 @@ extension Acceptance {
                     try #require(details["leader_id"]?.int == -1, "\(details)")
                 }
 
-                // With two peers running, one of them leads.
+                // With two peers running, one of them leads. The group is standby, and says why.
                 try await peers[1].startAndServe()
-                let leader = try await value("one of two leads") {
+                try await eventually("one of two leads a standby") {
                     let id = try await peers[0].leaderID()
-                    guard id > 0, try await peers[1].leaderID() == id else { return Peer?.none }
-                    guard try await peers[id - 1].canProduce()["can_produce"]?.bool == true else { return nil }
-                    return peers[id - 1]
+                    guard id > 0, try await peers[1].leaderID() == id else { return false }
+                    return try await peers[id - 1].canProduce()["reason"]?.string == "region_standby"
                 }
-                try checkInfo(try await leader.info(), ports: ports)
-                try #require(try await leader.commit(block).status == 200)
-                try #require(try await leader.committedHeight() == block.number)
+                try await peers[0].says("peer 3 may have the data of an earlier one.*prodha activate")
 
-                // The third peer starts and catches up.
+                // The third peer starts, and the group produces without a command.
                 try await peers[2].startAndServe()
-                try await peers[2].reaches(block.number)
+                try await eventually("a block is committed") {
+                    for peer in peers where try await peer.leaderID() == peer.id {
+                        return try await peer.commit(block).status == 200
+                    }
+                    return false
+                }
                 for peer in peers {
                     try await peer.reaches(block.number)
                     try checkInfo(try await peer.info(), ports: ports)
@@ -150,7 +152,7 @@ extension Acceptance {
                     for peer in some where try await peer.leaderID() != -1 { return false }
                     return true
                 }
-                try await cluster.start([cluster.peers[3]])
+                try await cluster.startAndActivate([cluster.peers[3]])
                 try await cluster.commit(try chain.next(3))
                 #expect(try await cluster.leader().info()["quorum_size"]?.int == 4)
 

@@ -60,6 +60,13 @@ public struct Daemon {
         }
         do {
             let directory = try DataDirectory(path: configuration.dataDirectory)
+            if let link = configuration.linkToDataDirectory {
+                do { try directory.link(from: link) } catch {
+                    logger.warning(
+                        "a start in another folder will not find this peer's data, so set data_dir to \(directory.path): \(error)"
+                    )
+                }
+            }
             let marks = MarkerFiles(directory: directory.path)
             try marks.setDataAsideIfMarked()
             if marks.mustJoin { settings.raft.joins = true }

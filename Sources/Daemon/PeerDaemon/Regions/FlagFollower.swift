@@ -45,6 +45,13 @@ final class FlagFollower {
 
     func followEditedFlags() {
         let now = Clock.now()
+        // A follower that has joined later may not have heard the others yet.
+        let raft: RaftCore = group.replica.raft
+        let knowsGroup: Bool = raft.role == .leader || raft.hardState.voterSince == 0
+        let obstacle: FirstActivationObstacle? = knowsGroup ? group.replica.obstacleToFirstActivation : nil
+        group.problems.log(
+            .newGroupIsStandby, if: obstacle != nil, at: now,
+            "the region is standby although is_active_raft_cluster is true: \(obstacle?.text ?? "")")
         // A pending activation continues when the lease is back.
         guard group.replica.raft.lease(at: now).isHeld else { return }
         guard var change = group.replica.changeByFiles(at: now) else {
@@ -57,8 +64,10 @@ final class FlagFollower {
             bootstrap?.withdrawActivationByFiles()
             if flagObjection != objection.kind {
                 flagObjection = objection.kind
-                group.logger.error(
-                    "a quorum edited is_active_raft_cluster to true, and this region stays standby: \(objection.why)")
+                let demand: String =
+                    group.replica.state.awaitsFirstActivation
+                    ? "the files of this new group say true" : "a quorum edited is_active_raft_cluster to true"
+                group.logger.error("\(demand), and this region stays standby: \(objection.why)")
             }
             return
         }

@@ -49,7 +49,7 @@ extension PeerSnapshot {
         evidence.unreadable = probes.files.unreadable == .init() ? nil : probes.files.unreadable
         evidence.chain = nodeos?.evidence
         evidence.stay = nodeos?.stay
-        evidence.standbyReason = replica.state.reasonOfAutomaticStandby
+        evidence.standbyReason = replica.reasonOfStandby
         return evidence
     }
 }

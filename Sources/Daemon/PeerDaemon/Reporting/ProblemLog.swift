@@ -8,7 +8,7 @@ import Raft
 final class ProblemLog {
     enum Problem: Hashable {
         case standstill, distantPeers, outdatedFile, diskBacklog, forbiddenByFile, waitsForGroup, superseded
-        case startHindered, unexpectedProducers, pausedByOthers
+        case newGroupIsStandby, startHindered, unexpectedProducers, pausedByOthers
         /// By `StatusDocument.Stay.reason`.
         case leaderStays(String)
         case certificate(OwnCertificates.Use)
@@ -24,7 +24,7 @@ final class ProblemLog {
         /// How often the line is repeated; nil for never.
         fileprivate var interval: Duration? {
             switch self {
-            case .forbiddenByFile: nil
+            case .forbiddenByFile, .newGroupIsStandby: nil
             case .certificate: .seconds(86_400)
             default: .seconds(60)
             }

@@ -73,15 +73,4 @@ extension ConfigurationRules {
                 "choose a free port")
         }
     }
-
-    /// In order of precedence: `--data-dir`, `data_dir`, a folder in `$STATE_DIRECTORY`, a folder in `./data`.
-    mutating func findDataDirectory() {
-        if let folder = overrides.dataDirectory, !folder.isEmpty {
-            configuration.dataDirectory = folder
-        } else if !findings.has("data_dir") {
-            // systemd separates several state directories with ':'.
-            let state = environment["STATE_DIRECTORY"]?.split(separator: ":").first.map(String.init) ?? "./data"
-            configuration.dataDirectory = "\(state)/\(configuration.regionName)-\(configuration.selfID)"
-        }
-    }
 }

@@ -51,6 +51,8 @@ public struct Configuration: FileObject, Hashable, Sendable {
     public var tokenFile: String?
     public var readTokenFile: String?
     public var dataDirectory = ""
+    /// The default data directory, if the data was found elsewhere. The peer puts a link there.
+    public var linkToDataDirectory: String?
     public var onChange: [String] = []
     public var hasExternalControl = false
     public var nodeos = NodeosSettings()
@@ -91,7 +93,8 @@ public struct Configuration: FileObject, Hashable, Sendable {
         FileKey(
             "is_active_raft_cluster", \.isActive, .flag, is: [.taurus, .reloaded],
             """
-            Whether the region of a new group starts active, so that it may produce, or standby. After the first \
+            Whether the region of a new group starts active, so that it may produce, or standby. With true, a new \
+            group is standby until all its peers have joined without data, or until `prodha activate`. After the first \
             start the group's own state decides, and an edit takes effect once a quorum of peers has read it. An \
             edit to true takes effect only when all other regions say that they are not active. The section EDITING \
             THE FLAG of `man 5 prodha` has the exact rules.
@@ -215,10 +218,12 @@ public struct Configuration: FileObject, Hashable, Sendable {
             """),
         FileKey(
             "data_dir", \.dataDirectory, .text("path", like: "/var/lib/prodha/east-1"),
-            defaultText: "`$STATE_DIRECTORY/REGION-ID`, or without that variable `./data/REGION-ID`",
+            defaultText: "`$STATE_DIRECTORY/REGION-ID`, or without that variable `data/REGION-ID` beside this file",
             """
-            The folder for durable data; --data-dir overrides it. Outside /var/lib/prodha, the systemd unit needs a \
-            drop-in, which `prodha validate` prints.
+            The folder for durable data; --data-dir overrides it. For a file below /etc, /usr/local/etc, /usr/share \
+            or /run, and for a pipe, the default is /var/lib/prodha/REGION-ID. Without `$STATE_DIRECTORY`, a peer that \
+            finds `./data/REGION-ID` keeps using it, and puts a link to it in the default's place. Outside \
+            /var/lib/prodha, the systemd unit needs a drop-in, which `prodha validate` prints.
             """),
         FileKey(
             "on_change", \.onChange, .program,

@@ -280,16 +280,18 @@ struct Case: CustomTestStringConvertible, Sendable {
 
     @Test(
         arguments: [
-            (nil, nil, [:], "./data/east-1"),
+            (nil, nil, [:], "/srv/bp/data/east-1"),
             (nil, nil, ["STATE_DIRECTORY": "/var/lib/prodha"], "/var/lib/prodha/east-1"),
-            (nil, nil, ["STATE_DIRECTORY": "/a:/b"], "/a/east-1"), (nil, nil, ["STATE_DIRECTORY": ""], "./data/east-1"),
+            (nil, nil, ["STATE_DIRECTORY": "/a:/b"], "/a/east-1"),
+            (nil, nil, ["STATE_DIRECTORY": ""], "/srv/bp/data/east-1"),
             ("/d", nil, ["STATE_DIRECTORY": "/a"], "/d"), ("/d", "/o", ["STATE_DIRECTORY": "/a"], "/o"),
         ] as [(String?, String?, [String: String], String)])
     func theDataDirectoryIsTheFirstGiven(
         _ written: String?, _ override: String?, _ environment: [String: String], _ expected: String
     ) {
         let text = Samples.extended(written.map { #""data_dir": "\#($0)""# } ?? "")
-        let result = load(text, overrides: .init(dataDirectory: override), environment: environment)
+        let result = load(
+            text, "/srv/bp/group.json", overrides: .init(dataDirectory: override), environment: environment)
         #expect(result.configuration?.dataDirectory == expected, "\(result.diagnostics)")
     }
 

@@ -36,7 +36,8 @@ import Vocabulary
             ])
         #expect(configuration.apiListen.description == "127.0.0.1:\(9987 + id)")
         #expect(configuration.apiTLS == nil && configuration.tokenFile == nil && configuration.readTokenFile == nil)
-        #expect(configuration.dataDirectory == "./data/default-\(id)")
+        #expect(
+            configuration.dataDirectory == DefaultDataDirectory(named: "default-\(id)", file: configuration.file).usual)
         #expect(configuration.nodeos == NodeosSettings())
         #expect(result.warnings.count == 3, "plaintext, no token and no nodeos: \(result.warnings)")
     }

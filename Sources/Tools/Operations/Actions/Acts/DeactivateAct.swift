@@ -11,7 +11,11 @@ public struct DeactivateAct: Act {
     public var name: String { "deactivate" }
     public var endpoint: RegionEndpoint { Endpoints.deactivate }
 
-    public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? { run.settled(region, toBeActive: false) }
+    public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? {
+        // A new group that waits for its peers would become active by itself.
+        let mayStart: Bool = region.epoch == .first && region.leaderStatus?.evidence?.standbyReason != nil
+        return mayStart ? nil : run.settled(region, toBeActive: false)
+    }
 
     public func change(in region: RegionView) -> RegionRequest { RegionRequest(expects: region.epoch) }
 
