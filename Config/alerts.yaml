@@ -430,7 +430,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: link past gate"
           description: "prodha doctor has the finding. Expected: nodeos has no p2p link past the gate."
-          action: "on its machine, remove p2p-peer-address from nodeos's file and command line, let it listen for p2p on loopback only, and restart nodeos; stop a node that dials it from the same machine"
+          action: "on its machine, stop a node that dials nodeos's own p2p port, or give it the gate's address. Otherwise let nodeos listen for p2p on loopback only, remove p2p-peer-address from nodeos's file and command line, and restart nodeos"
       - alert: ProdhaSignerFails
         expr: prodha_check_failed{check="signer"} == 1
         for: 1m

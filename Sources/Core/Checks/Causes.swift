@@ -33,7 +33,7 @@ struct Cause: Sendable {
     /// The faults with which a leader loses blocks.
     static let obstacles = [
         "running", "disk_writes", "file_allows", "nodeos_answers", "nodeos_fits", "clock", "signer", "producer_key",
-        "p2p_node",
+        "p2p_node", "p2p_gate",
         "p2p_links", "nodeos_branch", "nodeos_head", "finalizer_votes", "nodeos_obeys", "production_test",
     ]
 

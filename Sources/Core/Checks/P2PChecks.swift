@@ -140,13 +140,25 @@ extension Check {
     private static let p2pGate = Check(
         "p2p_gate", .fault, label: "link past gate", promise: "nodeos has no p2p link past the gate",
         remedy:
-            "on {host}, remove p2p-peer-address from nodeos's file and command line, let it listen for p2p on loopback "
-            + "only, and restart nodeos; stop a node that dials it from the same machine",
-        alert: Alert("ProdhaLinkPastGate", "critical"), explainedBy: [.own("nodeos_fits")]
+            "on {host}, stop a node that dials nodeos's own p2p port, or give it the gate's address. Otherwise let nodeos "
+            + "listen for p2p on loopback only, remove p2p-peer-address from nodeos's file and command line, and restart nodeos",
+        alert: Alert("ProdhaLinkPastGate", "critical"), explainedBy: [.own("nodeos_fits")], bearing: .observed
     ) { facts in
         facts.withGate { _, chain in
             guard let links = chain.linksPastGate else { return .skipped("nodeos has no net_api_plugin") }
-            return links.isEmpty ? .passed : .its("nodeos has a link past the gate, to \(enumeration(links))")
+            guard !links.isEmpty else {
+                guard let closed = chain.closedLinksPastGate else { return .passed }
+                return .failed(
+                    Symptom(
+                        .its, "nodeos had a link past the gate, to \(enumeration(closed)), which the peer has closed",
+                        remedy:
+                            "on {host}, list such nodes in nodeos.p2p.peers in {file}, and remove p2p-peer-address from "
+                            + "nodeos's file and command line. This note ends when nodeos restarts",
+                        severity: .note))
+            }
+            // A peer of version 0.6.0 or earlier only reports such links.
+            let result = chain.obstacle == .nodeosLinkPastGate ? ", and gets no signatures" : ""
+            return .its("nodeos has a link past the gate, to \(enumeration(links))\(result)")
         }
     }
 

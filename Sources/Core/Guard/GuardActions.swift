@@ -23,6 +23,8 @@ extension NodeosGuard {
         case readSchedule
         case readActiveFinalizerKey(Term)
         case activateFinalizerKey(FinalizerActivation.Transaction, Term)
+        /// Close the links that nodeos has dialled at these addresses. The next list of connections shows the result.
+        case disconnect([String])
 
         // The signing port.
         /// Report the result with `SignatureGate.Event.signed` or `failed`.
@@ -80,6 +82,8 @@ extension NodeosGuard {
         case productionTested(ProductionTest.Result)
         /// Somebody else has paused the producing nodeos. It is resumed.
         case foundPaused
+        /// nodeos has dialled these addresses by itself.
+        case closesLinksPastGate([String])
         case unusedSignature(Checksum256)
         case unreadableBlock(height: UInt32)
         case stampedAhead(height: UInt32, seconds: Int64)

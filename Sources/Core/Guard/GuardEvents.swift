@@ -50,6 +50,8 @@ extension NodeosGuard {
     package enum NodeosEvent {
         case answered(Caller, Result<NodeosAnswer, NodeosFailure>)
         case schedule(ActiveSchedule)
+        /// Send this every `connectionsInterval`. Nil if nodeos does not list them.
+        case connections([NodeosConnection]?)
         /// Nil if the contract's table cannot be read, or has no key of the producer.
         case activeFinalizerKey(FinalizerKey?, askedIn: Term)
         case finalizerActionEnded(FinalizerActivation.Outcome, sentIn: Term)
@@ -136,6 +138,7 @@ extension NodeosGuard {
             let own = schedule.producers.filter { $0.stage == .active && producers.contains($0.name) }
             productionTest.sawAuthorities(own, at: facts.now)
             followGroup(facts)
+        case .connections(let connections): nodeosListed(connections, facts)
         case .activeFinalizerKey(let key, let term): finalizerTableWasRead(key, in: term, facts)
         case .finalizerActionEnded(let outcome, let term): finalizerActionEnded(outcome, in: term, facts)
         }

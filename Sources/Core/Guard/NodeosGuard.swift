@@ -26,13 +26,15 @@ package struct NodeosGuard {
         /// Nil unless `nodeos.finalizer` is configured.
         package var finalizer: FinalizerActivation.Settings?
         package var hasP2PGate: Bool
+        /// `nodeos.p2p.local_listen` is set.
+        package var nodeosDialsGate: Bool
 
         package init(
             producers: GuardedProducers, signingKeys: [PublicKey]?, finalizer: FinalizerActivation.Settings?,
-            hasP2PGate: Bool = true
+            hasP2PGate: Bool = true, nodeosDialsGate: Bool = false
         ) {
             (self.producers, self.signingKeys, self.finalizer) = (producers, signingKeys, finalizer)
-            self.hasP2PGate = hasP2PGate
+            (self.hasP2PGate, self.nodeosDialsGate) = (hasP2PGate, nodeosDialsGate)
         }
     }
 
@@ -79,6 +81,7 @@ package struct NodeosGuard {
 
     // The p2p gate.
     let hasP2PGate: Bool
+    package internal(set) var linksPastGate: LinksPastGate
     /// Ids of committed blocks by height, as far as the log has them.
     var committedIDs = CommittedIDs()
     var lastSharedBlock: SharedBlock?
@@ -127,6 +130,7 @@ package struct NodeosGuard {
     package init(_ settings: Settings, _ facts: Facts) {
         producers = settings.producers
         hasP2PGate = settings.hasP2PGate
+        linksPastGate = LinksPastGate(nodeosDialsGate: settings.nodeosDialsGate)
         control = NodeosControl(producers: producers, hasSignatureGate: settings.signingKeys != nil, at: facts.now)
         overdue = OverdueBlockWatch(producers: producers)
         signer = settings.signingKeys.map { SignatureGate(keys: $0) }

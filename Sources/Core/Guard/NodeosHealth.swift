@@ -32,6 +32,7 @@ extension NodeosGuard {
         case .diverged: return .nodeosDiverged
         case .well:
             if hasClockTrouble(facts) || status.clockOffset != nil { return .nodeosClockOff }
+            if linksPastGate.exist { return .nodeosLinkPastGate }
             return status.isWithoutVotes ? .nodeosWithoutVotes : nil
         }
     }
@@ -57,7 +58,7 @@ extension NodeosGuard {
     package func isHealthy(_ facts: Facts) -> Bool {
         !hasClockTrouble(facts) && !isSignerFailing(at: facts.now) && !isOrphaned(facts) && !lacksVotes(facts)
             && lag(facts) == nil && isSteady(at: facts.now)
-            && !cannotBeResumed(facts)
+            && !cannotBeResumed(facts) && !linksPastGate.stay
     }
 
     /// A new leader's nodeos has missed a call. It owes no block yet, and a hand-over interrupts nothing.
@@ -77,7 +78,7 @@ extension NodeosGuard {
             case .unreachable, .wrongChain, .unsupported: false
             }
         let isBroken = hasClockTrouble(facts) || isSignerFailing(at: facts.now) || isOrphaned(facts)
-        return isNearHead && !isBroken ? .degraded : .faulty
+        return isNearHead && !isBroken && !linksPastGate.stay ? .degraded : .faulty
     }
 
     /// A short outage is no reason to hand over, but no successor should have one.

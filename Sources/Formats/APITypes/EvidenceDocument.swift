@@ -253,8 +253,10 @@ extension StatusDocument {
         @Nullable public var finalizerPolicy: FinalizerPolicy?
         /// The gate listens for other nodes, or dials some.
         public var expectsLinks = false
-        /// Null unless nodeos has `net_api_plugin`.
+        /// Those that the peer could not close. Null unless nodeos has `net_api_plugin`.
         @Nullable public var linksPastGate: [String]?
+        /// Those that it has closed since nodeos started; absent if there are none.
+        public var closedLinksPastGate: [String]?
         @Nullable public var signerTest: SignerTest?
         /// Null unless this peer leads, and its nodeos has left the latest slots empty.
         @Nullable public var emptySlots: EmptySlots?

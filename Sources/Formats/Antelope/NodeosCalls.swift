@@ -127,6 +127,22 @@ public struct NodeosInfo: Hashable, Sendable {
     }
 }
 
+/// One of nodeos's p2p connections (`/v1/net/connections`).
+public struct NodeosConnection: Hashable, Sendable {
+    /// The `os` of every handshake that nodeos gets from prodha, whoever has written the rest of it.
+    public static let gateMark = "prodha"
+
+    /// The address that nodeos dials; empty for a connection that it has accepted.
+    public var peer: String
+    // From the other node's last handshake. Both are empty before the first, and nodeos accepts none in which they are.
+    public var p2pAddress: String
+    public var os: String
+
+    public init(peer: String, p2pAddress: String, os: String) {
+        (self.peer, self.p2pAddress, self.os) = (peer, p2pAddress, os)
+    }
+}
+
 /// The chain's active producer schedule.
 public struct ActiveSchedule: Hashable, Sendable {
     public var turns: ProducerSchedule

@@ -50,6 +50,16 @@ public struct P2PMessageLayout {
         return (chainID, height(at: offset), height(at: offset - (4 + 32)))
     }
 
+    /// Where a handshake names its sender's operating system, including the length before the text; nil if it is malformed.
+    public static func os(inHandshake content: UnsafeRawBufferPointer) -> Range<Int>? {
+        var layout = Self(bytes: content)
+        guard let head = try? layout.handshake() else { return nil }
+        let start = head + 4 + 32
+        layout = Self(bytes: content)
+        layout.offset = start
+        return (try? layout.byteStrings(1)).map { start..<layout.offset }
+    }
+
     private init(bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
 
     // MARK: - Messages

@@ -138,6 +138,10 @@ public struct CanProduceReason: Word {
             See [A group without \
             `nodeos.producers`](../guides/other-producers.md#a-group-without-nodeosproducers).
             """)
+    public static let nodeosLinkPastGate = Self(
+        "nodeos_link_past_gate", .trouble, clause: "but its nodeos has a p2p link past the gate",
+        "The local nodeos has a p2p link past the gate; stop the node that connects to nodeos's own port.",
+        remedy: "See [Links past the gate](nodeos.md#links-past-the-gate).")
     public static let witness = Self(
         "witness", .passing, clause: "but has no nodeos", "This peer has no nodeos, and hands leadership on.")
     public static let draining = Self(
@@ -150,6 +154,6 @@ public struct CanProduceReason: Word {
         .regionUnconfirmed, .regionsInConflict, .askingMembers, .groupSuperseded, .nodeosUnreachable, .nodeosBehind,
         .nodeosDiverged,
         .nodeosWrongChain, .nodeosClockOff, .nodeosPaused, .nodeosSignerFailed, .nodeosUnsupported,
-        .nodeosWithoutVotes, .nodeosOtherProducers, .witness, .draining, .shuttingDown,
+        .nodeosWithoutVotes, .nodeosOtherProducers, .nodeosLinkPastGate, .witness, .draining, .shuttingDown,
     ]
 }

@@ -3,6 +3,7 @@
 import Antelope
 import Keys
 import NIOCore
+import Vocabulary
 
 /// The plug-in that serves a call. The raw value is its part of the path.
 enum NodeosPlugin: String {
@@ -61,6 +62,14 @@ extension NodeosCall<Bool> {
 extension NodeosCall<Void> {
     public static var pause: Self { Self(api: .producer, name: "pause") { _ in } }
     public static var resume: Self { Self(api: .producer, name: "resume") { _ in } }
+
+    /// Closes the link that nodeos has dialled at this address, which it then dials no more until it restarts.
+    public static func disconnect(_ peer: String) -> Self {
+        let text = peer.unicodeScalars.map {
+            $0.isPrintable && $0 != "\"" && $0 != "\\" ? String($0) : $0.escapedForJSON
+        }
+        return Self(api: .net, name: "disconnect", body: "\"\(text.joined())\"") { _ in }
+    }
 
     /// Sends a transaction of prodha's own, whatever becomes of it.
     public static func transaction(_ json: String) -> Self {

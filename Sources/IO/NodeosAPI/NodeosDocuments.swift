@@ -4,16 +4,6 @@ import Antelope
 import Keys
 import Vocabulary
 
-/// One of nodeos's p2p connections.
-public struct NodeosConnection: Hashable, Sendable {
-    /// The address that nodeos dials; empty for a connection that it has accepted.
-    public var peer: String
-    // From the other node's last handshake. The id is all zeros before the first.
-    public var nodeID: String
-    public var p2pAddress: String
-    public var agent: String
-}
-
 /// The room in nodeos's state database, whose size is `chain-state-db-size-mb`.
 public struct DatabaseSize: Hashable, Sendable {
     public var freeBytes: UInt64
@@ -77,14 +67,14 @@ enum NodeosDocuments {
             try scanner.object { scanner, member throws(InvalidJSON) in
                 switch member {
                 case "peer": peer = try scanner.string()
-                case "last_handshake": handshake = try scanner.strings(named: "node_id", "p2p_address", "agent")
+                case "last_handshake": handshake = try scanner.strings(named: "p2p_address", "os")
                 default: try scanner.skip()
                 }
             }
-            guard let node = handshake["node_id"], let address = handshake["p2p_address"],
-                let agent = handshake["agent"]
-            else { throw scanner.invalid("a member of a handshake") }
-            return NodeosConnection(peer: peer, nodeID: node, p2pAddress: address, agent: agent)
+            guard let address = handshake["p2p_address"], let os = handshake["os"] else {
+                throw scanner.invalid("a member of a handshake")
+            }
+            return NodeosConnection(peer: peer, p2pAddress: address, os: os)
         }
     }
 

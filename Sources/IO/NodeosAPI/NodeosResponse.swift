@@ -15,6 +15,7 @@ public struct NodeosResponse<Answer: Sendable>: Sendable {
     let body: ByteBuffer
 
     public var isSuccess: Bool { (200..<300).contains(status) }
+    public var isServerError: Bool { status >= 500 }
     /// nodeos had no time for the call, and may answer it later.
     public var isBusy: Bool { status == 429 || status == 503 }
 

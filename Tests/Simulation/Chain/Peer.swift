@@ -247,6 +247,8 @@ final class Peer {
             if let block = run.chain.block(reference.id) { release(block) }
         case .relink, .askForBlocks: for port in nodeos.ports { port.close() }
         case .askForHeads: askForHeads()
+        // The model of nodeos has no links but those of its gate.
+        case .disconnect: break
         case .judgeDeferredBlocks: if !links.deferred.isEmpty { after(0) { $0.passDeferredIn() } }
         case .setPeerFinalizerKeys(let keys): links.votes.peerKeys = keys
         case .propose(let block, let bytes): propose(block, bytes)

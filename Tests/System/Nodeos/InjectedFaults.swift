@@ -147,16 +147,8 @@ struct InjectedFault: Sendable {
             }
         },
         InjectedFault(
-            "nodeos is told to dial a node itself", ["p2p_gate"], needsFollower: true,
-            remedy: [.restartNodeos("restart nodeos")]
-        ) { scene, machine in
-            let address = JSON.string("127.0.0.1:\(scene.closedPort)")
-            try await machine.nodeos.ask("/v1/net/connect", address)
-            scene.later { _ = try? await machine.nodeos.post("/v1/net/disconnect", address) }
-        },
-        InjectedFault(
             "a node dials nodeos itself", ["p2p_gate"], needsFollower: true,
-            remedy: [.repair("stop a node that dials it")]
+            remedy: [.repair("stop a node that dials nodeos's own p2p port")]
         ) { scene, machine in
             let otherNode = try Nodeos(.nobody)
             try await otherNode.startAndServe(.usual, ["--p2p-peer-address", "127.0.0.1:\(machine.nodeos.p2p)"])

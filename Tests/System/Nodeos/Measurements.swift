@@ -184,7 +184,8 @@ private func arrivals(
     port: Int, _ info: JSON, for time: Duration
 ) throws -> [BlockID: ContinuousClock.Instant] {
     let link = try RawLink(port: port)
-    try link.send(try RawLink.handshake(info))
+    // Without the gate's mark, the peer would sign nothing beside a link straight to nodeos.
+    try link.send(try RawLink.handshake(info, os: NodeosConnection.gateMark))
     let end = ContinuousClock.now + time
     var arrivals: [BlockID: ContinuousClock.Instant] = [:]
     var spoke = ContinuousClock.now

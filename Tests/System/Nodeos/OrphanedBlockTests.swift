@@ -128,8 +128,8 @@ extension Guarded {
                 try await alone.startAndServe()
                 try await alone.resume()
                 for machine in machines {
-                    try machine.configure(dialling: [])
-                    try await machine.nodeos.start(.usual, ["--p2p-peer-address", "127.0.0.1:\(alone.p2p)"])
+                    try machine.configure(dialling: [], nodes: [alone])
+                    try await machine.nodeos.start()
                     try await machine.peer.start()
                 }
                 for machine in machines { try await machine.peer.serves() }

@@ -27,7 +27,9 @@ final class RawLink {
     /// A handshake in Leap's format (`net_plugin/protocol.hpp`). With `isCaughtUp` it claims the blocks that `info`, an
     /// answer of `get_info`, reports. Otherwise it claims none.
     /// - Parameter version: 1212 is Leap's; from 1216 on nodeos sends votes.
-    static func handshake(_ info: JSON, isCaughtUp: Bool = true, version: UInt16 = 1212) throws -> [UInt8] {
+    static func handshake(_ info: JSON, isCaughtUp: Bool = true, version: UInt16 = 1212, os: String = "linux") throws
+        -> [UInt8]
+    {
         let chain = try #require(info["chain_id"]?.string.flatMap { Checksum256(hex: $0) })
         let irreversible = info["last_irreversible_block_id"]?.string.flatMap { BlockID(hex: $0) }
         let head = info["head_block_id"]?.string.flatMap { BlockID(hex: $0) }
@@ -40,7 +42,7 @@ final class RawLink {
             let known = isCaughtUp ? id : nil
             content += little(known?.blockNumber ?? 0) + (known?.checksum.bytes ?? [UInt8](repeating: 0, count: 32))
         }
-        return frame(0, content + text("linux") + text("test") + little(Int16(1)))
+        return frame(0, content + text(os) + text("test") + little(Int16(1)))
     }
 
     static func frame(_ kind: UInt8, _ content: [UInt8]) -> [UInt8] {

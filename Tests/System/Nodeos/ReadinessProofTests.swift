@@ -94,10 +94,15 @@ struct ReadinessProofTests {
         try await Scene.run { scene in
             try await scene.verdict("a new group is ready", until: \.isGreen)
             let first = try await scene.chain.producer()
-            try await first.nodeos.ask("/v1/net/connect", .string("127.0.0.1:\(scene.closedPort)"))
+            // No block needs the second key, so only the check notices that its keosd is gone.
+            try await scene.reload(first) { document in
+                let keosd = JSON.string("http://127.0.0.1:\(scene.closedPort)")
+                document["nodeos.signer.keys"] = [["public_key": .string(RivalChain.key), "keosd_url": keosd]]
+            }
             try await eventually("another peer leads", within: .seconds(90)) { try await scene.leader() !== first }
-            #expect(first.peer.log.contains("which is ready: it fails the check p2p_gate"))
-            try await first.nodeos.ask("/v1/net/disconnect", .string("127.0.0.1:\(scene.closedPort)"))
+            #expect(first.peer.log.contains("which is ready: it fails the check signer"))
+            _ = try scene.restoreFiles()
+            first.peer.send(SIGHUP)
             try await scene.verdict("the group is ready again", until: \.isGreen)
             let transfer = try await scene.prodha(["transfer", "\(first.peer.id)"])
             #expect(transfer.ending == .exit(0), "\(transfer)")

@@ -41,10 +41,10 @@ extension Guarded {
         @Test func aChainThatRunsIsTakenOverAndGivenBack() async throws {
             try await withCluster(GroupSettings(active: false)) { cluster in
                 let machines = try cluster.peers.map { try Machine($0, environment: [:]) }
-                for (index, machine) in machines.enumerated() {
-                    try machine.configure(dialling: Array(machines[..<index]))
-                }
                 let alone = try Nodeos(.itself, in: cluster.directory.appending(path: "alone"))
+                for (index, machine) in machines.enumerated() {
+                    try machine.configure(dialling: Array(machines[..<index]), nodes: index == 0 ? [] : [alone])
+                }
                 let outside = try Nodeos(.nobody, in: cluster.directory.appending(path: "outside"))
                 defer { for node in machines.map(\.nodeos) + [alone, outside] { node.killNow() } }
                 // The chain before prodha: one node produces, and the others follow it.
@@ -56,7 +56,7 @@ extension Guarded {
 
                 // Two nodes move behind their gates while the chain runs.
                 for machine in machines[1...] {
-                    try await machine.nodeos.start(.usual, toAlone)
+                    try await machine.nodeos.start()
                     try await machine.peer.start()
                     try await machine.peer.serves()
                     try await machine.nodeos.serves()

@@ -33,7 +33,7 @@ extension NodeosGuard {
         let region = facts.state.region
         var new = NodeosOrders()
         switch drain.isDraining ? .draining : facts.groupObstacle {
-        case nil: new.mayProduce = !facts.isClockOff && unexpectedProducers(facts).isEmpty
+        case nil: new.mayProduce = !facts.isClockOff && unexpectedProducers(facts).isEmpty && !linksPastGate.stay
         // The lease is some milliseconds late: refusing signatures is enough. If it does not return, another reason
         // takes its place.
         case .leaseExpired: new.mayProduce = orders.mayProduce
@@ -97,6 +97,8 @@ extension NodeosGuard {
             votes.sawIrreversible(irreversible.blockNumber, now: facts.now)
         }
         if status.isPortClosed { nodeosEnded() }
+        if status.isPortClosed { linksPastGate.nodeosPortIsClosed() }
+        if !status.isReachable { linksPastGate.nodeosMayHaveRestarted() }
         publicBlocks.nodeosChanged()
         proofs.nodeosChanged()
         followPublicBlocks(facts)

@@ -52,6 +52,7 @@ extension NodeosGuard {
         record.nodeosEnded()
         productionTest.nodeosEnded()
         publicBlocks.nodeosEnded()
+        linksPastGate.nodeosMayHaveRestarted()
         if lastTurnSearch == .done { lastTurnSearch = .due }
     }
 

@@ -25,7 +25,8 @@ struct AttachmentSettings {
     var ofGuard: NodeosGuard.Settings {
         NodeosGuard.Settings(
             producers: producers, signingKeys: signer?.keys.map(\.publicKey),
-            finalizer: finalizer.map { .init(key: $0.finalizerKey, delay: $0.delay) }, hasP2PGate: p2p != nil)
+            finalizer: finalizer.map { .init(key: $0.finalizerKey, delay: $0.delay) }, hasP2PGate: p2p != nil,
+            nodeosDialsGate: p2p?.localListen != nil)
     }
 
     /// Nil if no nodeos is configured.

@@ -6,6 +6,7 @@ import Gate
 import Guard
 import Logging
 import Queue
+import Vocabulary
 
 // Passes the guard's notices to the log and to the other parts of the peer.
 
@@ -13,7 +14,10 @@ extension NodeosAttachment {
     func passOn(_ notice: NodeosGuard.Notice) {
         let logger = group.logger
         switch notice {
-        case .statusChanged(let status): observer?.nodeosChanged(to: status)
+        case .statusChanged(let status):
+            // A nodeos that has just started, or is about to be resumed, should not wait for the timer.
+            listConnectionsIfDue()
+            observer?.nodeosChanged(to: status)
         case .scheduled(let isScheduled):
             group.announce(.nodeos, "the producer is \(isScheduled ? "in" : "not in") the chain's schedule")
         case .queueOrderWasJudged: observer?.queue?.feed.newBlockWasJudged()
@@ -28,6 +32,13 @@ extension NodeosAttachment {
                 nodeos has paused without prodha's order, and is resumed. Unless it was restarted, somebody has called its pause \
                 or pause_at_block, which are not supported beside prodha: stop production with prodha pause
                 """)
+        case .closesLinksPastGate(let addresses):
+            group.announce(
+                .nodeos,
+                """
+                closing nodeos's p2p links past the gate, to \(printable(addresses.joined(separator: ", "))): list such nodes \
+                in nodeos.p2p.peers, and remove p2p-peer-address from nodeos's file and command line
+                """, level: .warning)
         case .unusedSignature(let digest):
             signing?.port.countUnusedSignature()
             logger.warning(

@@ -126,8 +126,16 @@ final class NodeosAttachment {
         handle(.tick)
         guard !nodeosGuard.hasStopped else { return }
         expectNextBlock()
+        listConnectionsIfDue()
         poller.pollIfDue(status, node: p2p?.localNode, at: Clock.now()) { [weak self] in
             self?.observer?.nodeosWasPolled()
+        }
+    }
+
+    func listConnectionsIfDue() {
+        guard !nodeosGuard.hasStopped, let interval = nodeosGuard.connectionsInterval else { return }
+        poller.listConnections(every: interval, at: Clock.now()) { [weak self] in
+            self?.handle(.nodeos(.connections($0)))
         }
     }
 
@@ -153,6 +161,7 @@ final class NodeosAttachment {
             }
         case .activateFinalizerKey(let transaction, let term):
             report(activateFinalizerKey(transaction)) { .finalizerActionEnded(.init($0), sentIn: term) }
+        case .disconnect(let addresses): poller.disconnect(addresses) { [weak self] in self?.listConnectionsIfDue() }
         case .sign(let request): signing?.port.sign(request)
         case .respond(let request, let response):
             if response.signature == nil { observer?.queue?.signatureRefused() } else { halt?.at(.signed) }

@@ -20,15 +20,12 @@ struct NodeosReadings: Sendable {
     var finalizers: (info: FinalizerInfo, head: UInt32)?
     /// The keys that the account of `nodeos.finalizer` has registered.
     var finalizerKeys: [FinalizerKey]?
-    var connections: [NodeosConnection]?
-    /// The round that has read `connections`; nil if nodeos may have restarted since.
-    var connectionsRound: UInt64?
     var blockLists: Checksum256?
     var databaseSize: DatabaseSize?
 }
 
-/// Polls what no decision of the guard needs, for `NodeosAttachment`. Runs on the node's event loop. The answers may have
-/// megabytes, so the loop of replies receives and parses them.
+/// Polls nodeos's connections and what only the checks need, for `NodeosAttachment`. Runs on the node's event loop. The answers
+/// may have megabytes, so the loop of replies receives and parses them.
 final class NodeosPoller {
     /// Fails if nodeos does not answer.
     private typealias Query = () -> EventLoopFuture<Void>
@@ -52,6 +49,9 @@ final class NodeosPoller {
     private var mayHaveRestarted = false
     /// By `NodeosCall.key`.
     private var refused: Set<String> = []
+    /// One call about connections at a time, so that no list is older than a `disconnect` before it.
+    private var isBusyWithConnections = false
+    private var connectionsAskedAt: Instant?
 
     init(_ settings: AttachmentSettings, client: NodeosClient, workers: Workers) {
         self.settings = settings
@@ -63,7 +63,7 @@ final class NodeosPoller {
     ///   - node: nodeos's p2p id, which changes with each start.
     ///   - ended: called after the round, if one was due.
     func pollIfDue(_ status: NodeosStatus, node: String?, at now: Instant, ended: @escaping () -> Void) {
-        if !status.isReachable || node != self.node { (mayHaveRestarted, readings.connectionsRound) = (true, nil) }
+        if !status.isReachable || node != self.node { mayHaveRestarted = true }
         self.node = node
         guard status.isReachable, !isPolling, polledAt.map({ now - $0 >= Self.interval }) ?? true else { return }
         // It may be another version now, with other plug-ins.
@@ -83,6 +83,32 @@ final class NodeosPoller {
         }
     }
 
+    /// - Parameter listed: gets nil if nodeos does not offer the list. Not called after a failure that may pass.
+    func listConnections(every interval: Duration, at now: Instant, listed: @escaping ([NodeosConnection]?) -> Void) {
+        guard !isBusyWithConnections, connectionsAskedAt.map({ now - $0 >= interval }) ?? true else { return }
+        (isBusyWithConnections, connectionsAskedAt) = (true, now)
+        let parsed = client.response(to: .connections).flatMapThrowing { response -> [NodeosConnection]? in
+            if response.isBusy || response.isServerError { throw PlainError("nodeos cannot answer now") }
+            return try? response.answer()
+        }
+        parsed.hop(to: eventLoop).assumeIsolated().whenComplete { [self] result in
+            isBusyWithConnections = false
+            if case .success(let connections) = result { listed(connections) }
+        }
+    }
+
+    /// - Parameter ended: called after the last answer, or after the first call that got none.
+    func disconnect(_ addresses: [String], ended: @escaping () -> Void) {
+        isBusyWithConnections = true
+        let calls = addresses.reduce(eventLoop.makeSucceededVoidFuture()) { [client] earlier, address in
+            earlier.flatMap { client.response(to: .disconnect(address)).map { _ in } }
+        }
+        calls.assumeIsolated().whenComplete { [self] _ in
+            isBusyWithConnections = false
+            ended()
+        }
+    }
+
     private func usualQueries(head: UInt32) -> [Query] {
         var queries: [Query] = []
         if case .only(let names) = settings.producers,
@@ -97,10 +123,7 @@ final class NodeosPoller {
             let call = NodeosCall.finalizerKeys(of: finalizer.account, contract: finalizer.systemAccount)
             queries.append(query(call) { self.readings.finalizerKeys = $0 })
         }
-        let connections = query(.connections) { [self] in
-            (readings.connections, readings.connectionsRound) = ($0, mayHaveRestarted ? nil : endedRounds)
-        }
-        return queries + [connections]
+        return queries
     }
 
     private var rareQueries: [Query] {

@@ -13,11 +13,10 @@ extension NodeosAttachment {
         var hindrance: ProductionTest.Hindrance? {
             guard areOn else { return .turnedOff }
             guard let p2p else { return .noGates }
-            guard p2p.linkEvidence.reachesNodeos, let hasLinksPastGate = probe?.hasLinksPastGate else {
-                return .groupUnsettled
-            }
-            guard probe?.chain.linksPastGate != nil else { return .linksUnknown }
-            return hasLinksPastGate ? .linksPastGate : nil
+            let links = nodeosGuard.linksPastGate
+            guard p2p.linkEvidence.reachesNodeos, links.isCurrent else { return .groupUnsettled }
+            guard links.areListed else { return .linksUnknown }
+            return links.exist ? .linksPastGate : nil
         }
         handle(.request(.hinderTests(hindrance)))
         if let probe { handle(.signing(.signerWasTested(works: !probe.signerHasFailed))) }

@@ -2,7 +2,6 @@
 
 import APITypes
 import Antelope
-import Gate
 import Guard
 import Keys
 import NodeosAPI
@@ -61,21 +60,5 @@ extension FinalizerInfo {
     func keys(besides own: GuardedProducers) -> Set<FinalizerKey.Fingerprint> {
         let others = active.filter { (try? Name($0.description)).map(own.contains) != true }
         return Set(others.compactMap { FinalizerKey(text: $0.publicKey)?.fingerprint })
-    }
-}
-
-extension NodeosConnection {
-    /// The other node's address, if nodeos has this link by itself.
-    /// - Parameters:
-    ///   - gatePort: that of `nodeos.p2p.local_listen`.
-    ///   - gated: the nodes at the other end of the gate's links.
-    func addressPastGate(gatePort: Int?, gated: Set<String>) -> String? {
-        if !peer.isEmpty {
-            let isGate = gatePort.map { peer.split(separator: ":").contains("\($0)"[...]) } ?? false
-            return isGate ? nil : printable(peer, limit: 80)
-        }
-        let hasShakenHands = nodeID.contains { $0 != "0" }
-        guard hasShakenHands, agent != "prodha", !gated.contains(P2PNodeID.short(nodeID)) else { return nil }
-        return printable(String(p2pAddress.prefix { $0 != " " }), limit: 80)
     }
 }

@@ -19,7 +19,6 @@ struct NodeosProbe: Sendable {
         var status: NodeosStatus
         var schedule: ActiveSchedule?
         var readings: NodeosReadings
-        var gatedNodes: Set<String>
         /// A real signature was just made. That is proof enough, and a test must not delay the next one.
         var isSigning: Bool
     }
@@ -30,7 +29,6 @@ struct NodeosProbe: Sendable {
 
     private let producers: GuardedProducers
     private let finalizerKey: FinalizerKey?
-    private let gatePort: Int?
     private let keosd: HTTPClient
 
     /// Only the members that this probe finds out are set.
@@ -39,17 +37,12 @@ struct NodeosProbe: Sendable {
     private(set) var otherFinalizerKeys: Set<FinalizerKey.Fingerprint> = []
     /// Those of the last test that passed.
     private var provedKeys: [PublicKey] = []
-    private var connectionsRound: UInt64?
-    // A keosd may be slow once, and a link may open or close between the two looks at it. So both count the second time.
+    /// A keosd may be slow once, so only the second failure is reported.
     private(set) var signerHasFailed = false
-    private var suspectedLinks: Set<String> = []
 
-    init(producers: GuardedProducers, finalizerKey: FinalizerKey?, gatePort: Int?, keosd: HTTPClient) {
-        (self.producers, self.finalizerKey, self.gatePort, self.keosd) = (producers, finalizerKey, gatePort, keosd)
+    init(producers: GuardedProducers, finalizerKey: FinalizerKey?, keosd: HTTPClient) {
+        (self.producers, self.finalizerKey, self.keosd) = (producers, finalizerKey, keosd)
     }
-
-    /// Even one that was seen only once. Nil until the running nodeos has been asked.
-    var hasLinksPastGate: Bool? { connectionsRound == nil ? nil : !suspectedLinks.isEmpty }
 
     /// A test that has passed says nothing about a key that was added since.
     func signerTest(of keys: [PublicKey]) -> StatusDocument.SignerTest? {
@@ -59,7 +52,6 @@ struct NodeosProbe: Sendable {
     mutating func run(_ input: Input) {
         let readings = input.readings
         testSigner(input.keys, isSigning: input.isSigning)
-        judgeLinks(readings, gated: input.gatedNodes)
         guard input.status.isReachable else { return }
         chain.version = input.status.version
         chain.blockLists = readings.blockLists.map { String($0.description.prefix(8)) }
@@ -105,15 +97,5 @@ struct NodeosProbe: Sendable {
         chain.finalizerPolicy = readings.finalizers?.info.policy
         otherFinalizerKeys = readings.finalizers?.info.keys(besides: producers) ?? []
         chain.finalizerRegistered = finalizerKey.flatMap { readings.finalizerKeys?.contains($0) }
-    }
-
-    private mutating func judgeLinks(_ readings: NodeosReadings, gated: Set<String>) {
-        defer { connectionsRound = readings.connectionsRound }
-        guard let round = readings.connectionsRound, round != connectionsRound else { return }
-        let found = readings.connections.map {
-            Set($0.compactMap { $0.addressPastGate(gatePort: gatePort, gated: gated) })
-        }
-        chain.linksPastGate = found.map { Array($0.intersection(suspectedLinks).sorted().prefix(8)) }
-        suspectedLinks = found ?? []
     }
 }

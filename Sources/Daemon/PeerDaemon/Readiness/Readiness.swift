@@ -61,7 +61,7 @@ final class Readiness {
             nodeos: attachment.map {
                 NodeosProbe(
                     producers: $0.settings.producers, finalizerKey: $0.settings.finalizer?.finalizerKey,
-                    gatePort: $0.settings.p2p?.localListen?.port, keosd: HTTPClient(eventLoop: group.eventLoop))
+                    keosd: HTTPClient(eventLoop: group.eventLoop))
             })
         thread.start()
         thread.submit { _ in giveUpRaisedPriority() }
@@ -130,7 +130,6 @@ final class Readiness {
             let status = attachment.status
             return NodeosProbe.Input(
                 keys: keys, status: status, schedule: attachment.turns.active, readings: attachment.poller.readings,
-                gatedNodes: Set(attachment.p2p?.outsideNodes.all ?? []),
                 isSigning: group.isLeader && head.appliedAt.map { Clock.unixMilliseconds() - $0 < 1000 } ?? false)
         }
         let statuses = group.others.filter(group.isLinked).compactMap { reports.statuses.json(of: $0, at: now) }

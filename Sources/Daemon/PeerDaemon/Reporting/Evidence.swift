@@ -96,7 +96,10 @@ extension NodeosAttachment {
         }
         guard let p2p, let gate = settings.p2p else { return chain }
         chain.nodeID = p2p.localNode
-        chain.linkedNodes = p2p.outsideNodes.withBlocks
+        let links = nodeosGuard.linksPastGate
+        chain.linksPastGate = links.stayingAddresses
+        chain.closedLinksPastGate = links.closedAddresses.isEmpty ? nil : links.closedAddresses
+        chain.linkedNodes = p2p.outsideNodes
         chain.linkedAddresses = Array(p2p.linkEvidence.working.prefix(StatusDocument.LinkedNode.limit))
         chain.peersOfOtherChains = p2p.linkEvidence.peersOfOtherChains
         chain.forkedNodes = p2p.linkEvidence.forkedNodes.isEmpty ? nil : p2p.linkEvidence.forkedNodes

@@ -115,8 +115,8 @@ public final class P2PGateHandle {
     public var nodeosClockOffset: Int64? { calls.report.nodeosClockOffset }
     /// The start of the local nodeos's node id. Nil until it has sent a handshake.
     public var localNode: String? { calls.report.localNode }
-    /// The nodes at the other end of all links, and of the working ones that carry blocks.
-    public var outsideNodes: (all: [String], withBlocks: [String]) { calls.report.outsideNodes }
+    /// The nodes at the other end of the working links that carry blocks.
+    public var outsideNodes: [String] { calls.report.outsideNodes }
     public var linkEvidence: P2PLinkEvidence { calls.report.linkEvidence }
     /// The finalizer keys with which the local nodeos has voted since the gate started.
     public var finalizers: [StatusDocument.Finalizer] { calls.report.finalizers }

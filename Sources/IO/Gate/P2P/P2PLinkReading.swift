@@ -108,7 +108,8 @@ extension P2PLink {
             sawOutsideHandshake = true
             noteHead(in: frame)
             becomeUp()
-            var frames = traffic.marking(handshake: try P2PSessionOpening.limitingVersion(of: frame))
+            let gated = try P2PSessionOpening.markingAsGated(frame)
+            var frames = traffic.marking(handshake: try P2PSessionOpening.limitingVersion(of: gated))
             if let notice = earlyNotice.take() { frames.writeBytes(notice) }
             return .replace(frames)
         }

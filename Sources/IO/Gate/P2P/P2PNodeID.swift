@@ -12,15 +12,13 @@ public struct P2PNodeID: Hashable {
     static let unlistedMark = (offset: 4, bytes: Array("prodha:stranger!".utf8))
 
     private let bytes: [UInt8]
+    /// The start of the id in hex: enough to tell the nodes of a chain apart.
     let short: String
 
     init(_ bytes: [UInt8]) {
         self.bytes = bytes
-        short = Self.short(Hex.encode(Array(bytes.prefix(8))))
+        short = Hex.encode(Array(bytes.prefix(6)))
     }
-
-    /// The start of a node id in hex: enough to tell the nodes of a chain apart.
-    public static func short(_ hex: String) -> String { String(hex.prefix(12)) }
 
     /// An unlisted node's handshake with a mark in its id, so that it cannot be the id of any other node.
     ///

@@ -15,7 +15,7 @@ struct P2PReport: Sendable {
     var turnedAway: UInt64 = 0
     var nodeosClockOffset: Int64?
     var localNode: String?
-    var outsideNodes: (all: [String], withBlocks: [String]) = ([], [])
+    var outsideNodes: [String] = []
     var linkEvidence = P2PLinkEvidence()
     var finalizers: [StatusDocument.Finalizer] = []
     var ownFinalizerKeys: [FinalizerKey] = []
@@ -56,7 +56,7 @@ extension P2PGate {
         let lasting = working.filter(\.isLasting)
         return P2PReport(
             status: status, turnedAway: turnedAway, nodeosClockOffset: nodeosClockOffset, localNode: localNodeID?.short,
-            outsideNodes: (links.compactMap(\.outsideNodeID?.short), working.compactMap(\.outsideNodeID?.short)),
+            outsideNodes: working.compactMap(\.outsideNodeID?.short),
             linkEvidence: P2PLinkEvidence(
                 working: working.compactMap { link in
                     link.outsideNodeID.map { .init(nodeID: $0.short, address: link.outsideAddress) }

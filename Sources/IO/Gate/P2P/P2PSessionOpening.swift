@@ -47,7 +47,7 @@ enum P2PSessionOpening {
         content.writeText("127.0.0.1:1\(traffic.rawValue) - prodha")
         // Last irreversible block and head: none.
         content.writeRepeatingByte(0, count: 2 * (4 + 32))
-        content.writeText("linux")
+        content.writeText(NodeosConnection.gateMark)
         content.writeText("prodha")
         content.writeInteger(Int16(1), endianness: .little)  // generation
         return frame(.handshake, content)
@@ -77,6 +77,19 @@ enum P2PSessionOpening {
             version > latestVersion, version <= highestVersion
         else { return handshake }
         content.setInteger(latestVersion, at: content.readerIndex, endianness: .little)
+        return try P2PFrame(frame(.handshake, content))
+    }
+
+    /// Another node's handshake with the gate's mark in place of its operating system, which nodeos only shows. Every
+    /// handshake gets it, so that no node can make its link through the gate look like one past it: see `LinksPastGate`.
+    static func markingAsGated(_ handshake: P2PFrame) throws(P2PLinkError) -> P2PFrame {
+        let old = handshake.content
+        guard let os = old.withUnsafeReadableBytes(P2PMessageLayout.os(inHandshake:)) else {
+            throw .badStream(.misframed(.handshake))
+        }
+        var content = ByteBuffer(bytes: old.readableBytesView.prefix(os.lowerBound))
+        content.writeText(NodeosConnection.gateMark)
+        content.writeBytes(old.readableBytesView.dropFirst(os.upperBound))
         return try P2PFrame(frame(.handshake, content))
     }
 

@@ -44,14 +44,15 @@ final class Machine: Sendable {
         return file.path
     }
 
-    /// Writes the nodeos and the gates around it into the peer's file. The gate dials those of `others`.
-    func configure(dialling others: [Machine]) throws {
+    /// Writes the nodeos and the gates around it into the peer's file. The gate dials those of `others`, and `nodes`.
+    func configure(dialling others: [Machine], nodes: [Nodeos] = []) throws {
+        let ports = others.map(\.gatePort) + nodes.map(\.p2p)
         try peer.edit { document in
             document["nodeos"] = [
                 "http": .string("http://127.0.0.1:\(nodeos.http)"),
                 "p2p": [
                     "node": .string("127.0.0.1:\(nodeos.p2p)"), "listen": .string("127.0.0.1:\(gatePort)"),
-                    "peers": .array(others.map { .string("127.0.0.1:\($0.gatePort)") }),
+                    "peers": .array(ports.map { .string("127.0.0.1:\($0)") }),
                 ],
                 "signer": [
                     "listen": .string("127.0.0.1:\(signerPort)"), "public_key": .string(Nodeos.developmentKey),

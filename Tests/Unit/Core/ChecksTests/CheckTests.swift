@@ -437,6 +437,11 @@ import Vocabulary
         #expect(!text.contains("of 3 up") && !text.contains("east is unreachable"), "\(text)")
     }
 
+    @Test func aLinkPastTheGateThatWasClosedIsOnlyANote() {
+        let group = Group { $0.chain.closedLinksPastGate = ["seed:9876"] }
+        #expect(group.view.exitCode == 0 && group.doctor().contains("had a link past the gate, to seed:9876"))
+    }
+
     @Test func aForkThatANodeClaimsAfterDiallingInIsOnlyANote() {
         let group = Group { $0.chain.forkedNodes = ["203.0.113.7"] }
         #expect(group.view.exitCode == 0 && group.doctor().contains("203.0.113.7 are on different forks"))

@@ -56,6 +56,7 @@ import Vocabulary
         case "snapshot_pause", "nodeos_obeys":
             faulty.value.control.hung.observe(true, at: faulty.facts.now)
             faulty.facts.now = faulty.facts.now + .seconds(3)
+        case "p2p_gate": _ = faulty.value.linksPastGate.saw([.init(peer: "", p2pAddress: "seed:9876", os: "linux")])
         case "clock":
             for second in 0...2 {
                 faulty.value.record.sawClock(lead: .milliseconds(300), at: faulty.facts.now + .seconds(second))

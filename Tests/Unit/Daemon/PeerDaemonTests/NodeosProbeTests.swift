@@ -14,22 +14,9 @@ import Testing
 
 @Suite struct NodeosProbeTests {
     private var probe = NodeosProbe(
-        producers: .all, finalizerKey: nil, gatePort: 9875, keosd: HTTPClient(eventLoop: NIOAsyncTestingEventLoop()))
+        producers: .all, finalizerKey: nil, keosd: HTTPClient(eventLoop: NIOAsyncTestingEventLoop()))
     private var input = NodeosProbe.Input(
-        keys: [], status: NodeosStatus(condition: .well), readings: NodeosReadings(), gatedNodes: [], isSigning: false)
-
-    /// A reload begins a round of the checks without a new poll.
-    @Test mutating func aLinkPastTheGateCountsWhenTwoPollsHaveSeenIt() {
-        input.readings.connections = [NodeosConnection(peer: "other:9876", nodeID: "", p2pAddress: "", agent: "")]
-        let rounds: [(poll: UInt64?, links: [String]?, isSuspected: Bool?)] = [
-            (nil, nil, nil), (1, [], true), (1, [], true), (2, ["other:9876"], true), (nil, ["other:9876"], nil),
-        ]
-        for round in rounds {
-            input.readings.connectionsRound = round.poll
-            probe.run(input)
-            #expect(probe.chain.linksPastGate == round.links && probe.hasLinksPastGate == round.isSuspected)
-        }
-    }
+        keys: [], status: NodeosStatus(condition: .well), readings: NodeosReadings(), isSigning: false)
 
     @Test mutating func aPassedTestOfTheSignerDoesNotCountForALaterKey() throws {
         let key = try PrivateKey(text: "5KQwrPbwdL6PhXujxW37FSSQZ1JiwsST4cqQzDeyXtP79zkvFD3")

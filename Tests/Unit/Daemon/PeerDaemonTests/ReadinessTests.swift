@@ -84,18 +84,6 @@ import Testing
             ])
     }
 
-    @Test func onlyLinksUnknownToTheGateCountAsBypassingIt() {
-        func past(peer: String = "", node: String, agent: String = "nodeos") -> String? {
-            NodeosConnection(peer: peer, nodeID: node, p2pAddress: "seed:9876 - 1f", agent: agent)
-                .addressPastGate(gatePort: 9877, gated: ["aaaaaaaaaaaa"])
-        }
-        #expect(
-            past(node: "aaaaaaaaaaaa11") == nil && past(node: "0000") == nil && past(node: "bb", agent: "prodha") == nil
-        )
-        #expect(past(peer: "127.0.0.2:9877:blk", node: "bb") == nil)
-        #expect(past(node: "bb") == "seed:9876" && past(peer: "far:9876", node: "0000") == "far:9876")
-    }
-
     @Test func everyChangedSettingIsNamedWithoutItsValue() throws {
         func load(_ more: String) throws -> Configuration {
             let peers = (1...3).map { "{id: \($0), address: \"10.0.0.\($0):8988\"}" }.joined(separator: ", ")

@@ -511,7 +511,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
                 "group_superseded", "nodeos_unreachable",
                 "nodeos_behind", "nodeos_diverged", "nodeos_wrong_chain", "nodeos_clock_off", "nodeos_paused",
                 "nodeos_signer_failed", "nodeos_unsupported", "nodeos_without_votes", "nodeos_other_producers",
-                "witness", "draining",
+                "nodeos_link_past_gate", "witness", "draining",
                 "shutting_down",
             ])
         let commit = Set(CommitBlockReason.known.map(\.rawValue))

@@ -134,6 +134,32 @@ import Testing
         await node.stop()
     }
 
+    /// Otherwise a node could make its link look like one past the gate, and so stop production.
+    @Test func everyHandshakeThatNodeosGetsHasTheGatesMark() async throws {
+        let (node, peer) = (try await FakeNode.start(), try await FakeNode.start())
+        try await TestGate.run(node: node.port, peers: [peer.port]) { gate in
+            let dialled = (outside: try await peer.wire(0), local: try await node.wire(0))
+            try await eventually("the gate's handshake comes") { Frames.split(dialled.local.bytes).count == 1 }
+            let opening = Array(dialled.local.bytes.dropFirst(5))
+            let os = try #require(opening.withUnsafeBytes(P2PMessageLayout.os(inHandshake:)))
+            #expect(Array(opening[os]) == .counted(NodeosConnection.gateMark.utf8))
+            let accepted = try await gate.link(node)
+            for (outside, local) in [dialled, accepted] {
+                var expected = local.bytes
+                for (mark, os) in zip(UInt8(3)..., ["linux", "", String(repeating: "x", count: 300)]) {
+                    try await outside.send(Frames.handshake(mark, os: os))
+                    expected += Frames.handshake(mark)
+                    try await local.receives(expected)
+                }
+            }
+            // Another gate's nodeos must not take a link straight to this gate for one through its own.
+            try await accepted.local.send(Frames.handshake(9, os: "linux"))
+            try await accepted.outside.receives(Frames.handshake(2) + Frames.handshake(9, os: "linux"))
+        }
+        await node.stop()
+        await peer.stop()
+    }
+
     @Test func theGatesHandshakeProvesItsKey() throws {
         let key = try PrivateKey(text: NewKey().privateText)
         let frame = P2PSessionOpening.handshake(chainID: .zero, unixMilliseconds: 7, traffic: .all, key: key)

@@ -59,21 +59,34 @@ enum Frames {
 
     static func block(_ index: Int) -> [UInt8] { frame(7, blocks[index]) }
     /// In nodeos's layout, without key and signature. `mark` tells one from another. By default its node id looks like an
-    /// unlisted node's already, so that it passes any link unchanged.
-    static func handshake(_ mark: UInt8 = 1, version: UInt16 = 1212, address: String = "", asUnlisted: Bool = true)
-        -> [UInt8]
-    {
+    /// unlisted node's already, and it has the gate's mark, so that it passes any link unchanged.
+    static func handshake(
+        _ mark: UInt8 = 1, version: UInt16 = 1212, address: String = "", os: String = NodeosConnection.gateMark,
+        asUnlisted: Bool = true
+    ) -> [UInt8] {
         func marked(_ count: Int) -> [UInt8] { [UInt8](repeating: mark, count: count) }
         var content = [UInt8(version & 255), UInt8(version >> 8)] + marked(64)
         content += [0] + marked(33 + 8 + 32) + [0] + marked(65)
-        content += .counted(address.utf8) + marked(72) + [0, 0, 1, 0]
-        return asUnlisted ? markingUnlisted(in: frame(0, content)) : frame(0, content)
+        content += .counted(address.utf8) + marked(72)
+        content += .counted(os.utf8) + [0, 1, 0]
+        let (offset, unlisted) = P2PNodeID.unlistedMark
+        let start = P2PNodeID.offset + offset
+        if asUnlisted { content.replaceSubrange(start..<start + unlisted.count, with: unlisted) }
+        return frame(0, content)
     }
-    /// What nodeos gets of these frames from an unlisted node.
+    /// What nodeos gets of these frames from an unlisted node that runs on Linux.
     static func markingUnlisted(in stream: [UInt8]) -> [UInt8] {
         let (offset, mark) = P2PNodeID.unlistedMark
         let start = 5 + P2PNodeID.offset + offset
-        return split(stream).flatMap { $0[4] == 0 ? Array($0[..<start]) + mark + $0[(start + mark.count)...] : $0 }
+        return split(stream).flatMap { whole -> [UInt8] in
+            guard whole[4] == 0 else { return whole }
+            var content = Array(whole[5..<start] + mark + whole[(start + mark.count)...])
+            let linux: [UInt8] = .counted("linux".utf8)
+            if let os = content.firstRange(of: linux) {
+                content.replaceSubrange(os, with: [UInt8].counted(NodeosConnection.gateMark.utf8))
+            }
+            return frame(0, content)
+        }
     }
     static func time(_ mark: UInt8) -> [UInt8] { frame(3, [UInt8](repeating: mark, count: 32)) }
     static func notice(_ mark: UInt8) -> [UInt8] { frame(4, (0..<18).map { $0 % 9 == 8 ? 0 : mark }) }

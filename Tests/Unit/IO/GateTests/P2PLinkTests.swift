@@ -356,7 +356,7 @@ import Testing
             try await marked.receives(Frames.handshake(4) + Frames.handshake(4))
             try await marked.send(Frames.handshake(1))
             try await eventually("all links are up") { try await gate.status.links.count(where: \.up) == 4 }
-            let nodes = try await gate.on(\.report.outsideNodes.withBlocks)
+            let nodes = try await gate.on(\.report.outsideNodes)
             #expect(Set(nodes).count == 4, "the checks count the unlisted node as the peer")
             await outside.close()
             _ = try await peer.wire(1)

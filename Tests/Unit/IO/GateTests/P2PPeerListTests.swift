@@ -72,14 +72,14 @@ import Vocabulary
             let link = try await gate.link(node)
             try await eventually("the link counts as working") {
                 try await link.outside.send(Frames.time(1))
-                return try await gate.onHandle { $0.outsideNodes.withBlocks.count } == 1
+                return try await gate.onHandle { $0.outsideNodes.count } == 1
             }
         }
         let other = try await FakeNode.start()
         try await TestGate.run(node: other.port, limits: quick { $0.doubtAfter = .milliseconds(50) }) { gate in
             let link = try await gate.link(other)
             try await eventually("the silent link no longer counts") {
-                try await gate.on { $0.report.outsideNodes.withBlocks.isEmpty && $0.links.map(\.isUp) == [true] }
+                try await gate.on { $0.report.outsideNodes.isEmpty && $0.links.map(\.isUp) == [true] }
             }
             try await link.outside.send(Frames.time(1))
         }

@@ -103,8 +103,13 @@ import Vocabulary
 
     @Test func aConnectionHasItsLastHandshake() throws {
         let json =
-            #"[{"peer":"a:1","syncing":false,"last_handshake":{"node_id":"1f","p2p_address":"b:2","agent":"x"}}]"#
-        #expect(try answer(.connections, json) == [.init(peer: "a:1", nodeID: "1f", p2pAddress: "b:2", agent: "x")])
+            #"[{"peer":"a:1","syncing":false,"last_handshake":{"node_id":"1f","p2p_address":"b:2","os":"x"}}]"#
+        #expect(try answer(.connections, json) == [.init(peer: "a:1", p2pAddress: "b:2", os: "x")])
+    }
+
+    @Test func anAddressToDisconnectIsOneJSONString() {
+        #expect(NodeosCall.disconnect("[::1]:9876:blk").body == #""[::1]:9876:blk""#)
+        #expect(NodeosCall.disconnect("a\"\\\n").body == #""a\u0022\u005c\u000a""#)
     }
 
     @Test func aLargeDatabaseHasItsSizeInQuotes() throws {
