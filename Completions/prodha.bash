@@ -958,7 +958,7 @@ _prodha_failover() {
 
 _prodha_confirm() {
     repeating_flags=()
-    non_repeating_flags=(--old-producer-stopped --no-color --yes -y --version -h --help)
+    non_repeating_flags=(--old-producer-stopped --key-stolen --accept-loss --no-color --yes -y --version -h --help)
     repeating_options=(--peer)
     non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 0
@@ -1050,7 +1050,7 @@ _prodha_discard-loss() {
 
 _prodha_survive() {
     repeating_flags=()
-    non_repeating_flags=(--force --old-producer-stopped --no-color --yes -y --version -h --help)
+    non_repeating_flags=(--force --old-producer-stopped --key-stolen --accept-loss --no-color --yes -y --version -h --help)
     repeating_options=(--peer)
     non_repeating_options=(--confirm --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 0
@@ -1307,7 +1307,7 @@ _prodha_validate() {
 
 _prodha_activate() {
     repeating_flags=()
-    non_repeating_flags=(--force --old-producer-stopped --no-color --yes -y --version -h --help)
+    non_repeating_flags=(--force --old-producer-stopped --key-stolen --accept-loss --no-color --yes -y --version -h --help)
     repeating_options=(--peer)
     non_repeating_options=(--take-over --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 0

@@ -14,6 +14,7 @@ extension NodeosGuard {
         case proof
         case base
         case lastTurn
+        case rival
         case comparison(height: UInt32)
     }
 
@@ -42,6 +43,10 @@ extension NodeosGuard {
         case askForBlocks(after: BlockID?, keepsAcceptedLinks: Bool)
         /// Connect again to the listed nodes whose links are silent or down. See `HeadInquiry`.
         case askForHeads
+        /// Make the node of every link send something. See `OutsideNodes`.
+        case probeLinks
+        /// Store these names for `Settings.outsideNodes` of the next start.
+        case remember(outsideNodes: [String])
         /// `defersIncomingBlocks` has ended.
         case judgeDeferredBlocks
         /// Votes with these keys are the group's, although they come from other nodes.
@@ -91,7 +96,7 @@ extension NodeosGuard {
         case signedElsewhere(BlockID)
         case syncStalled(behindBy: Int64)
         case startsAt(height: UInt32)
-        /// A forced switch, or a group that has returned, could not get the blocks up to this one.
+        /// The operator has given up the blocks up to this one.
         case startsWithoutBlocks(AnnouncedHead)
         case finalizerIsActive
         case finalizerWasNotActivated(reason: String)
@@ -106,7 +111,8 @@ package enum ReplicaWork {
     case admitOtherProducers
     /// See `ReturnCheck.listened`.
     case listenedToChain
-    case listenToChainAgain
+    /// See `Replica.yieldsToOtherSigner`.
+    case yield(Bool)
 
     package func apply(to replica: inout Replica, at now: Instant) -> [Action] {
         switch self {
@@ -117,8 +123,8 @@ package enum ReplicaWork {
         case .listenedToChain:
             replica.returnCheck.listened()
             return []
-        case .listenToChainAgain:
-            replica.returnCheck.listenAgain()
+        case .yield(let yields):
+            replica.yieldsToOtherSigner = yields
             return []
         }
     }

@@ -70,6 +70,8 @@ extension NodeosGuard {
         case greeted(as: String)
         /// Repeat this at least once a second, as long as the link lasts.
         case announced(AnnouncedHead)
+        /// The links that last, and those that have ended since the last such event. Repeat this at least once a second.
+        case linked([NodeLink])
         /// See `HeadInquiry.awaitsHandshake`. Send the heads of the complete ones first.
         case handshakes(arePending: Bool)
     }
@@ -83,6 +85,8 @@ extension NodeosGuard {
         /// `HandOverPolicy` has decided on this, because of the local nodeos.
         case handOver(to: PeerID, after: Diagnosis)
         case activate(Activation)
+        /// The rules have let the region begin or continue with this word, and without a search.
+        case accept(OperatorWord, isForced: Bool)
         /// The configuration files no longer ask for the activation, or must not be followed now.
         case withdrawActivationByFiles
         /// What the settings and nodeos's links say against production tests; nil if nothing.
@@ -99,6 +103,7 @@ extension NodeosGuard {
         case .replica(let action): follow(action, facts)
         case .stepEnded:
             survivorSearch.follow(facts.replica.returnCheck)
+            forgetOutsideNodesAtStart(facts)
             followGroup(facts)
             reviewLeadership(facts)
         case .logScanned(let entries): for entry in entries { noteStored(entry, facts) }
@@ -106,15 +111,18 @@ extension NodeosGuard {
         case .notCommitted(let id, let reason): proposalWasRefused(id, reason, facts)
         case .performed(.renewTerm): endDrain(facts)
         case .performed(.listenedToChain): survivorSearch.isEnding = false
+        case .performed(.yield): followGroup(facts)
         case .performed: break
         case .heard(let report, let peer):
             if report == nil { keepHeads(ofLost: peer, at: facts.now) }
             keep(report, of: peer)
-            guard report != nil else { break }
+            guard let start = report?.start else { break }
+            noteSightings(of: start, facts)
+            noteLinks(start.links, of: peer, facts)
             reviewLeadership(facts)
             searchForBase(facts)
         case .reportSent: noteReportToAll(facts)
-        case .survived: noteSurvival(facts)
+        case .survived: askForLostBlocks()
         case .turnSettled(let start, let dropped): turnWasSettled(beginningAt: start, dropped: dropped, facts)
         case .foundInChain(let block): lastSharedBlock = block
         case .answeredByRegion(let question, let id): regionHas(id, answering: question, facts)
@@ -131,6 +139,7 @@ extension NodeosGuard {
             followGroup(facts)
         case .answered(.base, let result): baseWasFetched(result, facts)
         case .answered(.lastTurn, let result): lastTurnSearchWasAnswered(result, facts)
+        case .answered(.rival, let result): rivalWasRead(result)
         case .answered(.comparison(let height), let result): nodeosHas(result, at: height, facts)
         case .schedule(let schedule):
             guard scheduleWasRead(schedule, at: facts.now) else { break }
@@ -159,6 +168,7 @@ extension NodeosGuard {
             proposeHeld(bytes, facts)
         case .greeted(let id): nodeosGreeted(as: id)
         case .announced(let head): noteAnnouncement(head, facts)
+        case .linked(let links): noteLinks(links, of: facts.id, facts)
         case .handshakes(let arePending): headInquiry.awaitsHandshake = arePending
         case .linksLost: driveControl(.linksLost, facts)
         }
@@ -170,6 +180,7 @@ extension NodeosGuard {
         case .endDrain: endDrain(facts)
         case .handOver(let successor, let diagnosis): handOver(to: successor, after: diagnosis, facts)
         case .activate(let activation): begin(activation, facts)
+        case .accept(let word, let isForced): accept(word, isForced: isForced, facts)
         case .hinderTests(let hindrance): hinderTests(hindrance)
         case .noteFailedCheck(let name): noteFailedCheck(name, facts)
         case .withdrawActivationByFiles: if baseSearch.activation?.isByFiles == true { endActivation(.refused(.busy)) }

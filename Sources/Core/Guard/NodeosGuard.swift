@@ -28,6 +28,8 @@ package struct NodeosGuard {
         package var hasP2PGate: Bool
         /// `nodeos.p2p.local_listen` is set.
         package var nodeosDialsGate: Bool
+        /// From the last `Action.remember`.
+        package var outsideNodes: [String] = []
 
         package init(
             producers: GuardedProducers, signingKeys: [PublicKey]?, finalizer: FinalizerActivation.Settings?,
@@ -100,6 +102,7 @@ package struct NodeosGuard {
     /// The heads of their nodeos.
     var headsOfLostPeers = RecentMaximum<AnnouncedHead>(over: AnnouncedHead.lifetime)
     package internal(set) var elsewhere = BlocksFromElsewhere()
+    package internal(set) var outsideNodes: OutsideNodes
     var risingHead = RisingHead()
     var lastTurnSearch = LastTurnSearch.due
     package internal(set) var turns = OwnTurns()
@@ -123,6 +126,7 @@ package struct NodeosGuard {
     var leaseEndsAt: Instant?
     /// When `tick` is needed, if no other event comes before. Nil once the guard has stopped.
     package private(set) var nextWake: Instant?
+    let startedAt: Instant
     private var routineDue: Instant
     private var phase = Phase.running
     var actions: [Action] = []
@@ -136,7 +140,8 @@ package struct NodeosGuard {
         signer = settings.signingKeys.map { SignatureGate(keys: $0) }
         soleCheck = SoleProducerCheck(ownKeys: Self.spellings(of: settings.signingKeys ?? []))
         finalizer = settings.finalizer.map(FinalizerActivation.init)
-        lastSignedAt = facts.wallClock
+        outsideNodes = OutsideNodes(known: settings.outsideNodes, at: facts.now)
+        (startedAt, lastSignedAt) = (facts.now, facts.wallClock)
         routineDue = facts.now + Self.firstRoutine
         nextWake = facts.now
         noteHeadOfState(facts)
@@ -153,7 +158,7 @@ package struct NodeosGuard {
     private var earliestTask: Instant? {
         var wake = earlier(min(control.nextWake, routineDue), leaseEndsAt)
         wake = earlier(wake, earlier(signer?.nextWake, drain.nextWake))
-        wake = earlier(wake, earlier(proofs.nextWake, survivorSearch.lostBlocks.nextWake))
+        wake = earlier(wake, proofs.nextWake)
         wake = earlier(wake, earlier(baseSearch.activation?.deadline, baseSearch.resumesAt))
         wake = earlier(wake, earlier(deferralEndsAt, headInquiry.nextWake))
         switch phase {
@@ -176,6 +181,7 @@ package struct NodeosGuard {
         }
         endDeferralIfDue(facts)
         if followHeadInquiry(facts) { searchForBase(facts) }
+        followOtherSigner(facts)
         followReturnCheck(facts)
         if case .stopping(let until) = phase, isKnownPaused || !status.isReachable || facts.now >= until {
             endActivation(.refused(.notLeader))
@@ -199,7 +205,6 @@ package struct NodeosGuard {
         if isDue(drain.nextWake) { advanceDrain(facts) }
         if isDue(control.nextWake) { driveControl(.tick, facts) }
         if isDue(proofs.nextWake) { advanceProofs(facts) }
-        if isDue(survivorSearch.lostBlocks.nextWake) { requestLostBlocks(facts) }
         if isDue(baseSearch.activation?.deadline) { giveUpActivation() }
         if isDue(baseSearch.resumesAt) { searchForBase(facts) }
         watchOwnSlots(facts)
@@ -210,6 +215,8 @@ package struct NodeosGuard {
     private mutating func runRoutine(_ facts: Facts) {
         routineDue = facts.now + Self.routineInterval
         searchForSurvivor(facts)
+        probeOutsideNodes(facts)
+        judgeRivals(facts)
         agreedClock.update(wall: facts.wallClock, isOff: facts.isClockOff, at: facts.now)
         reviewRecord(facts)
         watchCalm(facts)

@@ -23,10 +23,10 @@ extension RegionRules {
         var change = change
         if let hex = body.base {
             let (bytes, header) = try parseBase(hex)
-            try require(BaseCandidate(header.id, previous: header.previous), for: .namedBase, body.otherSigner)
+            try require(BaseCandidate(header.id, previous: header.previous), for: .namedBase, body.word)
             change.base = bytes
         } else if chain.nodeos != nil {
-            return .search(change, body.otherSigner)
+            return .search(change, body.word)
         } else {
             do { change.base = try baseWithoutNodeos() } catch {
                 throw .objection(.baseRefused, "\(error)")
@@ -41,7 +41,7 @@ extension RegionRules {
         change.givenUp = try givenUp(body.givenUp)
         if body.ownBranch == true {
             guard body.base == nil else { throw .malformed("base and own_branch exclude each other") }
-            if region.activity != .active || isHeldBack { try requireContinuation(.ownBranch, body.otherSigner) }
+            if region.activity != .active || isHeldBack { try requireContinuation(.ownBranch, body.word) }
             // An active region only needs the higher epoch, and may have made another block by then.
             if region.activity != .active { change.base = replica.state.lastBlock?.bytes }
             return .change(change)
@@ -49,9 +49,9 @@ extension RegionRules {
         // A forced switch names a base if it has seen no nodeos. One may have come since.
         if body.base == nil || body.switch != nil {
             if let (kind, why) = objectionToChoosingBase { throw .objection(kind, why) }
-            if chain.nodeos != nil { return .search(change, body.otherSigner) }
+            if chain.nodeos != nil { return .search(change, body.word) }
         }
-        try requireContinuation(StartMode(forcing: change, in: region), body.otherSigner)
+        try requireContinuation(.forced, body.word)
         if let hex = body.base {
             change.base = try parseBase(hex).bytes
         } else if body.switch == nil {
@@ -80,23 +80,27 @@ extension RegionRules {
 
     // MARK: - Starts from the log's own head
 
-    /// The region is active, and does not produce until it has heard the others or an operator.
-    private var isHeldBack: Bool { replica.isRegionUnconfirmed || replica.isReturningByItself }
+    /// The region is active, and does not produce until it has evidence or an operator's word.
+    private var isHeldBack: Bool { replica.isRegionUnconfirmed || replica.wasAbsent || replica.yieldsToOtherSigner }
 
     func confirm(_ body: RegionRequest, _ act: OperatorAct) throws(Refusal) -> Decision {
         // Nothing begins by the confirmation of a standby, or of a region that produces already.
-        if isHeldBack { try requireContinuation(.confirmation, body.otherSigner) }
+        if isHeldBack { try requireContinuation(.confirmation, body.word) }
         return .record(.confirm(expects: body.expects ?? region.epoch, act))
     }
 
     /// What the chain says against this peer's continuing alone. `Replica.refusalOfSurvival` has what the group says.
     package func checkSurvival(_ body: OwnPeerRequest) throws(Refusal) {
-        try requireContinuation(.survival, body.producerStopped == true ? .stopped : .unknown)
+        var start: RegionRequest = RegionRequest()
+        (start.producerStopped, start.keyStolen, start.acceptLoss) = (
+            body.producerStopped, body.keyStolen, body.acceptLoss
+        )
+        try requireContinuation(.survival, start.word)
     }
 
-    private func requireContinuation(_ mode: StartMode, _ otherSigner: OtherSigner) throws(Refusal) {
+    private func requireContinuation(_ mode: StartMode, _ word: OperatorWord) throws(Refusal) {
         let head = replica.state.head?.block.id ?? .zero
-        switch replica.objection(toContinuing: mode, otherSigner: otherSigner, chain: chain.nodeos) {
+        switch replica.objection(toContinuing: mode, word: word, chain: chain.nodeos) {
         case nil: break
         case .nodeosLacksBase:
             throw .objection(
@@ -171,18 +175,18 @@ extension RegionRules {
                 + "try again in a second, or name it as base")
     }
 
-    private func require(_ base: BaseCandidate, for mode: StartMode, _ otherSigner: OtherSigner = .unknown)
+    private func require(_ base: BaseCandidate, for mode: StartMode, _ word: OperatorWord = .none)
         throws(Refusal)
     {
-        guard let objection = objection(to: base, for: mode, otherSigner) else { return }
+        guard let objection = objection(to: base, for: mode, word) else { return }
         throw .objection(.baseRefused, objection.text(ofGivenBase: base.id, leader: replica.raft.id))
     }
 
     /// None of these bases is chosen by the time of day.
-    private func objection(to base: BaseCandidate, for mode: StartMode, _ otherSigner: OtherSigner = .unknown)
+    private func objection(to base: BaseCandidate, for mode: StartMode, _ word: OperatorWord = .none)
         -> BaseObjection?
     {
-        replica.verdict(on: base, for: mode, otherSigner: otherSigner, chain: chain.nodeos, wallClock: .max).objection
+        replica.verdict(on: base, for: mode, word: word, chain: chain.nodeos, wallClock: .max).objection
     }
 
     /// The region that a forced activation gives up, with what the caller and this peer know about it.
@@ -205,9 +209,24 @@ extension RegionRules {
 }
 
 extension RegionRequest {
-    fileprivate var otherSigner: OtherSigner {
-        producerEnded == true
-            ? .ended(agoMS: producerEndedAgeMS?.value ?? 0) : producerStopped == true ? .stopped : .unknown
+    fileprivate var word: OperatorWord {
+        let signer: OtherSigner =
+            if keyStolen == true {
+                .thief
+            } else if producerEnded == true {
+                .ended(agoMS: producerEndedAgeMS?.value ?? 0)
+            } else {
+                producerStopped == true ? .stopped : .unknown
+            }
+        return OperatorWord(signer, acceptsLoss: acceptLoss == true)
+    }
+}
+
+extension RegionCall {
+    /// What the guard must hear if the rules have decided on a change or a record for this call.
+    package var acceptedWord: NodeosGuard.Request? {
+        guard case .state(let verb, let body) = self, verb == .activate || verb == .confirm else { return nil }
+        return .accept(body.word, isForced: verb == .activate && body.force == true)
     }
 }
 

@@ -15,7 +15,7 @@ package struct RegionRules {
         case change(RegionChange)
         case record(Record)
         /// The guard must find this activation's base first.
-        case search(RegionChange, OtherSigner)
+        case search(RegionChange, OperatorWord)
     }
 
     package enum Refusal: Error {

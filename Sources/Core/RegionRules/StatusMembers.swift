@@ -56,8 +56,14 @@ extension StatusDocument.Nodeos {
     package mutating func describeBlocksFromElsewhere(at nodeosGuard: NodeosGuard, _ facts: NodeosGuard.Facts) {
         signedElsewhere = nodeosGuard.elsewhere.finding(at: facts.now).map { BlockReference($0) }
         arrivingBlockNum = nodeosGuard.arrivingBlock(from: .unknown, facts) ?? nodeosGuard.risingHeight(facts)
+        switch nodeosGuard.lastingObjectionToReturn(facts) ?? nodeosGuard.baseSearch.lastObjection {
+        case .outsideIsSilent(let names): awaitedNodes = names
+        case .chainIsLonger(let head) where !nodeosGuard.isAmongOthers: awaitedNodes = [head.source]
+        case .lacksLastTurn: lacksLastTurn = true
+        default: break
+        }
         guard facts.followsOtherRegion, let (last, due) = nodeosGuard.arrivals(facts) else { return }
-        arrivals = .init(last: last, dueAgeMS: due)
+        arrivals = .init(last: last, dueAgeMS: due, verdict: nodeosGuard.lostRegionsBlocks(facts))
     }
 }
 

@@ -101,6 +101,14 @@ public struct RegionWatch: Sendable {
 
     package func isAnyActive(at now: Instant) -> Bool { others.contains { saysItIsActive($0, at: now) } }
 
+    /// Every other region has just said that it is not active.
+    package func areAllStopped(at now: Instant) -> Bool {
+        others.allSatisfy { name in
+            guard let heard = heard[name], let at = heard.currentAt else { return false }
+            return heard.report.activity != .active && now.passed(since: at) <= Self.reportAge
+        }
+    }
+
     /// The chain of the regions that have just said that they are active; nil unless they name exactly one.
     func chainOfActiveRegion(at now: Instant) -> Checksum256? {
         let chains = Set(heard.filter { saysItIsActive($0.key, at: now) }.compactMap(\.value.chainID))

@@ -61,6 +61,8 @@ public struct Replica: Sendable {
     /// New members that must not get their vote yet, because they lack links.
     public var poorlyLinkedLearners: Set<PeerID> = []
     public var returnCheck = ReturnCheck()
+    /// The guard of this leader has seen another signer of the producer's blocks.
+    public var yieldsToOtherSigner: Bool = false
     var greeted = GreetedGroups()
     /// A survivor continues this peer's group under this id, so this peer takes no part in anything.
     public internal(set) var supersededBy: GroupID?
@@ -158,7 +160,8 @@ public struct Replica: Sendable {
             return isSilent ? .noQuorum : .leaseExpired
         }
         guard state.term == raft.term && proposed != nil else { return .termNotApplied }
-        return checksReturn(at: now) || mustCheckChain ? .askingMembers : nil
+        if checksReturn(at: now) || mustCheckChain { return .askingMembers }
+        return yieldsToOtherSigner ? .otherSigner : nil
     }
 
     public func canProduce(at now: Instant) -> Bool { obstacle(at: now) == nil }

@@ -7,7 +7,7 @@ import Vocabulary
 /// not produce until it has tried to reach each of them. Beside nodeos it also listens to the chain, even if all members are
 /// back: a plain nodeos may have made blocks meanwhile.
 ///
-/// Both waits are bounded: a survivor that cannot be heard cannot be told from a dead machine.
+/// The wait for absent members is bounded: a survivor that cannot be heard cannot be told from a dead machine.
 public struct ReturnCheck: Sendable {
     /// Limit for the attempts to reach absent members: twice the time limit of a connection.
     public static let longestWait = Duration.seconds(2)
@@ -32,11 +32,13 @@ public struct ReturnCheck: Sendable {
     public private(set) var unasked: Set<PeerID> = []
     private var hasListened = false
     /// Where this peer's log ended at the return.
-    fileprivate var logEnd: LogIndex = 0
+    private var logEnd: LogIndex = 0
     /// When this peer first applied a block after the return.
     private var firstBlockAt: Instant?
     /// A block was certainly made after the return.
     fileprivate var hasNewBlock = false
+    /// Another peer has not been absent, so only this one has returned, and not the group.
+    fileprivate var hasPresentPeer: Bool = false
 
     mutating func begin(_ state: GroupState, logEnd: LogIndex, others: [PeerID], at now: Instant) {
         self = ReturnCheck()
@@ -81,9 +83,6 @@ public struct ReturnCheck: Sendable {
 
     /// The local nodeos has had the time to get a survivor's blocks, and has none.
     public mutating func listened() { hasListened = true }
-
-    /// It has got such blocks after all.
-    public mutating func listenAgain() { hasListened = false }
 
     /// A peer that is removed meanwhile counts until the group has made a block.
     fileprivate func absent(among peers: @autoclosure () -> [PeerID]) -> [PeerID] {
@@ -156,11 +155,24 @@ extension Replica {
         options.listensToChain && returnCheck.mustListen && state.region.activity == .active && !hasProducedSinceReturn
     }
 
-    /// Since its return, this active region has made no block, and no operator has activated or confirmed it.
-    public var isReturningByItself: Bool {
-        options.listensToChain && returnCheck.activation != nil && state.region.activity == .active
-            && !hasProducedSinceReturn
-            && state.region.confirmedAt <= returnCheck.logEnd
+    /// This active region has made no block since its return, and no peer has been present all the time.
+    public var wasAbsent: Bool {
+        returnCheck.activation != nil && state.region.activity == .active && !hasProducedSinceReturn
+            && !returnCheck.hasPresentPeer
+    }
+
+    /// The region is active, and nobody can have continued the chain without this peer's knowledge. For its report.
+    public func hasBeenPresent(at now: Instant) -> Bool {
+        state.region.activity == .active && !wasAbsent && hasNoticedReturn(at: now) && isCurrent(at: now)
+    }
+
+    /// Rule "present peer": a peer that has only been restarted learns from the others that the group was not absent, so it
+    /// waits for no outside node when it takes over. The report counts only after a recent proof of its sender's presence.
+    ///
+    /// Say peer 2 restarts, and leader 1 dies three seconds later, while the only API node is down. If peer 2 took its own
+    /// start for the group's return, one failure would stop the chain until an operator confirms it.
+    public mutating func hearOfPresence(of peer: PeerID, at now: Instant) {
+        if hasNoticedReturn(at: now), recentPresence(of: peer, at: now) != nil { returnCheck.hasPresentPeer = true }
     }
 
     /// Absent members, if any, cannot be reached. Only the chain can still show that somebody has continued it.

@@ -36,7 +36,7 @@ public struct SwitchRequest: Hashable, Sendable {
     public var base: BlockReference? { if case .activate(_, _, let base, _, _) = change { base } else { nil } }
 
     /// The call of the API that carries the request out.
-    public func call(packedBase: [UInt8]?, givenUp: GivenUpRegion?) -> RegionCall {
+    public func call(packedBase: [UInt8]?, givenUp: GivenUpRegion?, hasSeenStop: Bool = false) -> RegionCall {
         switch change {
         case .begin(let record): return .beginSwitch(record)
         case .deactivate(let activity, let expects, let epoch, let id):
@@ -44,9 +44,10 @@ public struct SwitchRequest: Hashable, Sendable {
         case .seal(let expects, let id):
             return .state(.deactivate, RegionRequest(expects: expects, state: .standby, switch: id, renew: true))
         case .activate(let expects, let epoch, _, let isForced, let id):
-            let body = RegionRequest(
+            var body = RegionRequest(
                 expects: expects, epoch: epoch, base: packedBase.map { Hex.encode($0) }, switch: id, renew: true,
                 force: isForced ? true : nil, givenUp: isForced ? givenUp : nil)
+            if isForced, hasSeenStop { body.producerStopped = true }
             return .state(.activate, body)
         case .end(let id, let result, let summary, let gapMS):
             let line = printable(summary, limit: 500).cut(toBytes: OperatorAct.longestReason)

@@ -52,8 +52,10 @@ public struct MemberSetRequest: Codable, Hashable, Sendable {
 public struct OwnPeerRequest: Codable, Hashable, Sendable {
     /// The id of the peer that is called. Another one refuses.
     public var id: Int
-    /// For `survive`: see `RegionRequest.producerStopped`.
+    /// For `survive`: see the members of `RegionRequest` with these names.
     public var producerStopped: Bool?
+    public var keyStolen: Bool?
+    public var acceptLoss: Bool?
 
     public init(id: Int) { self.id = id }
 }

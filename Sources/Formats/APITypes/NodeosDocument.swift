@@ -44,6 +44,11 @@ extension StatusDocument {
         /// Only present while blocks of the producer arrive that this peer's log lacks, and not up to version 0.5.0. The peer
         /// would then refuse to let its region begin.
         public var arrivingBlockNum: UInt32?
+        /// Only present at the leader of a sole producer that does not start: the outside nodes that are silent, or the one
+        /// whose blocks nodeos lacks.
+        public var awaitedNodes: [String]?
+        /// Only present at a leader that does not start because nodeos's chain ends before the producer's last turn.
+        public var lacksLastTurn: Bool?
         /// The region that has continued without a block that is irreversible for this nodeos, whose condition is then `diverged`.
         /// Only present in that case, and not up to version 0.5.0.
         public var orphanedBy: String?
@@ -62,8 +67,11 @@ extension StatusDocument {
         @Nullable public var last: ArrivedBlock?
         /// How far the producer's last `ArrivedBlock.emptySlots` slots reach into the past.
         public var dueAgeMS: Milliseconds
+        /// What that means for a forced switch to this region. Absent from peers of version 0.6.0.
+        public var verdict: ArrivalVerdict?
 
-        public init(last: ArrivedBlock?, dueAgeMS: Milliseconds) {
+        public init(last: ArrivedBlock?, dueAgeMS: Milliseconds, verdict: ArrivalVerdict?) {
+            self.verdict = verdict
             self.last = last
             self.dueAgeMS = dueAgeMS
         }

@@ -121,6 +121,10 @@ public struct RegionRequest: Codable, Hashable, Sendable {
     public var producerEndedAgeMS: Milliseconds?
     /// For `activate` and `confirm`: the nodeos whose blocks have arrived in the producer's last turn has stopped since.
     public var producerStopped: Bool?
+    /// For `activate` and `confirm`: a thief signs the producer's blocks, and the group is to sign beside it for a day.
+    public var keyStolen: Bool?
+    /// For `activate` and `confirm`: a sole producer gives up the blocks that only outside nodes have, or may have.
+    public var acceptLoss: Bool?
     /// For a forced `activate`: the region continues from its own last block, even if another region has left that out.
     public var ownBranch: Bool?
 

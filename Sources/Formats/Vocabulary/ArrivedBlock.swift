@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-/// A block of the group's producer that a nodeos has accepted from elsewhere. The peers and `prodha failover` both ask
-/// `showsProduction` whether its signer still produces.
+/// A block of the group's producer that a nodeos has accepted from elsewhere.
 public struct ArrivedBlock: Codable, Hashable, Sendable {
     /// Blocks have stopped when so many of the producer's slots have stayed empty. A change of leader costs fewer, and so do
     /// the blocks that the chain drops at the end of a turn.
@@ -19,11 +18,11 @@ public struct ArrivedBlock: Codable, Hashable, Sendable {
         (self.blockNum, self.slotAgeMS, self.acceptedAgeMS) = (blockNum, slotAgeMS, acceptedAgeMS)
     }
 
-    /// - Parameters:
-    ///   - dueAgeMS: how far the producer's last `emptySlots` slots reach into the past.
-    ///   - stoppedForMS: the signer is said to have stopped so long ago, so an older block does not count.
-    public func showsProduction(dueAgeMS: Milliseconds, stoppedForMS: Double = .infinity) -> Bool {
-        // A block that nodeos has only just fetched may be old, and a slot may lie ahead.
-        min(slotAgeMS, acceptedAgeMS) <= dueAgeMS && max(slotAgeMS, acceptedAgeMS).value < stoppedForMS
-    }
+    // A block that nodeos has only just fetched may be old, and a slot may lie ahead, so both ages count.
+
+    /// - Parameter dueAgeMS: how far the producer's last `emptySlots` slots reach into the past.
+    public func isOfLastSlots(dueAgeMS: Milliseconds) -> Bool { min(slotAgeMS, acceptedAgeMS) <= dueAgeMS }
+
+    /// Whether it was certainly signed within this time.
+    public func isYounger(thanMS time: Double) -> Bool { max(slotAgeMS, acceptedAgeMS).value < time }
 }

@@ -77,8 +77,12 @@ public struct CanProduceReason: Word {
         remedy: "[Choose one region](regions.md#two-regions-are-active).")
     public static let askingMembers = Self(
         "asking_members", .passing, clause: "and checks that nobody has continued the chain",
-        "The group is back, and checks for a few seconds that neither an absent peer nor another nodeos has continued the chain."
-    )
+        "The group is back, and checks that nobody has continued the chain; if this lasts, prodha status says what it waits for.",
+        remedy: "See [The group waits after an outage](../guides/incidents.md#the-group-waits-after-an-outage).")
+    public static let otherSigner: Self = Self(
+        "other_signer", .trouble, clause: "but another nodeos signs the producer's blocks",
+        "Another nodeos signs the producer's blocks; stop it, and the group continues after one empty turn.",
+        remedy: "See [Another nodeos signs the blocks](../guides/incidents.md#another-nodeos-signs-the-blocks).")
     public static let groupSuperseded = Self(
         "group_superseded", .trouble, clause: "but a survivor has continued the group",
         "A survivor has continued the group without this peer; run prodha rejoin on this machine.",
@@ -151,7 +155,8 @@ public struct CanProduceReason: Word {
 
     public static let known: [Self] = [
         .notLeader, .noLeader, .noQuorum, .leaseExpired, .leaseWait, .termNotApplied, .regionStandby, .regionPaused,
-        .regionUnconfirmed, .regionsInConflict, .askingMembers, .groupSuperseded, .nodeosUnreachable, .nodeosBehind,
+        .regionUnconfirmed, .regionsInConflict, .askingMembers, .otherSigner, .groupSuperseded, .nodeosUnreachable,
+        .nodeosBehind,
         .nodeosDiverged,
         .nodeosWrongChain, .nodeosClockOff, .nodeosPaused, .nodeosSignerFailed, .nodeosUnsupported,
         .nodeosWithoutVotes, .nodeosOtherProducers, .nodeosLinkPastGate, .witness, .draining, .shuttingDown,

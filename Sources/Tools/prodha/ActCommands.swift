@@ -163,8 +163,9 @@ struct ConfirmCommand: ActCommand {
         abstract: "Confirm that no other region is producing.",
         discussion: """
             After a time without a leader, an active region asks the others before it produces, and waits while one of them does \
-            not answer (region_unconfirmed). This command replaces that answer. Use it with care: two regions that \
-            produce fork the chain. Refused while another region is known to be active, or while the producer's blocks arrive \
+            not answer (region_unconfirmed). A sole producer also waits for an outside node to name its head. This command \
+            replaces those answers. Use it with care: two regions that \
+            produce fork the chain, and so does a start below its last block. Refused while another region is known to be active, or while the producer's blocks arrive \
             from elsewhere.
 
             Example:
@@ -173,10 +174,10 @@ struct ConfirmCommand: ActCommand {
             \(ActOptions.exitCodes)
             """)
 
-    @OptionGroup var old: OldProducerOption
+    @OptionGroup var start: StartOptions
     @OptionGroup var options: ActOptions
 
-    var act: any Act { ConfirmAct(hasOldProducerStopped: old.oldProducerStopped) }
+    var act: any Act { ConfirmAct(word: start.word) }
 }
 
 struct TransferCommand: ActCommand {

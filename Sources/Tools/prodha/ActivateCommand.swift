@@ -8,9 +8,19 @@ import Operations
 import Setup
 
 /// For the commands that let a region begin to produce.
-struct OldProducerOption: ParsableArguments {
+struct StartOptions: ParsableArguments {
     @Flag(help: "Between turns: you have seen the nodeos stop whose blocks have arrived in the producer's last turn.")
     var oldProducerStopped = false
+
+    @Flag(help: "A thief signs the producer's blocks: sign beside it for a day, while you change the key.")
+    var keyStolen: Bool = false
+
+    @Flag(help: "As a sole producer, give up the blocks that only outside nodes have, or that silent ones may have.")
+    var acceptLoss: Bool = false
+
+    var word: StartWord {
+        StartWord(hasOldProducerStopped: oldProducerStopped, isKeyStolen: keyStolen, acceptsLoss: acceptLoss)
+    }
 }
 
 struct ActivateCommand: ActCommand {
@@ -38,16 +48,16 @@ struct ActivateCommand: ActCommand {
     @Flag(help: "Activate even if the checks find faults.")
     var force = false
 
-    @OptionGroup var old: OldProducerOption
+    @OptionGroup var start: StartOptions
     @OptionGroup var options: ActOptions
 
     func validate() throws { _ = try act }
 
     var act: any Act {
         get throws {
-            guard let takeOver else { return ActivateAct(hasOldProducerStopped: old.oldProducerStopped) }
+            guard let takeOver else { return ActivateAct(word: start.word) }
             do throws(CommandError) {
-                return ActivateAct(takeOver: try GroupPlan.address(takeOver, usualPort: 9876))
+                return ActivateAct(takeOver: try GroupPlan.address(takeOver, usualPort: 9876), word: start.word)
             } catch {
                 throw ValidationError("--take-over: \(error)")
             }
@@ -99,7 +109,7 @@ struct SurviveCommand: ClientCommand, SessionCommand {
     @Flag(help: "Continue although another peer has done so before, because that one is lost, too.")
     var force = false
 
-    @OptionGroup var old: OldProducerOption
+    @OptionGroup var start: StartOptions
     @OptionGroup var options: ActOptions
 
     var target: TargetOptions { options.target }
@@ -114,7 +124,7 @@ struct SurviveCommand: ClientCommand, SessionCommand {
         }
         try options.conclude("survive", skipsChecks: force) { runner, metadata, _ in
             runner.survive(
-                region: options.region, metadata, confirmation: confirm, hasOldProducerStopped: old.oldProducerStopped)
+                region: options.region, metadata, confirmation: confirm, word: start.word)
         }
     }
 }

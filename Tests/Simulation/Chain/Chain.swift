@@ -169,6 +169,14 @@ final class Chain {
         blocks[..<block.serial].contains { $0.slot == block.slot && $0.header.producer == block.header.producer }
     }
 
+    /// Whether the network has got another block of the producer for the same slot, or of a sole producer for the same height.
+    func hasPublishedRival(of block: Block) -> Bool {
+        blocks.contains {
+            $0 !== block && $0.header.producer == block.header.producer && network.has($0)
+                && ($0.slot == block.slot || isSole && $0.number == block.number)
+        }
+    }
+
     // MARK: - Faults
 
     private func inject(_ fault: ChainFault) {

@@ -48,7 +48,7 @@ public struct ChainPlan: Sendable {
     /// `enable-stale-production`. Without it, a nodeos produces only once it has seen a recent block.
     var producesOnStaleHead: Bool
     /// Two nodeos make different blocks for one slot. Empty blocks can have the same id.
-    let blocksDiffer: Bool
+    var blocksDiffer: Bool
     /// `keosd-provider-timeout`.
     let signingTimeout: Time
     /// One way between a producer and the rest of the network.

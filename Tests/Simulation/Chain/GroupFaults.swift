@@ -100,8 +100,9 @@ extension GuardedRun {
         guard timeline.time < end else { return }
         timeline.after(milliseconds(500)) { [self] in confirmStopOfSpare(until: end) }
         guard let peer = group.leader.flatMap({ machines[$0]?.peer }), !peer.process.isStopped,
-            peer.nodeosGuard.objectionToReturn(peer.facts) != nil
+            peer.machine.replica.obstacle(at: peer.now) == .otherSigner
         else { return }
+        peer.handle(.request(.accept(OperatorWord(.stopped), isForced: false)))
         let act = OperatorAct(
             operation: "confirm-\(timeline.time)", who: "simulator", from: "here", reason: "",
             at: timeline.time.unixMilliseconds)

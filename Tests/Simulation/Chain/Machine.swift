@@ -9,6 +9,8 @@ import Simulation
 
 /// One of the group's machines: a nodeos, the peer that guards it, and the local calls between them.
 final class Machine {
+    /// The file in the peer's data directory.
+    var outsideNodes: [String] = []
     /// One way between two processes.
     static let loopback: Time = 200_000
 

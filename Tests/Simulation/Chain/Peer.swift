@@ -50,9 +50,10 @@ final class Peer {
         consumer = run.broker.map { _ in Consumer() }
         slots = SlotBook(on: machine)
         run.slotBooks.append(slots)
-        let settings = NodeosGuard.Settings(
+        var settings = NodeosGuard.Settings(
             producers: run.plan.guarded, signingKeys: machine.keys,
             finalizer: run.finalizerSettings(of: machine))
+        settings.outsideNodes = machine.outsideNodes
         nodeosGuard = NodeosGuard(settings, machine.guardFacts(latestVotes: LatestVotes()))
         handle(.group(.logScanned(log)))
         handle(.request(.hinderTests(nil)))
@@ -171,6 +172,7 @@ final class Peer {
     private func runPeriodicTasks() {
         after(milliseconds(1000)) { $0.runPeriodicTasks() }
         if let id = links.localNode { handle(.p2p(.greeted(as: id))) }
+        reportLinks()
         sendReport(to: nil)
         let facts = facts
         if let replica = process.replica, renewal.isDue(replica, nodeosGuard.handOverFacts(facts), at: now) {
@@ -247,6 +249,8 @@ final class Peer {
             if let block = run.chain.block(reference.id) { release(block) }
         case .relink, .askForBlocks: for port in nodeos.ports { port.close() }
         case .askForHeads: askForHeads()
+        case .probeLinks: for port in nodeos.ports { port.probe() }
+        case .remember(let names): machine.outsideNodes = names
         // The model of nodeos has no links but those of its gate.
         case .disconnect: break
         case .judgeDeferredBlocks: if !links.deferred.isEmpty { after(0) { $0.passDeferredIn() } }
@@ -257,6 +261,7 @@ final class Peer {
             after(Machine.loopback) { $0.handle(.group(.loaded(height: height, bytes))) }
         case .perform(let work):
             if case .renewTerm = work { run.checkers.noteRenewal(by: host) }
+            if case .yield(true) = work { note { "yields: \(nodeosGuard.report(votingKeys: [], facts).start)" } }
             perform(work.apply)
             after(0) { $0.handle(.group(.performed(work))) }
         case .standBy(let change):

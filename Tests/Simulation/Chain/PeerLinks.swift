@@ -60,6 +60,7 @@ extension Peer {
         }
         switch message {
         case .block(let block):
+            port.farHeight = port.farHeight.map { max($0, block.number) }
             if block.number > nodeos.best.number { announce(block, over: port) }
             if case .drop(let reason) = judge(incoming: block, over: port) {
                 if reason.endsLink { port.close() }
@@ -68,10 +69,23 @@ extension Peer {
             shelve(block)
         case .vote(let vote):
             links.votes.received(vote.parsed, signatureEnd: vote.signatureEnd, link: port.number, at: now)
-        case .handshake(let head): announce(head, over: port)
+        case .handshake(let head):
+            port.farHeight = head.number
+            announce(head, over: port)
+            reportLinks()
         case .request, .transaction: break
         }
         nodeos.receive(message, over: port)
+    }
+
+    func reportLinks() {
+        let links = nodeos.ports.compactMap { port -> NodeLink? in
+            guard port.isUp, let node = port.far?.nodeos, let height = port.farHeight else { return nil }
+            let kind: NodeLink.Kind = node.machine != nil ? .guarded : run.plan.gatesDial ? .listed : .accepted
+            return NodeLink(
+                to: node.label, kind, height: height, silence: .nanoseconds(run.timeline.time - port.lastHeard))
+        }
+        handle(.p2p(.linked(links)))
     }
 
     private func announce(_ head: Block, over port: Port) {

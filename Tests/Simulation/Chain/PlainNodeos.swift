@@ -102,6 +102,6 @@ extension GuardedRun {
         timeline.after(milliseconds(500)) { [self] in activateOnceSurvivorHasStopped() }
         guard let region, let spare, !spare.isRunning || spare.production.isPaused else { return }
         let change = RegionChange(expects: region.epoch, epoch: region.epoch.next, activity: .active, isPaused: false)
-        leader?.whenRunning { $0.activate(change, otherSigner: .unknown) { _ in } }
+        leader?.whenRunning { $0.activate(change, word: .none) { _ in } }
     }
 }

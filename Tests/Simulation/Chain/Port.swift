@@ -23,7 +23,7 @@ final class Port {
     unowned let nodeos: Nodeos
     /// Nil for an unlisted node, which runs no nodeos.
     private(set) weak var far: Port?
-    private let delay: Time
+    var delay: Time
     private var session = 0
     private var lastArrival: Time = 0
     private(set) var isUp = false
@@ -34,6 +34,8 @@ final class Port {
     /// The link looks established, but what is sent from here does not arrive, as after a partition. A new link works.
     var isStale = false
     private(set) var lastHeard: Time = 0
+    /// The highest block that the other node has named or sent over this link, as the gate has read it.
+    var farHeight: UInt32?
     var nextRequest: Time = 0
     /// False while the other node reads nothing. The gate then reads nothing of nodeos either, and judges it later.
     var isRead = true
@@ -69,7 +71,19 @@ final class Port {
         for end in [self, far].compactMap({ $0 }) where end.isUp {
             end.isUp = false
             end.session += 1
-            (end.lastArrival, end.isStale) = (0, false)
+            (end.lastArrival, end.isStale, end.farHeight) = (0, false, nil)
+        }
+    }
+
+    /// The gate sends a time message, which the other node answers behind all that it has sent before.
+    func probe() {
+        guard isUp, !isStale, let far, !far.isStale, !far.nodeos.isFrozen, far.nodeos.machine == nil else { return }
+        let (timeline, session) = (nodeos.timeline, session)
+        let arrival = max(max(timeline.time + delay, far.stalledUntil) + delay, far.lastArrival)
+        timeline.after(arrival - timeline.time) { [self] in
+            guard self.session == session else { return }
+            lastHeard = timeline.time
+            nodeos.machine?.peer?.whenRunning { $0.reportLinks() }
         }
     }
 

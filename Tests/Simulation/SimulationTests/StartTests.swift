@@ -18,7 +18,6 @@ import Testing
         #expect(cell.run(isPrinted: false) == nil)
     }
 
-    /// A thief of the key does not stop.
     @Test(
         .longProof, arguments: [.activate, .forcedSwitch, .ownBranch, .confirm, .survive] as [StartCell.Way],
         [true, false])
@@ -32,6 +31,11 @@ import Testing
         start.advance(for: turn.end + milliseconds(2000) - start.run.now)
         let kept = start.run.chain.keptBlocks.count { Turn(containing: $0.slot) == turn }
         if hasStopped { #expect(kept == Turn.slots) }
+        // A wrong word costs two turns at most.
+        start.passTurn()
+        let since = start.run.now
+        start.passTurn()
+        #expect(!start.hasSignedTwice(since: since))
     }
 
     @Test(.longProof, arguments: [.files, .groupReturn] as [StartCell.Way])
@@ -41,7 +45,7 @@ import Testing
         #expect(start.act() == .waits)
         start.plain.stop()
         let stoppedAt = start.run.now
-        #expect(start.advance(for: Turn.length * 4) { start.region.lastCommittedAt ?? 0 > stoppedAt })
+        #expect(start.advance(for: Turn.length * 7) { start.region.lastCommittedAt ?? 0 > stoppedAt })
     }
 
     @Test(.longProof) func aNodeosThatDiesAtTheLastBlockIsNoPartOfASoleProducersQuorum() {

@@ -6,7 +6,7 @@ import ReplicatedState
 import Vocabulary
 
 /// Watches, in every state of the region, for blocks of a guarded producer that nodeos has accepted although this peer's log
-/// lacks them. The latest one keeps the region from beginning to produce. One that the chain has built on, and that the group
+/// lacks them. The latest one keeps the region from beginning to produce, and among other producers from continuing. One that the chain has built on, and that the group
 /// cannot have committed, raises the alarm that a nodeos outside the group has the key.
 ///
 /// Only nodeos's head and its ancestors count, because nodeos has checked their signatures. If a block counted as soon as it
@@ -18,13 +18,12 @@ package struct BlocksFromElsewhere {
     /// A peer's log can lack the group's own last blocks, whose commit it has not heard of.
     static let slotsInFlight: UInt32 = 3
 
-    fileprivate struct Accepted {
-        let height: UInt32
-        let slot: BlockTimestamp
-        let at: Instant
-    }
-
-    fileprivate var latest: Accepted?
+    /// The latest one above the log, and when a nodeos of the group accepted it.
+    fileprivate(set) var latest: (block: Sighting, at: Instant)?
+    var rivals: RivalBlocks = RivalBlocks()
+    var lateHeads: LateHeads = LateHeads()
+    /// An operator's word covers the blocks up to this slot.
+    fileprivate(set) var excusedUpTo: BlockTimestamp?
     /// Blocks that may still turn out to be the group's, because this peer's log can lag behind its nodeos.
     private var suspects: [BlockID] = []
     /// The log does not show who signed the blocks up to this height.
@@ -36,6 +35,10 @@ package struct BlocksFromElsewhere {
     package init() {}
 
     package func finding(at now: Instant) -> BlockID? { alarm.flatMap { now - $0.at < Self.memory ? $0.id : nil } }
+
+    func isExcused(_ slot: BlockTimestamp) -> Bool { excusedUpTo.map { slot <= $0 } ?? false }
+
+    fileprivate mutating func excuse(upTo slot: BlockTimestamp) { if !isExcused(slot) { excusedUpTo = slot } }
 
     /// The local nodeos has verified these blocks and their children. The log did not have them when they arrived.
     mutating func suspect(_ ids: [BlockID]) { suspects = Array((suspects + ids).suffix(Self.mostSuspects)) }
@@ -53,7 +56,7 @@ package struct BlocksFromElsewhere {
     /// turn raises the alarm.
     mutating func follow(confirmedAt entry: LogIndex) {
         guard exchange(&confirmedAt, with: entry) ?? entry != entry, let latest else { return }
-        excuse(upTo: latest.height)
+        excuse(upTo: latest.block.height)
     }
 
     /// - Parameters:
@@ -78,8 +81,12 @@ extension NodeosGuard {
         elsewhere.suspect(ancestors.filter(\.wasUncommitted).reversed().map(\.id))
         // nodeos may have passed a whole turn between two reports of its head, for example after a restart.
         if let block = ancestors.first(where: \.isGuarded) { noteBlockFromElsewhere(block.id, in: block.slot, facts) }
+        noteEndOfTurn(ancestors, facts)
         searchLastTurnIfDue(facts)
         let status = status
+        if let head = status.reportedHead, let slot = status.headTime {
+            elsewhere.lateHeads.note(head, ageMS: facts.wallClock - slot.unixMilliseconds, at: facts.now)
+        }
         guard let head = status.reportedHead, let slot = status.headTime, !status.hasHead(ofOtherThan: producers),
             isNew(slot, facts)
         else { return }
@@ -92,11 +99,28 @@ extension NodeosGuard {
     /// nodeos's chain has this block of a guarded producer, and this peer has not made it.
     mutating func noteBlockFromElsewhere(_ id: BlockID, in slot: BlockTimestamp, _ facts: Facts) {
         guard isNew(slot, facts), hasTheGroupsChain(facts) else { return }
-        elsewhere.latest = .init(height: id.blockNumber, slot: slot, at: facts.now)
+        elsewhere.latest = (Sighting(height: id.blockNumber, slot: slot), facts.now)
+    }
+
+    /// The leader's nodeos may drop blocks while it produces, and the next leader must know of the operator's word.
+    mutating func noteSightings(of start: GuardReport.Start, _ facts: Facts) {
+        if let (block, age) = start.latest.map({ ($0.block, $0.age) }), isNew(block.slot, facts) {
+            elsewhere.latest = (block, facts.now + (.zero - age))
+        }
+        if let rival = start.rival { elsewhere.rivals.note(rival) }
+        if let slot = start.excusedUpTo { elsewhere.excuse(upTo: slot) }
+    }
+
+    /// The rules have accepted a start with this word, so the blocks that it covers no longer make the group yield.
+    mutating func excuseBlocks(of signer: OtherSigner, _ facts: Facts) {
+        let end: Int64 = facts.wallClock + (signer == .thief ? OtherSigner.theftMS : 0)
+        guard signer != .unknown, let slot = BlockTimestamp(containingUnixMilliseconds: end) else { return }
+        elsewhere.excuse(upTo: slot)
+        actions.append(.sendReport(to: nil))
     }
 
     private func isNew(_ slot: BlockTimestamp, _ facts: Facts) -> Bool {
-        slot.slot > max(elsewhere.latest?.slot.slot ?? 0, facts.state.lastBlock?.block.slot.slot ?? 0)
+        slot.slot > max(elsewhere.latest?.block.slot.slot ?? 0, facts.state.lastBlock?.block.slot.slot ?? 0)
     }
 
     /// The latest of those blocks, and how far the producer's last slots reach into the past. Nil if the producer has no slots.
@@ -105,38 +129,52 @@ extension NodeosGuard {
             let due = turns.schedule?.earliest(
                 ofLast: ArrivedBlock.emptySlots, slotsOf: producers.contains, upTo: clock)
         else { return nil }
-        func age(_ slot: BlockTimestamp) -> Milliseconds {
-            Milliseconds(Double(facts.wallClock - slot.unixMilliseconds))
-        }
-        guard let block = elsewhere.latest, block.slot.slot > facts.state.lastBlock?.block.slot.slot ?? 0
-        else { return (nil, age(due)) }
+        let dueAge = Milliseconds(Double(facts.wallClock - due.unixMilliseconds))
+        guard let (block, at) = elsewhere.latest, block.slot.slot > facts.state.lastBlock?.block.slot.slot ?? 0
+        else { return (nil, dueAge) }
         // A nodeos that catches up gets old blocks. The later ones in its chain show how long ago they arrived elsewhere.
         let passed = (status.headTime ?? block.slot).unixMilliseconds - block.slot.unixMilliseconds
-        let accepted = max(Milliseconds(facts.now - block.at), Milliseconds(Double(passed)))
-        return (ArrivedBlock(blockNum: block.height, slotAgeMS: age(block.slot), acceptedAgeMS: accepted), age(due))
+        let accepted = max(Milliseconds(facts.now - at), Milliseconds(Double(passed)))
+        let slotAge = Milliseconds(Double(facts.wallClock - block.slot.unixMilliseconds))
+        return (ArrivedBlock(blockNum: block.height, slotAgeMS: slotAge, acceptedAgeMS: accepted), dueAge)
     }
 
-    /// Rule "blocks from elsewhere": a region does not begin to produce until six slots of the producer have passed without a
-    /// block from elsewhere. If the operator says that their signer has stopped, one second without such a block is enough.
-    /// The blocks of a region that has reported its stop do not count. `StartMode.rules` says which starts ask.
+    /// Rule "blocks from elsewhere": among other producers, such a block counts until nodeos's chain has passed a whole turn of
+    /// the producer without another. The clock proves nothing: say the group's links fail for 5 s within a backup's turn. Its
+    /// slots look empty, and the group would sign beside that backup. A sole producer's chain cannot show an empty turn, so
+    /// there six slots are enough, and `OutsideNodes` rules out that nodeos merely gets nothing.
     ///
-    /// Say east is lost, and west is forced and makes blocks 61 to 72 in its turn. East returns, and cannot reach west's API, but
-    /// its nodeos accept those blocks. If an operator could confirm east, both regions would sign each later turn.
-    ///
-    /// Between two turns the chain cannot show a stop, and waiting for it would cost half a turn. A thief of the key never stops,
-    /// but cannot send a block between two turns. So in both cases the operator's word counts.
-    /// - Returns: the height of the block that stands against a start.
+    /// If the operator says that the signer has stopped, one second without such a block is enough, because waiting for the chain
+    /// would cost a turn. The blocks of a region that has reported its stop do not count. `StartMode.rules` says which starts ask.
+    /// - Returns: the height of the block that stands against signing.
     package func arrivingBlock(from signer: OtherSigner, _ facts: Facts) -> UInt32? {
-        guard let block = elsewhere.latest,
+        guard signer != .thief else { return nil }
+        if let rival = elsewhere.rivals.decisive, signer == .unknown, isAmongOthers, stillCounts(rival, facts) {
+            return rival.height
+        }
+        guard let block = elsewhere.latest?.block,
             facts.state.lastBlock.map({ block.slot.slot > $0.block.slot.slot + BlocksFromElsewhere.slotsInFlight })
                 ?? true,
-            case (let last?, let due)? = arrivals(facts),
-            last.showsProduction(dueAgeMS: due, stoppedForMS: signer.stoppedForMS)
+            stillCounts(block, facts), case (let last?, let due)? = arrivals(facts),
+            last.isYounger(thanMS: signer.stoppedForMS), isAmongOthers || last.isOfLastSlots(dueAgeMS: due)
         else { return nil }
-        let hasStopped = facts.replica.regions.heard.values.contains {
+        return block.height
+    }
+
+    /// Only a chain with other producers can.
+    func hasChainPassedTurn(after block: Sighting) -> Bool {
+        guard isAmongOthers, let schedule = turns.schedule, let head = status.headTime else { return false }
+        return Int64(head.slot) >= schedule.endOfNextRound(after: block.slot)
+    }
+
+    private func stillCounts(_ block: Sighting, _ facts: Facts) -> Bool {
+        !elsewhere.isExcused(block.slot) && !hasChainPassedTurn(after: block) && !isOfStoppedRegion(block, facts)
+    }
+
+    private func isOfStoppedRegion(_ block: Sighting, _ facts: Facts) -> Bool {
+        facts.replica.regions.heard.values.contains {
             $0.report.activity != .active && $0.report.head?.blockNumber ?? 0 >= block.height
         }
-        return hasStopped ? nil : block.height
     }
 
     /// A block that proves that another nodeos has the key, unless the alarm is raised already. Call this regularly.
@@ -147,10 +185,13 @@ extension NodeosGuard {
         {
             if let head = other.head { elsewhere.excuse(upTo: head.blockNumber) }
         }
+        // That region's head is lower again once it has taken over from a block that the chain has dropped.
+        if let rival = elsewhere.rivals.decisive, isOfStoppedRegion(rival, facts) { elsewhere.excuse(upTo: rival.slot) }
+        if let block = elsewhere.latest?.block, isOfStoppedRegion(block, facts) { elsewhere.excuse(upTo: block.slot) }
         elsewhere.follow(confirmedAt: state.region.confirmedAt)
         guard let head = state.head?.block, state.region.activity == .active else { return nil }
         // A leader with a lease has applied everything that was ever committed.
-        let completeUpTo = [nil, .askingMembers].contains(facts.groupObstacle) ? .max : head.number
+        let completeUpTo = [nil, .askingMembers, .otherSigner].contains(facts.groupObstacle) ? .max : head.number
         return elsewhere.judge(completeUpTo: completeUpTo, committed: { ids[$0] }, at: facts.now)
     }
 }

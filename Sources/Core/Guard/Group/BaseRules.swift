@@ -20,10 +20,7 @@ package enum StartMode: Hashable, CaseIterable, Sendable {
     case namedBase
     /// From the end of the chain as its nodeos or the logs show it: `prodha activate`, edited files, or a new group.
     case byHand
-    /// The same, but the operator orphans the blocks of other regions: the API's `force` without a switch.
-    case forcedByHand
-    /// The command has also judged the blocks that arrive, by the time since which neither it nor any peer has reached their
-    /// region (`BlockArrival`). One peer cannot know that time.
+    /// The same, but the operator orphans the blocks of other regions: a forced switch, or the API's `force`.
     case forced
     /// From its own last block, and the operator orphans all that another region has made since.
     case ownBranch
@@ -41,25 +38,32 @@ package enum StartMode: Hashable, CaseIterable, Sendable {
         case .namedBase:
             [
                 .ownBlocks, .provisionalBlock, .localNodeos, .otherRegions, .laterBlocks, .blocksFromElsewhere,
-                .chainIsSeen,
+                .chainIsSeen, .outsideHead, .outsideAnswer,
             ]
-        case .byHand: [.ownBlocks, .otherRegions, .laterBlocks, .blocksAmongOthers, .chainIsSeen]
-        case .forcedByHand: [.ownBlocks, .blocksFromElsewhere]
-        case .forced: [.ownBlocks]
+        case .byHand:
+            [.ownBlocks, .otherRegions, .laterBlocks, .blocksAmongOthers, .chainIsSeen, .outsideHead, .outsideAnswer]
+        case .forced: [.ownBlocks, .lostRegionsBlocks]
         case .ownBranch: [.blocksAmongOthers]
         case .confirmation: [.blocksFromElsewhere, .chainIsSeen]
-        case .survival: [.lastBlockIsKept, .blocksBesideSurvivor, .chainIsSeen]
-        case .groupReturn: [.blocksFromElsewhere]
+        case .survival: [.lastBlockIsKept, .blocksBesideSurvivor, .chainIsSeen, .outsideAnswer]
+        case .groupReturn: [.lastTurnIsSeen, .laterBlocks, .outsideHead, .outsideAnswer]
         }
     }
 
     /// The region finds its base itself, so it can take its provisional block instead of refusing.
-    var choosesBase: Bool { self == .byHand || isForced }
-    var isForced: Bool { self == .forcedByHand || self == .forced }
+    var choosesBase: Bool { self == .byHand || self == .forced }
+}
 
-    /// The mode of a forced activation. One of a region that is active already only decides between two that are.
-    package init(forcing change: RegionChange, in region: RegionState) {
-        self = change.switchID == nil && region.activity != .active ? .forcedByHand : .forced
+/// What the operator vouches for, in place of evidence.
+package struct OperatorWord: Hashable, Sendable {
+    package static let none: OperatorWord = OperatorWord()
+
+    package var otherSigner: OtherSigner
+    /// Blocks that only outside nodes have, or may have, are given up.
+    package var acceptsLoss: Bool
+
+    package init(_ otherSigner: OtherSigner = .unknown, acceptsLoss: Bool = false) {
+        (self.otherSigner, self.acceptsLoss) = (otherSigner, acceptsLoss)
     }
 }
 
@@ -70,6 +74,11 @@ package enum OtherSigner: Hashable, Sendable {
     case stopped
     /// The command has seen its process end, so many milliseconds ago.
     case ended(agoMS: Double)
+    /// It has stolen the key, and will not stop. The group signs beside it for `theftMS`.
+    case thief
+
+    /// A day: time to change the key. A word that never ended would leave the group without protection for good.
+    static let theftMS: Int64 = 86_400_000
 
     var hasEnded: Bool { if case .ended = self { true } else { false } }
 
@@ -78,6 +87,7 @@ package enum OtherSigner: Hashable, Sendable {
         switch self {
         case .unknown: .infinity
         case .stopped: ArrivedBlock.leadMS
+        case .thief: -.infinity
         case .ended(let agoMS): max(ArrivedBlock.leadMS, agoMS - 2 * ArrivedBlock.leadMS)
         }
     }
@@ -105,8 +115,16 @@ private enum BaseRule {
     case blocksBeyondSwitch
     /// The same, and no head rises beside a peer that is cut off. A standby's survivor stays standby, so it is exempt.
     case blocksBesideSurvivor
-    /// nodeos follows the chain of the other producers, and so would have got such blocks.
+    /// A region that is given up makes no blocks, and its last ones are not on their way.
+    case lostRegionsBlocks
+    /// nodeos's chain has come to the last turn that the producer had among the others, and so would show such blocks.
+    case lastTurnIsSeen
+    /// The same, and no listed node is far ahead of nodeos.
     case chainIsSeen
+    /// No known outside node has named a higher head of a sole producer's chain.
+    case outsideHead
+    /// One of them has just answered, so it would have named such a head.
+    case outsideAnswer
     /// nodeos has the base or a later block, because a survivor's log keeps no earlier one to give it.
     case lastBlockIsKept
 }
@@ -139,8 +157,15 @@ package struct ChainEvidence {
     package var arrivingBlock: (OtherSigner) -> UInt32? = { _ in nil }
     /// See `NodeosGuard.risingHeight`.
     package var risingHeight: () -> UInt32? = { nil }
-    /// Why nodeos might not have got the last blocks of a chain with other producers.
+    /// See `NodeosGuard.objectionToForce`.
+    package var objectionToForce: (OtherSigner) -> BaseObjection? = { _ in nil }
+    /// Why nodeos might not have got the producer's last turn among the others.
     package var blindness: () -> BaseObjection? = { nil }
+    /// A listed node that is far ahead of nodeos on such a chain.
+    package var headAmongOthers: () -> AnnouncedHead? = { nil }
+    /// See `OutsideNodes`.
+    package var outsideHead: (_ above: UInt32) -> AnnouncedHead? = { _ in nil }
+    package var silentOutsideNodes: (OtherSigner) -> [String]? = { _ in nil }
     package var doesNodeosAnswer = true
     /// Another region has just reported that it is active.
     package var isOtherRegionActive = false
@@ -182,6 +207,12 @@ package enum BaseObjection: Hashable {
     case nodeosIsAhead(AnnouncedHead)
     /// nodeos has accepted the producer's block of this height from elsewhere, and such blocks have not stopped.
     case blocksArrive(height: UInt32)
+    /// nodeos is at this height, and still gets blocks from before the loss of their region.
+    case oldBlocksArrive(height: UInt32)
+    /// nodeos's chain ends at this height, before the producer's last turn.
+    case lacksLastTurn(height: UInt32)
+    /// None of these known outside nodes has answered.
+    case outsideIsSilent([String])
     /// See `RisingHead`.
     case headRises(height: UInt32)
     case nodeosIsSilent
@@ -202,7 +233,7 @@ extension Replica {
     ///   - chain: nil without a nodeos.
     ///   - wallClock: in milliseconds since 1970.
     package func verdict(
-        on base: BaseCandidate, for mode: StartMode, otherSigner: OtherSigner = .unknown, chain: ChainEvidence?,
+        on base: BaseCandidate, for mode: StartMode, word: OperatorWord = .none, chain: ChainEvidence?,
         wallClock: Int64
     ) -> BaseVerdict {
         let choice = mode.choosesBase ? choiceBesideProvisionalBlock(base, wallClock: wallClock) : .accepted
@@ -213,23 +244,24 @@ extension Replica {
         case .notYet, .refused: return choice
         }
         for rule in mode.rules {
-            if let objection = objection(by: rule, to: base, mode, otherSigner, chain) { return .refused(objection) }
+            if let objection = objection(by: rule, to: base, mode, word, chain) { return .refused(objection) }
         }
         return choice
     }
 
     /// The same for a start from the log's own head.
-    package func objection(toContinuing mode: StartMode, otherSigner: OtherSigner = .unknown, chain: ChainEvidence?)
+    package func objection(toContinuing mode: StartMode, word: OperatorWord = .none, chain: ChainEvidence?)
         -> BaseObjection?
     {
         let base = BaseCandidate(state.head?.block.id ?? .zero)
-        return verdict(on: base, for: mode, otherSigner: otherSigner, chain: chain, wallClock: .max).objection
+        return verdict(on: base, for: mode, word: word, chain: chain, wallClock: .max).objection
     }
 
     private func objection(
-        by rule: BaseRule, to base: BaseCandidate, _ mode: StartMode, _ otherSigner: OtherSigner,
+        by rule: BaseRule, to base: BaseCandidate, _ mode: StartMode, _ word: OperatorWord,
         _ chain: ChainEvidence?
     ) -> BaseObjection? {
+        let otherSigner: OtherSigner = word.otherSigner
         var arriving: UInt32? { chain?.arrivingBlock(otherSigner) }
         switch rule {
         case .ownBlocks:
@@ -241,7 +273,7 @@ extension Replica {
             // exception below.
             guard let own = state.head?.block.id, base.discards(own) else { return nil }
             let isReplaced = wasOvertaken || base.isFromOutside && base.id.blockNumber == own.blockNumber
-            if mode.isForced, isReplaced { return nil }
+            if mode == .forced, isReplaced { return nil }
             // A failback among other producers. Say this region's block 57 was lost, and west has had no turn since it started
             // at 55. The chain is at 300, so the next block is far above both.
             let hasChainPassed = chain.map { $0.isAmongOthers && $0.head?.blockNumber ?? 0 > own.blockNumber } ?? false
@@ -254,7 +286,17 @@ extension Replica {
             return mode == .plannedSwitch && chain.canContinue(from: base) ? nil : .nodeosLacksBase
         case .lateBlock: return state.hasLateBlock ? .hasLateBlock : nil
         case .otherRegions: return objectionOfOtherRegions(to: base)
-        case .laterBlocks: return chain?.laterBlocks(base.id.blockNumber)
+        case .laterBlocks:
+            let objection: BaseObjection? = chain?.laterBlocks(base.id.blockNumber)
+            if case .chainIsLonger = objection, word.acceptsLoss { return nil }
+            return objection
+        case .outsideHead:
+            return word.acceptsLoss ? nil : chain?.outsideHead(base.id.blockNumber).map(BaseObjection.chainIsLonger)
+        case .outsideAnswer:
+            // A standby's survivor stays standby.
+            guard !word.acceptsLoss, mode != .survival || state.region.activity == .active else { return nil }
+            return chain?.silentOutsideNodes(otherSigner).map(BaseObjection.outsideIsSilent)
+        case .lostRegionsBlocks: return chain?.objectionToForce(otherSigner)
         case .blocksFromElsewhere: return arriving.map(BaseObjection.blocksArrive)
         case .blocksAmongOthers: return chain?.isAmongOthers == true ? arriving.map(BaseObjection.blocksArrive) : nil
         case .blocksBeyondSwitch:
@@ -264,7 +306,11 @@ extension Replica {
             guard let chain, state.region.activity == .active || !chain.isOtherRegionActive else { return nil }
             let rising = otherSigner == .unknown ? chain.risingHeight() : nil
             return arriving.map(BaseObjection.blocksArrive) ?? rising.map(BaseObjection.headRises)
-        case .chainIsSeen: return otherSigner == .unknown ? chain?.blindness() : nil
+        case .lastTurnIsSeen: return chain?.blindness()
+        case .chainIsSeen:
+            guard let chain, otherSigner == .unknown else { return nil }
+            let head: AnnouncedHead? = word.acceptsLoss ? nil : chain.headAmongOthers()
+            return chain.blindness() ?? head.map(BaseObjection.chainIsLonger)
         case .lastBlockIsKept:
             guard let chain, state.head != nil else { return nil }
             let lacksBase = chain.head.map { BaseCandidate($0).discards(base.id) } ?? true
@@ -340,23 +386,43 @@ extension NodeosGuard {
             height in
             // Among other producers, the chain grows without the group, and a height says nothing about its blocks.
             guard !showsOtherProducers(facts) else { return nil }
-            if let head = announcedHead(above: height, at: now) { return .chainIsLonger(head) }
-            return headInGroup(above: height, at: now).map { .nodeosIsAhead($0) }
+            if let head = headInGroup(above: height, at: now) { return .nodeosIsAhead(head) }
+            return announcedHead(above: height, at: now).map { .chainIsLonger($0) }
         }
         chain.arrivingBlock = { arrivingBlock(from: $0, facts) }
         chain.risingHeight = { risingHeight(facts) }
         chain.isOtherRegionActive = facts.replica.regions.isAnyActive(at: now)
-        chain.blindness = { blindness(at: now) }
+        chain.objectionToForce = { objectionToForce(from: $0, facts) }
+        chain.blindness = { blindness(facts) }
+        chain.headAmongOthers = {
+            announcedHeads(at: now).max().flatMap {
+                isAmongOthers && isAhead($0, of: status.head?.blockNumber ?? 0) ? $0 : nil
+            }
+        }
+        chain.outsideHead = { showsOtherProducers(facts) ? nil : outsideNodes.head(above: $0) }
+        chain.silentOutsideNodes = { silentOutsideNodes(after: $0, facts) }
         chain.doesNodeosAnswer = status.isReachable
         return chain
     }
 
-    /// A sole producer needs no such rule, because its search for a base and its return check look for later blocks.
-    private func blindness(at now: Instant) -> BaseObjection? {
-        guard status.isReachable, turns.active != nil else { return producers == .all ? nil : .nodeosIsSilent }
+    /// Rule "last turn": among other producers, a region begins only when nodeos's chain has come to the last turn of the producer
+    /// that has ended, unless the group has made that turn, or the operator's word covers it.
+    ///
+    /// Say east returns at block 50, and its relay has no uplink, while west makes each turn. No block of west arrives, and east
+    /// would sign the same slots on top of block 50. The relay would publish them when its uplink is back.
+    private func blindness(_ facts: Facts) -> BaseObjection? {
+        guard status.isReachable, let schedule = turns.schedule else {
+            return producers == .all ? nil : .nodeosIsSilent
+        }
         guard isAmongOthers else { return nil }
         if case .searching = lastTurnSearch { return .readsLastTurn }
-        guard let head = announcedHeads(at: now).max() else { return nil }
-        return isAhead(head, of: status.head?.blockNumber ?? 0) ? .chainIsLonger(head) : nil
+        let turn: UInt32 = ProducerSchedule.turn
+        guard let clock = BlockTimestamp(containingUnixMilliseconds: facts.wallClock), clock.slot >= turn,
+            let last = schedule.earliest(
+                ofLast: 1, slotsOf: producers.contains, upTo: BlockTimestamp(slot: clock.slot / turn * turn - 1))
+        else { return nil }
+        let seen: [BlockTimestamp?] = [status.headTime, facts.state.lastBlock?.block.slot, elsewhere.excusedUpTo]
+        let isSeen: Bool = seen.contains { $0?.slot ?? 0 >= last.slot / turn * turn }
+        return isSeen ? nil : .lacksLastTurn(height: status.head?.blockNumber ?? 0)
     }
 }

@@ -25,15 +25,15 @@ package struct Activation {
 
     var change: RegionChange
     var isForced: Bool
-    var otherSigner: OtherSigner
+    var word: OperatorWord
     var deadline: Instant?
 
     /// - Parameters:
     ///   - isForced: the heads need not stand still, because another region that cannot be asked may still make blocks.
     ///   - deadline: nil if the configuration files ask for it. It then lasts as long as they do.
-    package init(_ change: RegionChange, isForced: Bool, otherSigner: OtherSigner, deadline: Instant?) {
+    package init(_ change: RegionChange, isForced: Bool, word: OperatorWord, deadline: Instant?) {
         (self.change, self.isForced) = (change, isForced)
-        (self.otherSigner, self.deadline) = (otherSigner, deadline)
+        (self.word, self.deadline) = (word, deadline)
     }
 
     package var id: ID { ID(expects: change.expects, epoch: change.epoch) }
@@ -58,8 +58,6 @@ package struct BaseSearch {
         case leaderLacksBlock(height: UInt32)
         /// The search waits for these blocks, but for a limited time.
         case fetchesBlocks(AnnouncedHead)
-        /// Somebody has offered blocks of the peers that this survivor has lost.
-        case fetchesLostBlocks
         case refused(BaseObjection, chainEnd: BlockID)
         case cannotRead(height: UInt32, NodeosFailure)
     }
@@ -71,6 +69,8 @@ package struct BaseSearch {
     /// Why the last search has found no base.
     package fileprivate(set) var obstacle: Obstacle?
     fileprivate var doesObstacleLast = false
+    /// What the rules had against the last activation that was given up, until the next one begins or the region is active.
+    package fileprivate(set) var lastObjection: BaseObjection?
     /// When a wait of the search ends.
     var resumesAt: Instant?
     var progress = BootstrapProgress()
@@ -97,7 +97,7 @@ package struct BaseSearch {
     /// way. Say the former producer ends after block 502, while the group's nodeos have only got to 500. A start at
     /// that moment would sign 501 and 502 again.
     fileprivate mutating func isChainAtRest(heads: Set<BlockID>, at now: Instant) -> Bool {
-        let awaitsLastBlocks = activation?.otherSigner.hasEnded == true && heads.count == 1
+        let awaitsLastBlocks = activation?.word.otherSigner.hasEnded == true && heads.count == 1
         resumesAt = progress.endOfRest(isShort: awaitsLastBlocks, at: now)
         return resumesAt == nil
     }
@@ -109,7 +109,9 @@ extension NodeosGuard {
 
     /// Why this leader's region, which is to produce, has not begun; with the remedy. A fault of nodeos has its own text.
     package func obstacleToStarting(_ facts: Facts) -> (text: String, isLasting: Bool)? {
-        if let objection = objectionToReturn(facts) { return (objection.text(ofChainEnd: status.head ?? .zero), true) }
+        if let objection = lastingObjectionToReturn(facts) {
+            return (objection.text(ofChainEnd: status.head ?? .zero), true)
+        }
         guard let obstacle = baseSearch.obstacle, obstacle != .nodeosIsNotReady, isSearchingForBase(facts) else {
             return nil
         }
@@ -119,14 +121,20 @@ extension NodeosGuard {
     mutating func begin(_ activation: Activation, _ facts: Facts) {
         guard activation.id != baseSearch.activation?.id else {
             // An operator may vouch for an activation that the files have begun.
-            if activation.otherSigner != .unknown { baseSearch.activation?.otherSigner = activation.otherSigner }
+            if activation.word != .none { baseSearch.activation?.word = activation.word }
             return
         }
         endActivation(.refused(.busy))
-        baseSearch.activation = activation
+        (baseSearch.activation, baseSearch.lastObjection) = (activation, nil)
         baseSearch.progress.forgetLag()
         headInquiry.forgetOldAnswers(at: facts.now)
         searchForBase(facts)
+    }
+
+    /// The rules have let the region begin with this word. A force says that the lost region has stopped.
+    mutating func accept(_ word: OperatorWord, isForced: Bool, _ facts: Facts) {
+        excuseBlocks(of: isForced && word.otherSigner == .unknown ? .stopped : word.otherSigner, facts)
+        if word.acceptsLoss { survivorSearch.acceptsLoss = true }
     }
 
     mutating func endActivation(_ outcome: Activation.Outcome) {
@@ -134,6 +142,7 @@ extension NodeosGuard {
     }
 
     mutating func giveUpActivation() {
+        if case .refused(let objection, _) = baseSearch.obstacle { baseSearch.lastObjection = objection }
         endActivation(.refused(baseSearch.obstacle.map { .noBase($0.text) } ?? .busy))
     }
 
@@ -143,6 +152,7 @@ extension NodeosGuard {
     /// Call this after anything that may have changed a nodeos's head, and once a second.
     mutating func searchForBase(_ facts: Facts) {
         endActivationIfObsolete(facts)
+        if facts.isActive || !facts.isLeader { baseSearch.lastObjection = nil }
         (baseSearch.obstacle, baseSearch.resumesAt) = (nil, nil)
         watchLeadersLag(facts)
         guard isSearchingForBase(facts), status.condition == .well, let chainID = status.chainID else {
@@ -224,11 +234,7 @@ extension NodeosGuard {
             baseSearch.wait(for: .nodeosIsNotReady, at: facts.now)
             return false
         }
-        guard let end = endOfWaitForLostBlocks(at: facts.now) else { return true }
-        baseSearch.wait(for: .fetchesLostBlocks, at: facts.now)
-        // A command repeats a request that is refused at once, and gives up after a whole search.
-        if let deadline = baseSearch.activation?.deadline, deadline <= end { giveUpActivation() }
-        return false
+        return true
     }
 
     func candidate(_ id: BlockID, _ facts: Facts) -> BaseCandidate {
@@ -303,15 +309,21 @@ extension NodeosGuard {
     }
 
     private mutating func judge(_ end: BaseCandidate, _ facts: Facts) -> BaseVerdict {
-        let forced = baseSearch.isForced ? baseSearch.activation?.change : nil
         let verdict = facts.replica.verdict(
-            on: end, for: forced.map { StartMode(forcing: $0, in: facts.state.region) } ?? .byHand,
-            otherSigner: baseSearch.activation?.otherSigner ?? .unknown,
+            on: end, for: baseSearch.isForced ? .forced : .byHand, word: baseSearch.activation?.word ?? .none,
             chain: chainEvidence(facts), wallClock: facts.wallClock)
         guard let objection = verdict.objection else { return verdict }
         // While heads move, missing blocks may still come.
         baseSearch.wait(for: .refused(objection, chainEnd: end.id), isLasting: end.isAtRest, at: facts.now)
-        if case .blocksArrive = objection { baseSearch.resumesAt = facts.now + BaseSearch.arrivalInterval }
+        switch objection {
+        case .blocksArrive, .oldBlocksArrive, .outsideIsSilent:
+            baseSearch.resumesAt = facts.now + BaseSearch.arrivalInterval
+        case .chainIsLonger(let head) where !isAmongOthers:
+            let step: BlockFetch.Step = baseSearch.progress.fetch.step(
+                upTo: head.height, having: end.id.blockNumber, delay: .zero, timeout: nil, at: facts.now)
+            _ = carryOut(step, keepsAcceptedLinks: true)
+        default: break
+        }
         return verdict
     }
 
@@ -362,8 +374,10 @@ extension NodeosGuard {
         case .idOnly(let head): first.assumedHead = head
         }
         tell(.startsAt(height: base.blockNumber))
-        giveUpLostBlocks(above: base.blockNumber)
-        if baseSearch.isForced, let head = announcedHeads(at: facts.now).max(), isAhead(head, of: base.blockNumber) {
+        let word: OperatorWord = baseSearch.activation?.word ?? .none
+        if baseSearch.isForced || word.acceptsLoss, let head = announcedHeads(at: facts.now).max(),
+            isAhead(head, of: base.blockNumber)
+        {
             tell(.startsWithoutBlocks(head))
         }
         if facts.replica.need == .base { return actions.append(.perform(.bootstrap(first))) }
@@ -371,6 +385,7 @@ extension NodeosGuard {
         // The situation may have changed since the request.
         let objection = facts.replica.regions.objection(toActivating: facts.state, at: facts.now)
         guard baseSearch.isForced || objection == nil else { return endActivation(.refused(.busy)) }
+        accept(word, isForced: baseSearch.isForced, facts)
         change.base = first.base
         baseSearch.toAssume = first.base == nil ? (first, change.epoch) : nil
         endActivation(.found(change))

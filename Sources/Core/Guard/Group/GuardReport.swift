@@ -45,6 +45,29 @@ package struct GuardReport: Hashable, Sendable {
         }
     }
 
+    /// What the leader needs to decide whether the group may sign.
+    package struct Start: Hashable, Sendable {
+        package struct Accepted: Hashable, Sendable {
+            package let block: Sighting
+            /// The time since a nodeos accepted it.
+            package let age: Duration
+
+            package init(_ block: Sighting, age: Duration) { (self.block, self.age) = (block, age) }
+        }
+
+        /// See `Replica.hasBeenPresent`.
+        package var hasBeenPresent: Bool = false
+        // See `BlocksFromElsewhere`.
+        package var latest: Accepted?
+        package var rival: Sighting?
+        package var excusedUpTo: BlockTimestamp?
+        // See `OutsideNodes`.
+        package var links: [NodeLink] = []
+        package var knownNodes: [String] = []
+
+        package init() {}
+    }
+
     /// nil until an attached nodeos has answered.
     package var nodeos: Nodeos?
     /// nil from the released version 0.1.0.
@@ -63,11 +86,13 @@ package struct GuardReport: Hashable, Sendable {
     package var confirmedActivation: Epoch?
     /// See `GroupState.mayChangeChain`. Versions up to 0.4.0 never report it.
     package var mayChangeChain = false
+    package var start: Start = Start()
 
     package init(
         nodeos: Nodeos?, chain: Chain?, record: LeadingRecord, announcedHeight: UInt32?, isStalling: Bool,
-        defersBlocks: Bool, isAskingForHeads: Bool, confirmedActivation: Epoch?, mayChangeChain: Bool
+        defersBlocks: Bool, isAskingForHeads: Bool, confirmedActivation: Epoch?, mayChangeChain: Bool, start: Start
     ) {
+        self.start = start
         (self.isAskingForHeads, self.mayChangeChain) = (isAskingForHeads, mayChangeChain)
         (self.isStalling, self.defersBlocks, self.confirmedActivation) = (isStalling, defersBlocks, confirmedActivation)
         (self.nodeos, self.chain, self.record, self.announcedHeight) = (nodeos, chain, record, announcedHeight)
@@ -76,6 +101,7 @@ package struct GuardReport: Hashable, Sendable {
     package init(withoutNodeos replica: Replica, at now: Instant) {
         confirmedActivation = replica.confirmedActivation(at: now)
         mayChangeChain = replica.state.mayChangeChain
+        start.hasBeenPresent = replica.hasBeenPresent(at: now)
         chain = Chain(acceptsOtherProducers: replica.options.producers == .several || replica.isWitness)
     }
 }
@@ -97,6 +123,9 @@ extension NodeosGuard {
         report.isAskingForHeads = headInquiry.isOpen
         report.announcedHeight = ownAnnouncedHead(at: facts.now)?.height
         report.nodeos = ownNodeosReport(facts)
+        report.start.latest = elsewhere.latest.map { .init($0.block, age: facts.now - $0.at) }
+        (report.start.rival, report.start.excusedUpTo) = (elsewhere.rivals.decisive, elsewhere.excusedUpTo)
+        (report.start.links, report.start.knownNodes) = (linksThatCount(facts), outsideNodes.known)
         guard status.isReachable else { return report }
         report.chain?.head = chainHead(facts)
         report.chain?.finalizerKeys = ((finalizer.map { [$0.settings.key] } ?? []) + votingKeys).map(\.fingerprint)
@@ -152,6 +181,7 @@ extension Replica {
     /// - Parameter report: nil if the link to that peer is down.
     package mutating func keep(_ report: GuardReport?, of peer: PeerID, at now: Instant) {
         hear(confirmedActivation: report?.confirmedActivation, from: peer, at: now)
+        if report?.start.hasBeenPresent == true { hearOfPresence(of: peer, at: now) }
         leadingRecords[peer] = report?.record
         nodeosFitness[peer] = report?.nodeos?.fitness
         peersThatMayChangeChain.remove(peer)

@@ -55,6 +55,7 @@ extension NodeosGuard {
         if occasion != nil, headInquiry.askedAt == nil, isKnownPaused {
             headInquiry.askedAt = now
             actions.append(.askForHeads)
+            probeOutsideNodes(facts)
         }
         let limit = headInquiry.awaitsHandshake ? HeadInquiry.handshakeTime : HeadInquiry.connectTime
         headInquiry.isOpen = occasion != nil && status.isReachable && now - (headInquiry.askedAt ?? now) < limit

@@ -24,11 +24,6 @@ extension BaseSearch.Obstacle {
             """
         case .noCommonBlock:
             "the region cannot start: no quorum of its nodeos has one recent block. Link them to each other and to the chain"
-        case .fetchesLostBlocks:
-            """
-            the region first fetches the last blocks of the lost peers, which a node has offered. That ends \
-            \(SurvivorSearch.waitForMoreBlocks.components.seconds) s after prodha survive at the latest
-            """
         case .cannotRead(let height, let failure):
             """
             the region cannot start, because the leader's nodeos does not give its block \(height) (\(failure)). After a start \
@@ -66,8 +61,22 @@ extension BaseObjection {
         case .blocksArrive(let height):
             """
             the region cannot start while the producer's blocks arrive from elsewhere, most recently \(height): stop the nodeos \
-            that signs them. The chain shows that when six of the producer's slots have stayed empty. If you have stopped it \
+            that signs them. The chain shows that when a whole turn of the producer has stayed empty. If you have stopped it \
             since its last turn, give --old-producer-stopped to prodha activate, confirm or survive before the next one
+            """
+        case .oldBlocksArrive(let height):
+            "the region first waits for the lost region's last blocks, which still arrive; nodeos has come to block \(height)"
+        case .lacksLastTurn(let height):
+            """
+            the region cannot start: nodeos's chain ends at block \(height), before the producer's last turn, so it cannot show \
+            whether another nodeos has signed that. Link nodeos to the chain. If the chain stands still and no other nodeos has \
+            the key, give --old-producer-stopped to prodha activate, confirm or survive
+            """
+        case .outsideIsSilent(let names):
+            """
+            the region cannot start before an outside node has named its head, because it may have later blocks: start or reach \
+            \(names.joined(separator: " or ")). To give up any blocks that only they have, give --accept-loss to prodha \
+            activate, confirm or survive
             """
         case .headRises(let height):
             """
@@ -88,7 +97,8 @@ extension BaseObjection {
         case .chainIsLonger(let head):
             """
             the region cannot start: \(head.source) has announced block \(head.height), and nodeos has not got that far. \
-            Link nodeos to that node. If its blocks are not the chain's, take it out of nodeos.p2p.peers, or stop it
+            Link nodeos to that node. If its blocks are not the chain's, take it out of nodeos.p2p.peers, or give \
+            --accept-loss to prodha activate, confirm or survive
             """
         }
     }
@@ -109,7 +119,8 @@ extension BaseObjection {
             "\(name(base)), is not on top of the log's block \(height), which may have been published: "
                 + "only a forced switch or a rebase goes back"
         case .nodeosLacksBase: "the nodeos of peer \(leader) has not come to \(name(base))"
-        case .hasLateBlock, .nodeosIsAhead, .chainIsLonger, .blocksArrive, .headRises, .nodeosIsSilent, .readsLastTurn:
+        case .hasLateBlock, .nodeosIsAhead, .chainIsLonger, .blocksArrive, .headRises, .nodeosIsSilent, .readsLastTurn,
+            .oldBlocksArrive, .lacksLastTurn, .outsideIsSilent:
             text(ofChainEnd: base)
         }
     }

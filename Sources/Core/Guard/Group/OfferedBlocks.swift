@@ -4,8 +4,7 @@ import Raft
 
 /// Remembers that somebody has sent a block above the group's head, with the name of one of its producers.
 ///
-/// The gate has dropped that block, so it proves nothing. It only makes a start ask for it for a limited time. An unlisted node
-/// can delay the start by that time, and no further.
+/// The gate has dropped that block, so it proves nothing. It only makes a group that returns ask for it once.
 struct OfferedBlocks {
     private static let memory = Duration.seconds(60)
 
@@ -16,7 +15,7 @@ struct OfferedBlocks {
         offer = (max(height, self.height(at: now) ?? 0), now)
     }
 
-    func height(at now: Instant) -> UInt32? { offer.flatMap { now - $0.at < Self.memory ? $0.height : nil } }
+    private func height(at now: Instant) -> UInt32? { offer.flatMap { now - $0.at < Self.memory ? $0.height : nil } }
 
     func hasOffer(above height: UInt32, at now: Instant) -> Bool { self.height(at: now) ?? 0 > height }
 }

@@ -8,14 +8,6 @@ import Vocabulary
 /// Looks on the chain for blocks that the log lacks: those of a survivor or a plain nodeos when the group returns, and those of
 /// the lost peers when this peer is the survivor. `Survival.swift` and `ReturnCheck` have the group's rules.
 struct SurvivorSearch {
-    /// How often a group that returns asks for blocks that were offered, but do not come.
-    static let mostRounds = 4
-    /// How long a survivor waits for one block that was offered: until the third round of `BlockFetch` has had time to bring it.
-    static let waitForOneBlock = BlockFetch.round * 2 + .milliseconds(1500)
-    /// How long it waits for more. nodeos has then asked for irreversible blocks in vain, and ends such a link after 5 s. A
-    /// node that dials in is back within two `connection-cleanup-period` of 30 s.
-    static let waitForMoreBlocks = Duration.seconds(65)
-
     /// In milliseconds: the time of a takeover, and far less than anybody needs to start another producer.
     static let recentBlockMS: Int64 = 2000
 
@@ -25,23 +17,22 @@ struct SurvivorSearch {
     private var latestReturn: ReturnCheck.Return?
     /// The replica has been told that the check is over, and has not answered yet.
     var isEnding = false
-    /// The highest block that had been offered when this peer went on alone, and the end of the wait for it.
-    fileprivate var lostOffer: (height: UInt32, until: Instant)?
-    /// For the blocks of the peers that this survivor has lost.
-    fileprivate(set) var lostBlocks = BlockFetch()
+    /// The operator has given up the blocks that only outside nodes have, for this return.
+    var acceptsLoss: Bool = false
 
     /// Each return needs a search of its own.
     mutating func follow(_ check: ReturnCheck) {
         guard check.latest != latestReturn else { return }
         stopListening()
-        latestReturn = check.latest
+        (latestReturn, acceptsLoss) = (check.latest, false)
     }
 
-    /// One round, or `mostRounds` if somebody has offered a block above this height.
-    mutating func listen(above height: UInt32, at now: Instant) -> BlockFetch.Step {
-        let rounds = offers.hasOffer(above: height, at: now) ? Self.mostRounds : 1
+    /// - Parameter areBlocksKnown: a node that counts has named later blocks, so the fetch never ends. Otherwise it has one
+    ///   round, whatever anybody offers.
+    mutating func listen(above height: UInt32, areBlocksKnown: Bool, at now: Instant) -> BlockFetch.Step {
         // Any later block ends the search, so there is no progress to count.
-        return listening.step(upTo: height, having: height, delay: .zero, timeout: BlockFetch.round * rounds, at: now)
+        listening.step(
+            upTo: height, having: height, delay: .zero, timeout: areBlocksKnown ? nil : BlockFetch.round, at: now)
     }
 
     fileprivate mutating func stopListening() { listening = BlockFetch() }
@@ -89,15 +80,11 @@ extension NodeosGuard {
     private func hasSignOfLaterBlocks(_ facts: Facts) -> Bool {
         let height = facts.state.lastBlock?.block.number ?? 0
         return survivorSearch.offers.hasOffer(above: Provenance.highestOwnHeight(above: height), at: facts.now)
-            || announcedHead(above: height, at: facts.now) != nil
+            || announcedHead(above: height, at: facts.now) != nil || outsideNodes.head(above: height) != nil
     }
 
     /// Call this after each event. With all members back, the leader waits only until it has heard all heads.
-    ///
-    /// Among other producers, the check ends before nodeos has caught up, because it would otherwise cost blocks. So it begins
-    /// again if blocks from elsewhere show up before the group's first one.
     mutating func followReturnCheck(_ facts: Facts) {
-        if facts.groupObstacle == nil, objectionToReturn(facts) != nil { actions.append(.perform(.listenToChainAgain)) }
         guard facts.groupObstacle == .askingMembers, facts.replica.listensToChain(at: facts.now),
             facts.replica.possibleSurvivors.isEmpty
         else { return }
@@ -110,9 +97,20 @@ extension NodeosGuard {
     }
 
     /// Why this leader's group, which has made no block since its return, must not continue.
-    package func objectionToReturn(_ facts: Facts) -> BaseObjection? {
-        guard facts.isLeader, facts.replica.isReturningByItself else { return nil }
-        return facts.replica.objection(toContinuing: .groupReturn, chain: chainEvidence(facts))
+    private func objectionToReturn(_ facts: Facts) -> BaseObjection? {
+        guard facts.groupObstacle == .askingMembers, facts.replica.wasAbsent,
+            isAmongOthers || mayChainHaveContinued(facts)
+        else { return nil }
+        let word: OperatorWord = OperatorWord(acceptsLoss: survivorSearch.acceptsLoss)
+        return facts.replica.objection(toContinuing: .groupReturn, word: word, chain: chainEvidence(facts))
+    }
+
+    /// The same, unless every return has it for a moment.
+    package func lastingObjectionToReturn(_ facts: Facts) -> BaseObjection? {
+        guard status.isReachable, let returnedAt = facts.replica.returnCheck.latest?.at,
+            facts.now - returnedAt >= BlockFetch.round
+        else { return nil }
+        return objectionToReturn(facts)
     }
 
     private mutating func endReturnCheck(_ facts: Facts) {
@@ -122,10 +120,9 @@ extension NodeosGuard {
 
     /// Call this once a second.
     ///
-    /// Rule "return check": a group that returns, with all its peers or without some, becomes standby if the leader's
-    /// nodeos accepts a block of the producer that the log lacks, or if any of its nodeos has two such blocks. With all
-    /// peers back, it checks only if it makes all blocks and its last one is older than 2 s. An announcement alone then
-    /// holds it for at most 16 s.
+    /// Rule "return check": a sole producer's group that returns, with all its peers or without some, becomes standby if the
+    /// leader's nodeos accepts a block of the producer that the log lacks, or if any of its nodeos has two such blocks. With
+    /// all peers back, it checks only if its last block is older than 2 s. Among other producers, the group yields instead.
     ///
     /// Say all peers are lost after block 11, and the operator continues with a plain nodeos up to block 52. Later all
     /// peers start together. No member is absent, but a start at block 11 would sign 41 published heights again.
@@ -137,7 +134,7 @@ extension NodeosGuard {
             return survivorSearch.stopListening()
         }
         let isListening = replica.listensToChain(at: facts.now) && facts.groupObstacle == .askingMembers
-        if let block = survivorsBlock(isListening: isListening, facts), !isBetweenTurns(facts) {
+        if let block = survivorsBlock(isListening: isListening, facts) {
             return standBy(because: "another nodeos signed block \(block.blockNumber)", facts)
         }
         if isListening, makesAllBlocks(facts), let head = headInGroup(above: height, at: facts.now) {
@@ -146,29 +143,33 @@ extension NodeosGuard {
         guard isListening, isKnownPaused, !isWhole || hasSignOfLaterBlocks(facts) else {
             return survivorSearch.stopListening()
         }
-        let announced = makesAllBlocks(facts) ? announcedHead(above: height, at: facts.now) : nil
+        let mayAnnounce: Bool = makesAllBlocks(facts) && !survivorSearch.acceptsLoss
+        // An absent member may have made that block.
+        let announced = mayAnnounce && !isWhole ? announcedHead(above: height, at: facts.now) : nil
+        var areBlocksKnown: Bool = false
+        if case .chainIsLonger = objectionToReturn(facts) { areBlocksKnown = announced == nil }
         // The blocks may be slow, or reach only a follower, or nodeos may have asked an unlisted node for them.
-        guard hasListened(expecting: isWhole ? announced : nil, facts) else { return }
-        // An announcement proves no block. It holds production only if a member is absent, which may have made that block.
-        if let announced, !isWhole {
+        guard hasListened(areBlocksKnown: areBlocksKnown, facts) else { return }
+        if let announced {
             return standBy(
                 because: "\(announced.source) says that another nodeos signed block \(announced.height)", facts)
         }
-        if let announced { tell(.startsWithoutBlocks(announced)) }
         endReturnCheck(facts)
     }
 
     /// Only this follower's gate may reach the node that has the later blocks. The leader sees them in its report.
     private mutating func fetchLaterBlocksForLeader(_ facts: Facts) {
-        guard headInquiry.isForReturn, isKnownPaused, makesAllBlocks(facts), let head = ownAnnouncedHead(at: facts.now),
-            head.showsBlocks(above: max(facts.state.lastBlock?.block.number ?? 0, status.head?.blockNumber ?? 0))
+        let height: UInt32 = max(facts.state.lastBlock?.block.number ?? 0, status.head?.blockNumber ?? 0)
+        guard headInquiry.isForReturn, isKnownPaused, makesAllBlocks(facts),
+            ownAnnouncedHead(at: facts.now)?.showsBlocks(above: height) == true
+                || linksThatCount(facts).contains(where: { $0.kind != .guarded && $0.height > height })
         else { return survivorSearch.stopListening() }
-        _ = hasListened(expecting: head, facts)
+        _ = hasListened(areBlocksKnown: true, facts)
     }
 
-    private mutating func hasListened(expecting head: AnnouncedHead?, _ facts: Facts) -> Bool {
-        if let head { survivorSearch.offers.wasOffered(height: head.height, at: facts.now) }
-        let step = survivorSearch.listen(above: facts.state.head?.block.number ?? 0, at: facts.now)
+    private mutating func hasListened(areBlocksKnown: Bool, _ facts: Facts) -> Bool {
+        let height: UInt32 = facts.state.head?.block.number ?? 0
+        let step = survivorSearch.listen(above: height, areBlocksKnown: areBlocksKnown, at: facts.now)
         return !carryOut(step)
     }
 
@@ -176,8 +177,7 @@ extension NodeosGuard {
     /// all that the group had committed when it returned.
     private func survivorsBlock(isListening: Bool, _ facts: Facts) -> BlockID? {
         let height = facts.replica.returnCheck.latest?.height ?? 0
-        if let id = elsewhere.finding(at: facts.now), id.blockNumber > height { return id }
-        guard isListening, let head = status.head, head.blockNumber > height,
+        guard isListening, !isAmongOthers, let head = status.head, head.blockNumber > height,
             status.headProducer.map(producers.contains) == true
         else { return nil }
         return isMadeElsewhere(head, facts) ? head : nil
@@ -199,45 +199,13 @@ extension NodeosGuard {
 
     // MARK: - This peer has gone on alone
 
-    /// Nil unless the chain seems to have blocks that only the lost peers committed. An activation without them would fork it.
-    func endOfWaitForLostBlocks(at now: Instant) -> Instant? {
-        guard let (height, until) = survivorSearch.lostOffer, now < until else { return nil }
-        return height > status.head?.blockNumber ?? 0 ? until : nil
-    }
-
-    /// Rule "lost blocks": a sole producer's survivor asks every linked node for later blocks, even if none was offered. The
-    /// answer comes while its activation waits for the heads to rest. For blocks that were offered in the last minute, it waits
-    /// until their sender has had time to return. An unlisted node can delay the activation by that time, and no further.
+    /// Rule "lost blocks": a sole producer's survivor asks every linked node for later blocks, even if none was named. The
+    /// answer comes while its activation waits for the heads to rest.
     ///
     /// Say peers 2 and 3 made blocks 41 to 46 while peer 1 was down, and only an API node that dials in has them. Peer 1's
     /// nodeos may have asked for none yet, and a start at 40 would sign them again.
-    mutating func noteSurvival(_ facts: Facts) {
-        let next = Provenance.highestOwnHeight(above: status.head?.blockNumber ?? 0)
-        survivorSearch.lostOffer = survivorSearch.offers.height(at: facts.now).map {
-            ($0, facts.now + ($0 > next ? SurvivorSearch.waitForMoreBlocks : SurvivorSearch.waitForOneBlock))
-        }
-        survivorSearch.lostBlocks = BlockFetch()
-        if !isAmongOthers { askForLostBlocks(facts) }
-    }
-
-    /// Call this when the region starts.
-    mutating func giveUpLostBlocks(above base: UInt32) {
-        guard let offer = survivorSearch.lostOffer.take(), offer.height > base else { return }
-        tell(.startsWithoutBlocks(AnnouncedHead(height: offer.height, by: "another node")))
-    }
-
-    mutating func requestLostBlocks(_ facts: Facts) {
-        guard endOfWaitForLostBlocks(at: facts.now) != nil else {
-            survivorSearch.lostBlocks = BlockFetch()
-            return
-        }
-        askForLostBlocks(facts)
-    }
-
-    private mutating func askForLostBlocks(_ facts: Facts) {
-        let height = status.head?.blockNumber ?? 0
-        let step = survivorSearch.lostBlocks.step(upTo: .max, having: height, delay: .zero, timeout: nil, at: facts.now)
+    mutating func askForLostBlocks() {
         // A node that dials in may run on a listed machine, and would not be back in time.
-        _ = carryOut(step, keepsAcceptedLinks: true)
+        if !isAmongOthers { _ = carryOut(.ask, keepsAcceptedLinks: true) }
     }
 }

@@ -68,6 +68,7 @@ extension NodeosGuard {
         guard verdict == .pass else { return verdict }
         arrival.wasUncommitted =
             isForNodeosToJudge && isAmongOthers && ![.committed, .unknown].contains(provenance.record)
+        if arrival.wasUncommitted { elsewhere.rivals.arrived(arrival) }
         publicBlocks.received(arrival, signature: canBeProof ? signature() : nil)
         return .pass
     }

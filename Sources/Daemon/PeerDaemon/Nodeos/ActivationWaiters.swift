@@ -22,18 +22,20 @@ final class ActivationWaiters {
 
     /// See `Activation` for the parameters.
     func begin(
-        with change: RegionChange, isForced: Bool, otherSigner: OtherSigner = .unknown,
+        with change: RegionChange, isForced: Bool, word: OperatorWord = .none,
         within limit: Duration? = Activation.usualLimit
     ) -> EventLoopFuture<ChangeAnswer> {
         let loop = attachment.group.eventLoop
         guard !attachment.nodeosGuard.hasStopped else { return loop.makeSucceededFuture(.refused(.notLeader)) }
         let activation = Activation(
-            change, isForced: isForced, otherSigner: otherSigner, deadline: limit.map { Clock.now() + $0 })
+            change, isForced: isForced, word: word, deadline: limit.map { Clock.now() + $0 })
         let promise = waiting[activation.id] ?? loop.makePromise()
         waiting[activation.id] = promise
         attachment.handle(.request(.activate(activation)))
         return promise.futureResult
     }
+
+    func pass(_ request: NodeosGuard.Request) { attachment.handle(.request(request)) }
 
     func withdrawActivationByFiles() { attachment.handle(.request(.withdrawActivationByFiles)) }
 

@@ -51,6 +51,8 @@ extension NodeosAttachment: P2PGateOwner {
 
     func announced(_ head: AnnouncedHead) { handle(.p2p(.announced(head))) }
 
+    func linked(_ links: [NodeLink]) { handle(.p2p(.linked(links))) }
+
     func handshakes(arePending: Bool) { handle(.p2p(.handshakes(arePending: arePending))) }
 
     func nodeosLeft() { handle(.p2p(.linksLost)) }

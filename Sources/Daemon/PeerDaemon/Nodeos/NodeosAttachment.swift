@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Configuration
 import Gate
 import Guard
 import HTTP
@@ -46,7 +47,9 @@ final class NodeosAttachment {
         self.settings = settings
         self.group = group
         self.halt = halt
-        nodeosGuard = NodeosGuard(settings.ofGuard, group.guardFacts(latestVotes: LatestVotes()))
+        var ofGuard: NodeosGuard.Settings = settings.ofGuard
+        ofGuard.outsideNodes = try MarkerFiles(directory: group.settings.atStart.dataDirectory).outsideNodes()
+        nodeosGuard = NodeosGuard(ofGuard, group.guardFacts(latestVotes: LatestVotes()))
         lock = try NodeosLock(settings.http)
         http = HTTPClient(eventLoop: group.eventLoop)
         feed = BlockFeedSession(
@@ -171,6 +174,8 @@ final class NodeosAttachment {
         case .relink: p2p?.relink()
         case .askForBlocks(let id, let keeps): p2p?.askForBlocks(after: id, keepsAcceptedLinks: keeps)
         case .askForHeads: p2p?.askForHeads()
+        case .probeLinks: p2p?.probeLinks()
+        case .remember(let names): remember(outsideNodes: names)
         case .judgeDeferredBlocks: deferredBlocks.resume(with: ())
         case .setPeerFinalizerKeys(let keys): p2p?.setPeerFinalizerKeys(keys)
         case .propose(let block, let bytes): propose(block, bytes)
@@ -216,6 +221,14 @@ final class NodeosAttachment {
         }
         if let halt { (p2p?.commandsReceived() ?? done).whenSuccess { halt.at(.released) } }
         expectNextBlock()
+    }
+
+    private func remember(outsideNodes names: [String]) {
+        let marks: MarkerFiles = MarkerFiles(directory: group.settings.atStart.dataDirectory)
+        Workers.forLosses(on: group.eventLoop) { try marks.remember(outsideNodes: names) }.whenFailure {
+            [logger = group.logger] error in
+            logger.error("\(error). After a restart, this peer may not know all outside nodes that it must wait for")
+        }
     }
 
     private func load(_ height: UInt32) {

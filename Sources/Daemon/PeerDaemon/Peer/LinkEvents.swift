@@ -55,7 +55,8 @@ extension RunningPeer: PeerLinksOwner {
         let ofGuard = GuardReport(
             nodeos: report.nodeos, chain: report.chain, record: report.record, announcedHeight: report.announcedHeight,
             isStalling: report.isStalling, defersBlocks: report.defersBlocks, isAskingForHeads: report.isAskingForHeads,
-            confirmedActivation: report.confirmedActivation, mayChangeChain: report.mayChangeChain)
+            confirmedActivation: report.confirmedActivation, mayChangeChain: report.mayChangeChain,
+            start: report.start)
         node.keep(ofGuard, of: peer)
         for departure in report.departures { leaders.add(departure) }
         node.perform { replica, _ in

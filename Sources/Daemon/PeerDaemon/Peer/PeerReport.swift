@@ -29,6 +29,8 @@ struct PeerReport {
     var mayChangeChain = false
     /// It follows `announcedHeight`.
     var confirmedActivation: Epoch?
+    /// It follows `confirmedActivation`, unless it is empty.
+    var start: GuardReport.Start = GuardReport.Start()
 
     private static let (stallingBit, deferringBit, askingBit): (UInt8, UInt8, UInt8) = (1, 2, 4)
     /// The two bits from here on have the fitness of a nodeos that is not healthy.
@@ -81,6 +83,9 @@ struct PeerReport {
             (mayChangeChain, Self.changeOfChainBit), (record.failsCheck, Self.failedCheckBit),
         ]
         let bits = flags.reduce(fitness << Self.fitnessShift) { $1.0 ? $0 | $1.1 : $0 }
+        let hasStart: Bool = start != GuardReport.Start()
+        // No activation has the epoch 0.
+        let confirmedActivation: Epoch? = confirmedActivation ?? (hasStart ? .unset : nil)
         let hasRecord = record != LeadingRecord() || announcedHeight != nil || bits != 0 || confirmedActivation != nil
         if chain != nil, !departures.isEmpty || hasRecord { Departures.write(departures, to: &out) }
         if chain != nil, hasRecord {
@@ -92,6 +97,7 @@ struct PeerReport {
                 out.writeInteger(announcedHeight ?? 0, endianness: .little)
             }
             if let confirmedActivation { out.writeInteger(confirmedActivation.number, endianness: .little) }
+            if hasStart { start.write(to: &out) }
         }
         return Array(buffer: out)
     }
@@ -140,7 +146,10 @@ extension PeerReport {
             nodeos?.fitness = min(fitness, .degraded)
         }
         announcedHeight = input.readInteger(endianness: .little, as: UInt32.self).flatMap { $0 == 0 ? nil : $0 }
-        confirmedActivation = input.readInteger(endianness: .little, as: UInt64.self).map { Epoch($0) }
+        confirmedActivation = input.readInteger(endianness: .little, as: UInt64.self).flatMap {
+            $0 == 0 ? nil : Epoch($0)
+        }
+        start = GuardReport.Start(from: &input) ?? GuardReport.Start()
     }
 }
 

@@ -47,7 +47,8 @@ final class PeerReports {
             chain: ofGuard.chain, departures: leaders.departures.latest, record: ofGuard.record,
             announcedHeight: ofGuard.announcedHeight, isStalling: ofGuard.isStalling,
             defersBlocks: ofGuard.defersBlocks, isAskingForHeads: ofGuard.isAskingForHeads,
-            mayChangeChain: ofGuard.mayChangeChain, confirmedActivation: ofGuard.confirmedActivation)
+            mayChangeChain: ofGuard.mayChangeChain, confirmedActivation: ofGuard.confirmedActivation,
+            start: ofGuard.start)
     }
 
     /// - Parameter peer: nil for all.

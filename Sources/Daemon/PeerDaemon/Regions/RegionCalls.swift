@@ -60,11 +60,15 @@ final class RegionCalls {
     private func carryOut(_ call: RegionCall, _ act: OperatorAct) throws(RegionRules.Refusal) -> Outcome {
         switch try regions.rules.decide(call, act) {
         case .inEffect(let index): return .inEffect(since: index)
-        case .change(let change): return .proposed(regions.change(change))
-        case .record(let record): return .proposed(group.change(.record(record)))
-        case .search(let change, let otherSigner):
+        case .change(let change):
+            if let word = call.acceptedWord { bootstrap?.pass(word) }
+            return .proposed(regions.change(change))
+        case .record(let record):
+            if let word = call.acceptedWord { bootstrap?.pass(word) }
+            return .proposed(group.change(.record(record)))
+        case .search(let change, let word):
             guard let bootstrap else { throw .group(.busy) }
-            return .proposed(bootstrap.begin(with: change, isForced: change.isForced, otherSigner: otherSigner))
+            return .proposed(bootstrap.begin(with: change, isForced: change.isForced, word: word))
         }
     }
 }

@@ -13,6 +13,8 @@ struct MarkerFiles {
     private static let rejoin = "rejoin"
     /// The peer never begins a group, whatever its configuration says.
     private static let joins = "joins"
+    /// Has a line for each node of `OutsideNodes`.
+    private static let outsideNodes: String = "outside-nodes"
     static let formerFolder = "former"
     private static let dataFiles = ["prodha.db", "prodha.db-wal", "prodha.db-journal", superseded]
 
@@ -23,6 +25,20 @@ struct MarkerFiles {
     var supersededBy: GroupID? {
         var file = GrowingFile(path(Self.superseded), fromStart: true)
         return file.takeLines().first.flatMap { try? Hex.decode($0) }.flatMap(GroupID.init)
+    }
+
+    /// A file that cannot be read must not pass for a group that has never had an outside link.
+    func outsideNodes() throws -> [String] {
+        if access(path(Self.outsideNodes), R_OK) != 0, errno != ENOENT {
+            throw PlainError(
+                "cannot read \(path(Self.outsideNodes)): \(SystemError(number: errno)); check its owner and mode")
+        }
+        var file: GrowingFile = GrowingFile(path(Self.outsideNodes), fromStart: true)
+        return file.takeLines().filter { !$0.isEmpty }.map { printable($0, limit: 100) }
+    }
+
+    func remember(outsideNodes names: [String]) throws {
+        try write(Self.outsideNodes, names.map { "\($0)\n" }.joined())
     }
 
     func markSuperseded(by group: GroupID) throws { try write(Self.superseded, "\(group)\n") }

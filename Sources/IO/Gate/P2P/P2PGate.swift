@@ -70,6 +70,7 @@ final class P2PGate {
     /// From the local nodeos's last handshake.
     var localNodeID: P2PNodeID?
     var announced = P2PAnnouncements()
+    var endedLinks: [NodeLink] = []
     var forkedNodes = P2PForkedNodes()
     var rejectedBlock = P2PRejectedBlock()
     var blockRequest: P2PBlockRequest?
@@ -254,6 +255,7 @@ final class P2PGate {
             link.announcedHead?.isOnOtherFork = true
             if let head = link.announcedHead { announced.note(head, at: now()) }
         }
+        if link.phase != .ended { keepForNextReport(ended: link) }
         guard link.shut(by: cause) else { return }
         links.removeAll { $0 === link }
         refusals = [:]
@@ -336,6 +338,7 @@ final class P2PGate {
         guard !isReporting else { return }
         isReporting = true
         callOwner { [report, latest = votes.latest] calls, _ in calls.take(report, latestVotes: latest) }
+        endedLinks = []
         refreshFacts {
             self.isReporting = false
             if let head = self.facts.nodeosHead { self.votes.nodeosReported(head: head.blockNumber, at: self.now()) }

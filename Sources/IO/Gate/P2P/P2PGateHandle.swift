@@ -78,6 +78,9 @@ public final class P2PGateHandle {
     /// Connects again at once to the listed nodes whose links are silent or down, so that their handshakes name their heads.
     public func askForHeads() { command { $0.askForHeads() } }
 
+    /// Makes the node of every link send something, unless it is behind a gate.
+    public func probeLinks() { command { $0.probeLinks() } }
+
     /// Connects to new peers, and ends the links that the gate has made to former ones. All other links continue.
     public func setPeers(_ endpoints: [P2PEndpoint], memberHosts: [String]) {
         command { $0.setPeers(endpoints, memberHosts: memberHosts) }

@@ -48,6 +48,8 @@ package protocol P2PGateOwner: AnyObject {
     /// The highest head that a dialled node has announced or sent, if its link lasts or has ended a short time ago, and that of
     /// each node on another fork. Called with each of the gate's reports.
     func announced(_ head: AnnouncedHead)
+    /// The links that last, and those that have ended since the last report. Called with each of the gate's reports.
+    func linked(_ links: [NodeLink])
     /// Whether a listed node has accepted a connection, or is about to be dialled, and has not sent its handshake. Called when
     /// that changes, after `announced`.
     func handshakes(arePending: Bool)

@@ -56,6 +56,10 @@ final class P2PLink {
     var outsideNodeID: P2PNodeID?
     /// Nil unless the gate has dialled the node. One that dials in may be an unlisted node at a listed node's address.
     var announcedHead: AnnouncedHead?
+    /// The other node has sent a handshake of this chain.
+    var hasNamedHead: Bool = false
+    /// By that handshake, it is behind a gate, too.
+    var isOutsideGuarded: Bool = false
 
     /// What the other node sent before nodeos was connected: its handshake and what came with it.
     private var early: [ByteBuffer] = []

@@ -200,7 +200,9 @@ final class P2PLinkEnd: ChannelInboundHandler {
         return retransmissions >= 3
     }
 
-    func isSilent(for time: Duration) -> Bool { NIODeadline.now() - lastRead > TimeAmount(time) }
+    func isSilent(for time: Duration) -> Bool { silence > time }
+
+    var silence: Duration { Duration(NIODeadline.now() - lastRead) }
 
     /// Describes the time limit that this side has exceeded, if any.
     func overdue(at now: NIODeadline) -> String? {

@@ -106,6 +106,7 @@ extension P2PLink {
             let frame = isUnlisted ? try P2PNodeID.marking(unlisted: frame) : frame
             outsideNodeID = outsideNodeID ?? frame.nodeID.map(P2PNodeID.init)
             sawOutsideHandshake = true
+            isOutsideGuarded = P2PSessionOpening.isOfGuardedNode(frame)
             noteHead(in: frame)
             becomeUp()
             let gated = try P2PSessionOpening.markingAsGated(frame)
@@ -149,7 +150,7 @@ extension P2PLink {
         guard let head = handshake.content.withUnsafeReadableBytes(P2PMessageLayout.head(inHandshake:)),
             head.chainID == gate.facts.chainID
         else { return }
-        outsideHeights = .init(head: head.height, irreversible: head.irreversible)
+        (outsideHeights, hasNamedHead) = (.init(head: head.height, irreversible: head.irreversible), true)
         guard direction != .dialedIn else { return }
         announce(height: head.height)
     }
@@ -175,6 +176,7 @@ extension P2PLink {
             try P2PSessionOpening.check(frame)
             awaitsLocalHandshake = false
             gate.localNodeID = frame.nodeID.map(P2PNodeID.init)
+            let frame = isUnlisted && !isOutsideGuarded ? frame : try P2PSessionOpening.markingAsGuarded(frame)
             return .queue(.handshake(traffic.marking(handshake: try P2PSessionOpening.limitingVersion(of: frame))))
         case .signedBlock:
             // A block log from before the gate can have blocks with long numbers.

@@ -51,6 +51,7 @@ final class P2POwnerCalls {
         let wasPending = self.report.awaitsHandshake
         (self.report, self.latestVotes) = (report, latestVotes)
         for head in report.announcedHeads { owner?.announced(head) }
+        owner?.linked(report.nodeLinks)
         if report.awaitsHandshake != wasPending { owner?.handshakes(arePending: report.awaitsHandshake) }
     }
 

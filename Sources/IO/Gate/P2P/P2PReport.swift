@@ -20,6 +20,7 @@ struct P2PReport: Sendable {
     var finalizers: [StatusDocument.Finalizer] = []
     var ownFinalizerKeys: [FinalizerKey] = []
     var announcedHeads: [AnnouncedHead] = []
+    var nodeLinks: [NodeLink] = []
     var awaitsHandshake = false
 }
 
@@ -71,6 +72,7 @@ extension P2PGate {
             ),
             finalizers: votes.own.map { $0.status(at: now()) }, ownFinalizerKeys: votes.own.map(\.key),
             announcedHeads: announced.heads(with: links.compactMap(\.announcedHead), at: now()),
+            nodeLinks: endedLinks + links.compactMap(\.nodeLink),
             awaitsHandshake: settings.node != nil && peers.contains(where: \.awaitsHandshake))
     }
 }

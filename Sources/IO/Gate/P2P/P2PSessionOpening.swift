@@ -21,6 +21,8 @@ enum P2PSessionOpening {
     static let latestVersion: UInt16 = 1217
     /// nodeos takes a number above `net_version_base` + `net_version_range` for the earliest version.
     private static let highestVersion: UInt16 = 1311
+    /// It differs from `NodeosConnection.gateMark`, because a nodeos can be linked to another gate past its own.
+    static let guardedMark: String = "guarded"
     /// The packed sizes of K1 and R1 keys and signatures, including the byte for the curve.
     private static let keyBytes = 34
     private static let signatureBytes = 66
@@ -83,12 +85,29 @@ enum P2PSessionOpening {
     /// Another node's handshake with the gate's mark in place of its operating system, which nodeos only shows. Every
     /// handshake gets it, so that no node can make its link through the gate look like one past it: see `LinksPastGate`.
     static func markingAsGated(_ handshake: P2PFrame) throws(P2PLinkError) -> P2PFrame {
+        try replacingOS(of: handshake, with: NodeosConnection.gateMark)
+    }
+
+    /// The local nodeos's handshake for a node that may be behind a gate, too. That gate then takes it for no outside node.
+    static func markingAsGuarded(_ handshake: P2PFrame) throws(P2PLinkError) -> P2PFrame {
+        try replacingOS(of: handshake, with: guardedMark)
+    }
+
+    static func isOfGuardedNode(_ handshake: P2PFrame) -> Bool {
+        guard let os = handshake.content.withUnsafeReadableBytes(P2PMessageLayout.os(inHandshake:)) else {
+            return false
+        }
+        return handshake.content.readableBytesView.prefix(os.upperBound).dropFirst(os.lowerBound + 1)
+            .elementsEqual(guardedMark.utf8)
+    }
+
+    private static func replacingOS(of handshake: P2PFrame, with text: String) throws(P2PLinkError) -> P2PFrame {
         let old = handshake.content
         guard let os = old.withUnsafeReadableBytes(P2PMessageLayout.os(inHandshake:)) else {
             throw .badStream(.misframed(.handshake))
         }
         var content = ByteBuffer(bytes: old.readableBytesView.prefix(os.lowerBound))
-        content.writeText(NodeosConnection.gateMark)
+        content.writeText(text)
         content.writeBytes(old.readableBytesView.dropFirst(os.upperBound))
         return try P2PFrame(frame(.handshake, content))
     }

@@ -86,7 +86,6 @@ public final class FailoverRunner {
         var job: SwitchJob
         /// That of a dry run.
         var outcome: FailoverOutcome
-        var at: Int64
     }
 
     private enum Verdict {
@@ -115,7 +114,7 @@ public final class FailoverRunner {
         // The question may have been open for long. Say another operator restores east's nodeos meanwhile: the switch to its own
         // branch would stop west for a branch that nobody has.
         if request.confirmation != region {
-            switch check(asked, viewOfDisaster(for: asked) ?? inspector.clusterView(), firstCheckedAt: checked.at) {
+            switch check(asked, viewOfDisaster(for: asked) ?? inspector.clusterView()) {
             case .ended(let outcome): return outcome
             case .passed(let again) where again.preflight.isSameSwitch(as: checked.preflight): checked = again
             case .passed:
@@ -135,8 +134,7 @@ public final class FailoverRunner {
         return request.purpose == .drill && ended.kind == .done ? switchBack(ended, isNow: request.isNow) : ended
     }
 
-    /// - Parameter firstCheckedAt: since then the command has known that it cannot reach a lost region.
-    private func check(_ request: FailoverRequest, _ view: ClusterView, firstCheckedAt: Int64? = nil) -> Verdict {
+    private func check(_ request: FailoverRequest, _ view: ClusterView) -> Verdict {
         let region = request.region ?? ""
         var (view, preflight) = (view, Preflight(view.regions, for: request))
         let start = timing.now()
@@ -146,8 +144,7 @@ public final class FailoverRunner {
             if Invocation.current.isStopped { break }
             (view, preflight) = (next, Preflight(next.regions, for: request))
         }
-        let checkedAt = firstCheckedAt ?? timing.now()
-        askChain(&preflight, checkedAt: checkedAt)
+        askChain(&preflight, isDryRun: request.isDryRun)
         guard let to = preflight.to else {
             return .ended(FailoverOutcome(.usage, reason: "unknown_region", preflight.refusals.map(\.text).joined()))
         }
@@ -167,7 +164,7 @@ public final class FailoverRunner {
         let job = SwitchJob(
             record: preflight.record(id: newID()), regions: view.regions, isNow: request.isNow,
             givenUp: preflight.givenUp)
-        return .passed(Checked(preflight: preflight, to: to, job: job, outcome: outcome, at: checkedAt))
+        return .passed(Checked(preflight: preflight, to: to, job: job, outcome: outcome))
     }
 
     /// Returns nil if the operator confirms, and otherwise the outcome to report.

@@ -10,7 +10,7 @@ import Vocabulary
 extension FailoverRunner {
     /// The usual timeout of a command. An operator who gives a longer one expects slow answers.
     private static let usualTimeoutMS: Int64 = 2000
-    /// How long the command repeats its question about arriving blocks to peers that give no answer.
+    /// How long the command repeats its question about arriving blocks to peers that give no answer, or an unsettled one.
     private static let chainAnswerMS: Int64 = 3000
 
     /// A lost region drops packets, and the chain stands still while the command waits for its answer. So the command waits only
@@ -33,22 +33,40 @@ extension FailoverRunner {
 
     /// Waits until the new region's nodeos show whether the old region's blocks still arrive. Without their answers it refuses
     /// the switch.
-    func askChain(_ preflight: inout Preflight, checkedAt: Int64) {
+    /// - Parameter isDryRun: it does not wait for earlier blocks that still arrive.
+    func askChain(_ preflight: inout Preflight, isDryRun: Bool) {
         guard preflight.passes, preflight.asksChain, let new = preflight.to else { return }
         // Only one of them may have a link that brings the blocks.
-        let watchers = new.answers.count { $0.status.nodeos?.arrivals != nil }
-        guard watchers > 0 else { return }
-        let isComplete: @Sendable (RegionGroup.Look) -> Bool = { look in
-            look.statuses.count { $0.nodeos?.arrivals != nil } >= watchers
+        let all: [StatusDocument.Arrivals] = new.answers.compactMap(\.status.nodeos?.arrivals)
+        let watchers: Int = all.count { $0.verdict != nil }
+        guard !all.isEmpty else { return }
+        guard watchers > 0 else {
+            return preflight.add(
+                .fewAnswer, new, "the peers of \(new.label) run a version that does not judge a force",
+                "give the command on one of their machines")
         }
-        let deadline = timing.now() + Self.chainAnswerMS
-        while !Invocation.current.isStopped {
-            let elapsed = timing.now() - checkedAt
+        let isComplete: @Sendable (RegionGroup.Look) -> Bool = { look in
+            look.statuses.count { $0.nodeos?.arrivals?.verdict != nil } >= watchers
+        }
+        var deadline: Int64 = timing.now() + Self.chainAnswerMS
+        var hasTold: Bool = false
+        while !Invocation.current.isStopped, timing.now() < deadline {
             let look = group(new).startLook(until: isComplete)()
-            let isSettled = preflight.checkChainAgain(look.statuses, elapsedMS: elapsed)
+            let isSettled = preflight.checkChainAgain(look.statuses)
             if !preflight.passes || isSettled && isComplete(look) { return }
-            if !isComplete(look), timing.now() >= deadline { break }
+            if case .lagging(let block) = preflight.arrival {
+                if isDryRun { return }
+                if !exchange(&hasTold, with: true) {
+                    progress("The lost region's last blocks still arrive, so the switch waits; nodeos is at \(block).")
+                }
+                deadline = timing.now() + Self.chainAnswerMS
+            }
             timing.pause(SwitchLimits.pauseMS)
+        }
+        guard preflight.arrival != .unsettled else {
+            return preflight.add(
+                .blocksArrive, nil, "the producer's blocks still arrive in \(new.label)",
+                "stop the nodeos that signs them")
         }
         preflight.add(
             .fewAnswer, new, "not all nodeos of \(new.label) have shown whether the old region's blocks still arrive",
@@ -61,7 +79,7 @@ extension FailoverRunner {
             return activate(new, by: request, job)
         }
         var job = job
-        job.fromIsLost = true
+        (job.fromIsLost, job.hasSeenStop) = (true, preflight.hasSeenStop)
         job.base = forcedBase(new, of: job.regions.first { $0.name == job.record.from })
         guard let open = new.openSwitch?.record else { return carryOut(job) }
         guard open.to == job.record.to else { return close(open, in: new) ?? carryOut(job) }

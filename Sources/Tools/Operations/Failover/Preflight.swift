@@ -43,6 +43,8 @@ public struct Preflight: Sendable {
     private(set) var asksChain = false
     /// They did in the producer's last turn, and none is due now.
     private(set) var mayHaveStoppedSince = false
+    /// The peers' last answer to that question.
+    public private(set) var arrival: BlockArrival = .noSign
 
     /// - Parameter acceptsFaults: the faults of the new region's peers are only warnings, as in a forced switch.
     public init(
@@ -208,7 +210,7 @@ public struct Preflight: Sendable {
         let isEqual = { (region: RegionView) in
             new.isActive == true && new.activatedEpoch != nil && region.activatedEpoch == new.activatedEpoch
         }
-        for region in active where region.hasLiveLeader && !isEqual(region) && !isOnOwnBranch {
+        for region in active where region.mayProduce && !isEqual(region) && !isOnOwnBranch {
             add(
                 .reachable, region, "\(region.label) is active, and its leader answers and has a quorum",
                 "use a planned switch, which loses nothing: \(shell("prodha failover --region \(target)")); where that is refused "
@@ -236,8 +238,8 @@ public struct Preflight: Sendable {
         isJudgedByPeers =
             new.isActive == false && others.allSatisfy { $0.isActive == false }
             || isOnOwnBranch && new.isAmongOthers && new.leaderStatus?.production.canProduce != true
-        asksChain = isJudgedByPeers || !isOnOwnBranch && others.contains { $0.isActive != false && !$0.hasLiveLeader }
-        _ = checkChainAgain(new.answers.map(\.status), of: old, elapsedMS: 0)
+        asksChain = isJudgedByPeers || !isOnOwnBranch && others.contains { $0.isActive != false && !$0.mayProduce }
+        showArrivals(new.answers.map(\.status), of: old)
         return old
     }
 
@@ -268,30 +270,27 @@ public struct Preflight: Sendable {
             "\(remedy); if that branch must be given up, \(Check.locksRunbook)")
     }
 
-    /// Asks again whether the old region's blocks arrive. The statuses of the checks are from before the wait for its answer.
-    /// - Parameters:
-    ///   - statuses: of the new region.
-    ///   - elapsedMS: since that wait ended.
-    /// - Returns: false while the next block may be on its way. That lasts for about a second.
-    public mutating func checkChainAgain(_ statuses: [StatusDocument], elapsedMS: Int64) -> Bool {
-        guard let old = from else { return true }
-        return checkChainAgain(statuses, of: old, elapsedMS: elapsedMS)
+    /// Takes later statuses of the new region, whose peers say whether the old region's blocks arrive.
+    /// - Returns: false while the peers would keep the switch waiting.
+    public mutating func checkChainAgain(_ statuses: [StatusDocument]) -> Bool {
+        if let old = from { showArrivals(statuses, of: old) }
+        if case .lagging = arrival { return false }
+        return arrival != .unsettled
     }
 
-    private mutating func checkChainAgain(_ statuses: [StatusDocument], of old: RegionView, elapsedMS: Int64) -> Bool {
-        guard asksChain else { return true }
+    private mutating func showArrivals(_ statuses: [StatusDocument], of old: RegionView) {
+        guard asksChain else { return }
         findings.removeAll { [.blocksArrive, .noBlockDue].contains($0.check) }
         guard !isJudgedByPeers else {
-            guard let arriving = statuses.arrivingBlocksText else { return true }
+            guard let arriving = statuses.arrivingBlocksText else { return }
             mayHaveStoppedSince = statuses.compactMap(\.liveChain?.nextTurnInMS).min() ?? 0 > 0
-            add(
+            return add(
                 .blocksArrive, nil, arriving, "stop the nodeos that signs them",
                 as: mayHaveStoppedSince && hasSeenStop ? .warning : nil)
-            return true
         }
-        let arrival = BlockArrival(from: old.label, at: statuses, unreachableMS: Double(elapsedMS))
-        // Between turns, the chain would show only in the next one that the operator has stopped the region.
-        if case .continues(_, .some) = arrival { mayHaveStoppedSince = true } else { mayHaveStoppedSince = false }
+        arrival = BlockArrival(at: statuses)
+        // The chain would show only in the next turn that the operator has stopped the region.
+        if case .continues(_, true) = arrival { mayHaveStoppedSince = true } else { mayHaveStoppedSince = false }
         if let symptom = arrival.symptom(of: old.label, severity: mayHaveStoppedSince && hasSeenStop ? .warning : nil) {
             findings.insert(Finding(.blocksArrive, symptom, region: old.name), at: 0)
         }
@@ -302,7 +301,11 @@ public struct Preflight: Sendable {
                     + "it will in \(span(time.value))",
                 "switch now only if you know that \(old.label) has stopped; waiting can cost that turn")
         }
-        return arrival != .unsettled
+        if case .lagging(let block) = arrival {
+            add(
+                .blocksArrive, old, "earlier blocks of \(old.label) still arrive, and nodeos has come to \(block)",
+                "the switch waits for them", as: .warning)
+        }
     }
 
     // MARK: - One group
@@ -493,7 +496,8 @@ public struct Preflight: Sendable {
     // MARK: - Across regions
 
     private mutating func compare(_ new: RegionView, _ others: [RegionView]) {
-        let concerned = [new] + others.filter { $0.name == from?.label }
+        // A force does not depend on what is left of the old region.
+        let concerned = [new] + others.filter { $0.name == from?.label && kind != .forced }
         let answers = concerned.flatMap { region in
             region.peers.compactMap { peer in peer.report.answer.map { ("\(peer.name) of \(region.label)", $0) } }
         }

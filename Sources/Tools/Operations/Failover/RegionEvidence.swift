@@ -28,9 +28,11 @@ extension RegionView {
         other.heard?.contains { $0.name == name && $0.isRecent } ?? false
     }
 
-    /// Whether its blocks reach the nodeos of `other`.
-    func blockArrival(at other: RegionView) -> BlockArrival {
-        BlockArrival(from: label, at: other.answers.map(\.status))
+    /// A region whose peers have booted beside dirty nodeos has a leader, and yet makes no block and cannot hand over.
+    var mayProduce: Bool {
+        guard hasLiveLeader else { return false }
+        let isUsable: Bool = answers.contains { $0.status.nodeos?.usableHead != nil }
+        return !hasNodeos || isUsable && leaderStatus?.looksForSurvivor != true
     }
 
     /// The region's highest known block, according to its own peers or to what others have `heard` from it.

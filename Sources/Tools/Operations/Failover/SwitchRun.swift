@@ -37,6 +37,8 @@ struct SwitchJob {
     /// For a forced switch: the block to continue from, and what is known about the lost region.
     var base: LoggedBlock?
     var givenUp: GivenUpRegion?
+    /// The operator has given `--old-region-stopped`.
+    var hasSeenStop: Bool = false
 
     var highestEpoch: Epoch { regions.highestEpoch }
 
@@ -54,7 +56,7 @@ struct SwitchJob {
             let activated = regions.first(where: { $0.name == record.to })?.activatedEpoch,
             activated <= record.toExpects
         else { return nil }
-        if let other = regions.first(where: { $0.name != record.to && $0.isActive == true && $0.hasLiveLeader }) {
+        if let other = regions.first(where: { $0.name != record.to && $0.isActive == true && $0.mayProduce }) {
             return "\(other.label) is active, and its leader answers and has a quorum"
         }
         let isNew = highestEpoch.includesForcedSwitch(after: max(record.fromExpects, record.toExpects))
@@ -170,7 +172,7 @@ final class SwitchRun {
         if let base = request.base, packedBase == nil {
             return note("no peer of \(record.from) gives block \(base.blockNum), which is to be the base")
         }
-        let call = request.call(packedBase: packedBase, givenUp: job.givenUp)
+        let call = request.call(packedBase: packedBase, givenUp: job.givenUp, hasSeenStop: job.hasSeenStop)
         let (reply, why) = group.send(OperatorCall(call), runner.metadata(request.operation), to: leader.target)
         if [.done, .unknown, .failed].contains(reply.kind) { mayHaveChanged = true }
         switch reply.kind {

@@ -59,7 +59,7 @@ public struct ClusterView: Hashable, Sendable {
             guard
                 let index = silent.max(by: { regions[$0].lastActivated(witness) < regions[$1].lastActivated(witness) })
             else { return }
-            let arrival = regions[index].blockArrival(at: witness)
+            let arrival = BlockArrival(at: witness.answers.map(\.status))
             if case .continues = arrival { regions[index].arrivingBlocks = arrival }
         }
     }

@@ -46,6 +46,9 @@ extension RegionView {
 
     private var standstill: Symptom? {
         let isAsIntended = producers.count == 1 || state == .standby
+        if state == .standby, isNoOtherRegionActive, let remedy = remedyOfUnseenChain {
+            return Symptom(clause.text, remedy: remedy, involving: ids, relation: .unrelated)
+        }
         // A survivor is a quorum by itself, however many members are silent.
         if isAsIntended, isCertain || hasQuorum, leader?.isSelfDeclared == true { return nil }
         switch state {
@@ -53,15 +56,11 @@ extension RegionView {
             return Symptom(clause.text, remedy: "when the reason is gone: prodha resume{region}", relation: .unrelated)
         case .stopped(.regionUnconfirmed), .waiting(.regionUnconfirmed, _):
             return Symptom(clause.text, remedy: remedyOfMissingConfirmation, involving: ids, relation: .unrelated)
-        case .stopped(.askingMembers) where arrivingBlocksText != nil,
-            .waiting(.askingMembers, _) where arrivingBlocksText != nil:
-            let confirm = shell("prodha confirm --region \(label) --old-producer-stopped")
-            return Symptom(
-                clause.text,
-                remedy:
-                    "\(arrivingBlocksText ?? ""): stop the nodeos that signs them, and \(label) continues when half a turn has "
-                    + "stayed empty. If you have stopped it since its last turn: \(confirm)", involving: ids,
-                relation: .unrelated)
+        case .stopped(.otherSigner), .waiting(.otherSigner, _):
+            return Symptom(clause.text, remedy: remedyOfOtherSigner, involving: ids, relation: .unrelated)
+        case .stopped(.askingMembers) where remedyOfUnseenChain != nil,
+            .waiting(.askingMembers, _) where remedyOfUnseenChain != nil:
+            return Symptom(clause.text, remedy: remedyOfUnseenChain, involving: ids, relation: .unrelated)
         case .stopped(.regionsInConflict):
             let choice = shell("prodha failover --region \(label) --accept-loss")
             return Symptom(
@@ -78,6 +77,33 @@ extension RegionView {
         case .unknown: return Symptom(.sentence, clause.text, label: "production unknown", involving: ids)
         case .severalMayProduce, .unreachable: return Symptom(clause.text, involving: ids)
         }
+    }
+
+    private var isNoOtherRegionActive: Bool { !otherRegions.joined().contains(where: \.production.regionActive) }
+
+    private var remedyOfOtherSigner: String {
+        let stopped: String = shell("prodha confirm --region \(label) --old-producer-stopped")
+        let stolen: String = shell("prodha confirm --region \(label) --key-stolen")
+        return
+            "\(arrivingBlocksText.map { "\($0): " } ?? "")stop the nodeos that signs them, and \(label) continues when a "
+            + "whole turn has stayed empty. If you have stopped it since its last turn: \(stopped). If it is a thief's: \(stolen)"
+    }
+
+    /// Nil unless the leader does not start because it cannot see the end of the chain.
+    private var remedyOfUnseenChain: String? {
+        let verb: String = state == .standby ? "activate" : "confirm"
+        if let nodes = leaderStatus?.nodeos?.awaitedNodes {
+            let names: String = printable(nodes.joined(separator: " or "), limit: 400)
+            return
+                "\(label) waits for the head and the blocks of \(names), because an outside node may have later blocks: start it, "
+                + "or repair its p2p link. To continue without the blocks that only outside nodes have: "
+                + shell("prodha \(verb) --region \(label) --accept-loss")
+        }
+        guard leaderStatus?.nodeos?.lacksLastTurn == true else { return nil }
+        return
+            "nodeos's chain ends before the producer's last turn, so it cannot show whether another nodeos has signed that: "
+            + "repair its p2p links. If the chain stands still, and no other nodeos has the key: "
+            + shell("prodha \(verb) --region \(label) --old-producer-stopped")
     }
 
     private var remedyOfMissingConfirmation: String {

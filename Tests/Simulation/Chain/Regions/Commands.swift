@@ -20,15 +20,17 @@ extension TwoRegionRun {
     ) {
         script.then { [self] in
             var preflight = Preflight(place.view.regions, for: request)
-            let (checkedAt, since) = (now, since ?? now)
+            let since = since ?? now
             guard now - since >= milliseconds(preflight.patienceMS) else {
                 script.sleep(milliseconds(500))
                 return check(request, in: place, since: since, then: done)
             }
-            script.expect("the chain tells soon whether blocks arrive", within: milliseconds(2500)) { [self] in
-                let elapsed = (now - checkedAt) / 1_000_000
-                return !preflight.passes || preflight.checkChainAgain(place.statuses, elapsedMS: elapsed)
-                    ? nil : "it has not"
+            var deadline = now + milliseconds(3000)
+            script.expect("the chain tells soon whether blocks arrive", within: milliseconds(60_000)) { [self] in
+                guard preflight.passes, !preflight.checkChainAgain(place.statuses) else { return nil }
+                if case .lagging = preflight.arrival { deadline = now + milliseconds(3000) }
+                checkers.check(now < deadline, "the chain tells soon whether blocks arrive", "it has not")
+                return "it has not"
             }
             script.then { done(preflight) }
         }

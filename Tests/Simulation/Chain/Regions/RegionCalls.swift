@@ -47,13 +47,18 @@ extension Region {
         let peer = run.machines[host]?.peer
         let answer = { (answer: ChangeAnswer) in done(RegionReply(answer)) }
         do {
-            switch try rules.decide(call, act) {
+            let decision = try rules.decide(call, act)
+            switch decision {
+            case .change, .record: if let word = call.acceptedWord { peer?.handle(.request(word)) }
+            case .inEffect, .search: break
+            }
+            switch decision {
             case .inEffect(let index): done(index == nil ? .unchanged : .done)
             case .record(let record): group.propose(.record(record), on: host, then: answer)
             case .change(let change):
                 guard let peer else { return group.propose(.region(change), on: host, then: answer) }
                 peer.changeRegion(change, then: answer)
-            case .search(let change, let signer): peer?.activate(change, otherSigner: signer, then: answer)
+            case .search(let change, let word): peer?.activate(change, word: word, then: answer)
             }
         } catch {
             group.note(host) { "refuses \(act.operation): \(error)" }
@@ -90,10 +95,10 @@ extension Peer {
     }
 
     func activate(
-        _ change: RegionChange, otherSigner: OtherSigner, isByFiles: Bool = false, then done: @escaping ChangeCaller
+        _ change: RegionChange, word: OperatorWord, isByFiles: Bool = false, then done: @escaping ChangeCaller
     ) {
         let activation = Activation(
-            change, isForced: change.isForced, otherSigner: otherSigner,
+            change, isForced: change.isForced, word: word,
             deadline: isByFiles ? nil : now + Activation.usualLimit)
         regionChanges.activations[activation.id, default: []].append(done)
         handle(.request(.activate(activation)))

@@ -32,6 +32,8 @@ final class SwitchCommand {
 
     /// It is killed when it has sent so many more requests.
     private var lives: Int
+    /// The operator has given `--old-region-stopped`.
+    var hasSeenStop = false
     var isKilled: Bool { lives == 0 }
 
     /// - Parameter known: the highest epoch that its checks have seen.
@@ -89,7 +91,8 @@ final class SwitchCommand {
         }
         timeline.after(Self.answerTime) { end(.unknown) }
         timeline.after(delay) { [self] in
-            region.receive(request.call(packedBase: base?.bytes, givenUp: nil), operation: request.operation) { reply in
+            let call = request.call(packedBase: base?.bytes, givenUp: nil, hasSeenStop: hasSeenStop)
+            region.receive(call, operation: request.operation) { reply in
                 self.timeline.after(delay) { end(reply) }
             }
         }

@@ -29,6 +29,11 @@ final class StartRun {
     let region: Region
     /// The operator gives `--old-producer-stopped`.
     var saysStopped = false
+    /// The operator gives `--key-stolen`, or `--accept-loss`.
+    var saysStolen = false
+    var acceptsLoss = false
+    /// The network's end of its link to the region's only relay, if there is one.
+    private var uplink: Port?
     private(set) var refusal: String?
     private var lostNodeos: Nodeos?
     private var survivor = 0
@@ -44,6 +49,7 @@ final class StartRun {
         )
         (plan.chain.software, plan.chain.hasSavanna, plan.chain.finalizerDelay) = (.spring, false, nil)
         (plan.chain.hasBlockLog, plan.chain.producesOnStaleHead) = (true, true)
+        if cell.evidence.changes { plan.chain.blocksDiffer = true }
         plan.chain.namesSoleProducer = cell.standing == .soleWithDefaultFile
         for index in plan.regions.indices {
             plan.regions[index].producers = cell.standing == .sole ? .sole : .several
@@ -57,6 +63,12 @@ final class StartRun {
             .contains(cell.way)
         region = isWest && startsActive ? run.active.other : run.active
         for region in [region, region.other] { region.run.keepsRegionStandby = true }
+        if cell.evidence == .oldBlocksArrive {
+            let relay = Nodeos("relay", producer: nil, in: chain)
+            uplink = Port.link(chain.network, relay, delay: plan.distance)
+            for machine in region.machines { Port.link(machine.nodeos, relay, delay: plan.distance) }
+            cutLinks(until: .max)
+        }
         run.begin()
         plain.production.isPaused = true
         plain.startBlock()
@@ -67,6 +79,20 @@ final class StartRun {
     private var chain: Chain { run.chain }
     private var hasBlock: Bool { region.lastCommittedAt ?? 0 > commandAt }
     private var commandAt = Time.max
+    private var isForce: Bool { [.forcedActivation, .forcedSwitch].contains(cell.way) }
+
+    /// Whether the region has committed a block since then whose slot or height another signer has published.
+    func hasSignedTwice(since time: Time) -> Bool {
+        region.blocks.contains { $0.isCommitted && $0.committedAt ?? 0 > time && chain.hasPublishedRival(of: $0) }
+    }
+
+    /// Those between the region's nodeos and the network.
+    func cutLinks(until end: Time) {
+        for (nodeos, port) in chain.own where region.machines.contains(where: { $0.nodeos === nodeos }) {
+            port.close()
+            port.cutUntil = end
+        }
+    }
 
     @discardableResult
     func advance(for time: Time, until isDone: () -> Bool = { false }) -> Bool {
@@ -92,6 +118,12 @@ final class StartRun {
             lostNodeos?.stop()
             advance(for: milliseconds(3000))
         }
+        if cell.evidence == .oldBlocksArrive, isForce {
+            letRelayFallBehind()
+            stopProduction()
+            advance(for: milliseconds(3000))
+            return
+        }
         stopProduction()
         advance(for: Self.absence)
         if cell.way == .confirm { startPeers() }
@@ -102,9 +134,36 @@ final class StartRun {
     /// Gives the command, and returns when the region has a block, or would have had one.
     func act() -> StartCell.Outcome {
         commandAt = run.now
-        giveCommand()
+        giveCommandAmidChanges()
         advance(for: Self.watchTime) { hasBlock }
-        return hasBlock ? .starts : refusal == nil ? .waits : .refused
+        guard hasBlock else { return refusal == nil ? .waits : .refused }
+        guard cell.evidence.changes else { return .starts }
+        if cell.evidence == .signerAppears {
+            plain.resume()
+            for _ in 0..<3 { passTurn() }
+        }
+        let since = cell.evidence == .signerAppears ? run.now : commandAt
+        passTurn()
+        let keepsItsBranch = cell.evidence == .signerAppears && chain.isSole
+        if !keepsItsBranch, hasSignedTwice(since: since) { return .signsTwice }
+        return region.lastCommittedAt ?? 0 > since ? .starts : .yields
+    }
+
+    private func giveCommandAmidChanges() {
+        let isGivenFirst = cell.evidence != .linkFailsDuringStart || [.files, .groupReturn].contains(cell.way)
+        let hasSignerStopped = cell.evidence == .dataIsFromBackup || cell.evidence == .oldBlocksArrive && chain.isSole
+        let give = { [self] in
+            if hasSignerStopped { plain.production.isPaused = true }
+            if cell.way == .takeOver, cell.evidence.changes, cell.evidence != .signerAppears { plain.stop() }
+            if cell.evidence == .dataIsFromBackup { cutLinks(until: run.now + milliseconds(15_000)) }
+            giveCommand()
+        }
+        if isGivenFirst { give() }
+        guard cell.evidence == .linkFailsDuringStart else { return }
+        advance(for: chain.isSole ? milliseconds(3000) : run.nextOwnTurn.start - run.now)
+        cutLinks(until: run.now + milliseconds(8000))
+        advance(for: milliseconds(4000))
+        if !isGivenFirst { give() }
     }
 
     // MARK: - Before the command
@@ -138,10 +197,21 @@ final class StartRun {
 
     private func startPeers() { for host in region.hosts { region.group.start(host, after: 0) } }
 
+    private func letRelayFallBehind() {
+        uplink?.delay = milliseconds(10_000)
+        advance(for: milliseconds(12_000))
+    }
+
     private func makeEvidence() {
         switch cell.evidence {
-        case .quiet: break
-        case .blocksArrive: plain.resume()
+        case .quiet, .signerAppears: break
+        case .blocksArrive, .linkFailsDuringStart: plain.resume()
+        case .nodeosGetsNothing, .dataIsFromBackup:
+            cutLinks(until: .max)
+            plain.resume()
+        case .oldBlocksArrive:
+            plain.resume()
+            letRelayFallBehind()
         case .higherBlockAnnounced:
             let head = AnnouncedHead(height: chain.network.head.number + 1000, by: "a listed node")
             chain.repeatedly(every: milliseconds(200)) { [unowned region] in
@@ -164,6 +234,8 @@ final class StartRun {
     func giveCommand() {
         var request = RegionRequest()
         if saysStopped { request.producerStopped = true }
+        if saysStolen { request.keyStolen = true }
+        if acceptsLoss { request.acceptLoss = true }
         switch cell.way {
         case .activate: send(.state(.activate, request), to: region)
         case .takeOver:
@@ -234,7 +306,7 @@ final class StartRun {
         else { return }
         let epoch = peer.machine.replica.regions.epochOfActivation(state)
         let change = RegionChange(expects: state.epoch, epoch: epoch, activity: .active, isPaused: false)
-        peer.activate(change, otherSigner: .unknown, isByFiles: true) { _ in }
+        peer.activate(change, word: .none, isByFiles: true) { _ in }
     }
 
     private func switchOver(_ request: FailoverRequest) {
@@ -245,6 +317,7 @@ final class StartRun {
             let known = [preflight.from, preflight.to].compactMap(\.self).highestEpoch
             command = SwitchCommand(
                 preflight.record(id: Self.switchID), to: region, known: known, waitsForTurn: true, lives: .max)
+            command?.hasSeenStop = request.hasSeenStop
         }
         run.script.proceed()
         advance(for: milliseconds(3 * SwitchLimits.phaseMS)) { refusal != nil || hasBlock || command?.ending != nil }
@@ -257,7 +330,7 @@ final class StartRun {
     /// As `SurvivorAPI`, and then the command.
     private func survive(thenActivatingWith activation: RegionRequest) {
         var request = OwnPeerRequest(id: survivor + 1)
-        request.producerStopped = activation.producerStopped
+        (request.producerStopped, request.acceptLoss) = (activation.producerStopped, activation.acceptLoss)
         do { try region.rules(on: survivor)?.checkSurvival(request) } catch {
             refusal = "\(error)"
             return

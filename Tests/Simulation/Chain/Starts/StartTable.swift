@@ -31,8 +31,7 @@ public struct StartCell: Hashable, Sendable, CustomStringConvertible {
             case .namedBase: [.namedBase]
             case .plannedSwitch: [.plannedSwitch]
             case .rollback: [.rollback]
-            case .forcedByHand: [.forcedActivation]
-            case .forced: [.forcedSwitch]
+            case .forced: [.forcedActivation, .forcedSwitch]
             case .ownBranch: [.ownBranch]
             case .confirmation: [.confirm]
             case .survival: [.survive]
@@ -63,6 +62,21 @@ public struct StartCell: Hashable, Sendable, CustomStringConvertible {
         case higherBlockAnnounced
         /// The other region reports that it has been activated later.
         case laterEpoch
+
+        // The evidence changes. A plain nodeos makes the producer's blocks in each of these.
+        /// The region's links to the chain are cut before that nodeos begins.
+        case nodeosGetsNothing
+        /// The region's only relay is 10 s behind. A sole producer's other signer has just stopped. In a force, it was the lost region.
+        case oldBlocksArrive
+        /// The blocks have arrived, and then the links fail for 8 s from the beginning of a turn.
+        case linkFailsDuringStart
+        /// The chain has blocks that none of the region's machines has seen. Their signer has stopped, and the links return 15 s
+        /// after the command.
+        case dataIsFromBackup
+        /// It begins when the region has produced.
+        case signerAppears
+
+        var changes: Bool { rawValue >= Self.nodeosGetsNothing.rawValue }
     }
 
     enum Outcome: Sendable {
@@ -70,6 +84,10 @@ public struct StartCell: Hashable, Sendable, CustomStringConvertible {
         /// No command is refused, and the region makes no block.
         case waits
         case refused
+        /// With evidence that changes: the region commits a block for a slot or a height that the other signer has published.
+        case signsTwice
+        /// It has done so for two turns at most, and has stopped.
+        case yields
     }
 
     let way: Way
@@ -80,7 +98,9 @@ public struct StartCell: Hashable, Sendable, CustomStringConvertible {
     public static let all = StartMode.allCases.flatMap(Way.all).flatMap { way in
         Standing.allCases.flatMap { standing in
             Machines.allCases.flatMap { machines in
-                Evidence.allCases.map { StartCell(way: way, standing: standing, machines: machines, evidence: $0) }
+                Evidence.allCases.filter { !$0.changes || machines == .witness }.map {
+                    StartCell(way: way, standing: standing, machines: machines, evidence: $0)
+                }
             }
         }
     }
@@ -93,15 +113,20 @@ public struct StartCell: Hashable, Sendable, CustomStringConvertible {
         StartCell(way: .activate, standing: .soleWithDefaultFile, machines: .witness, evidence: .blocksArrive),
         StartCell(way: .ownBranch, standing: .several, machines: .witness, evidence: .blocksArrive),
         StartCell(way: .survive, standing: .sole, machines: .witness, evidence: .blocksArrive),
+        StartCell(way: .survive, standing: .sole, machines: .witness, evidence: .nodeosGetsNothing),
+        StartCell(way: .groupReturn, standing: .sole, machines: .witness, evidence: .dataIsFromBackup),
+        StartCell(way: .groupReturn, standing: .several, machines: .witness, evidence: .linkFailsDuringStart),
+        StartCell(way: .forcedSwitch, standing: .sole, machines: .witness, evidence: .oldBlocksArrive),
+        StartCell(way: .activate, standing: .several, machines: .witness, evidence: .signerAppears),
     ]
 
     public var description: String { "start-\(way)-\(standing)-\(machines)-\(evidence)" }
 
     /// The file never decides whether a region starts, and a witness only once a nodeos is lost.
     var expected: Outcome {
-        // With this file, the lead moves to a follower whose nodeos has fetched the blocks, so the leader can refuse at once.
-        if (way, standing, evidence) == (.confirm, .soleWithDefaultFile, .blocksArrive), machines != .oneNodeosLeft {
-            return .refused
+        if evidence.changes {
+            let row = standing == .several ? way.changingRows.several : way.changingRows.sole
+            return row[evidence.rawValue - Evidence.nodeosGetsNothing.rawValue]
         }
         let rows = way.rows
         let row = standing == .several ? rows.several : machines == .oneNodeosLeft ? rows.soleWithOneNodeos : rows.sole
@@ -157,23 +182,69 @@ extension StartCell.Way {
                 [.starts, .refused, .starts, .starts], [.starts, .waits, .starts, .starts],
                 [.starts, .waits, .starts, .starts]
             )
-        // A sole producer's gates keep out the blocks from elsewhere until its return check, which makes the region standby.
+        // A sole producer's leader keeps out the blocks from elsewhere until its return check, which makes the region standby. A
+        // follower's nodeos fetches them at once.
         case .confirm:
             (
-                [.starts, .refused, .refused, .waits], [.starts, .waits, .starts, .waits],
-                [.starts, .waits, .starts, .waits]
+                [.starts, .refused, .refused, .waits], [.starts, .refused, .waits, .waits],
+                [.starts, .waits, .waits, .waits]
             )
         case .survive:
             (
                 [.starts, .refused, .refused, .refused], [.starts, .refused, .refused, .refused],
                 [.starts, .refused, .refused, .refused]
             )
-        // An announcement alone holds a whole group for a limited time.
         case .groupReturn:
             (
-                [.starts, .waits, .starts, .waits], [.starts, .waits, .starts, .waits],
-                [.starts, .waits, .starts, .waits]
+                [.starts, .waits, .starts, .waits], [.starts, .waits, .waits, .waits],
+                [.starts, .waits, .waits, .waits]
             )
+        }
+    }
+
+    /// The columns: nodeos gets nothing, old blocks arrive, a link fails during the start, the data is from a backup, the other
+    /// signer appears later. A running sole producer keeps its branch, so it continues in the last column.
+    fileprivate var changingRows: (several: Row, sole: Row) {
+        switch self {
+        case .activate:
+            ([.refused, .refused, .refused, .refused, .yields], [.refused, .starts, .refused, .refused, .starts])
+        case .namedBase:
+            ([.refused, .refused, .refused, .refused, .yields], [.refused, .refused, .refused, .refused, .starts])
+        // The other signer has ended just before the command.
+        case .takeOver:
+            ([.starts, .starts, .starts, .starts, .yields], [.waits, .starts, .starts, .starts, .starts])
+        case .files: ([.waits, .waits, .waits, .starts, .yields], [.waits, .starts, .waits, .starts, .starts])
+        // A region has been active until the switch, so a sole producer keeps that branch.
+        case .plannedSwitch:
+            (
+                [.refused, .refused, .refused, .refused, .yields],
+                [.signsTwice, .refused, .waits, .signsTwice, .starts]
+            )
+        case .rollback:
+            (
+                [.signsTwice, .refused, .refused, .starts, .yields],
+                [.signsTwice, .refused, .refused, .signsTwice, .starts]
+            )
+        // The operator gives up what cannot be seen.
+        case .forcedActivation, .forcedSwitch:
+            (
+                [.signsTwice, .starts, .refused, .starts, .yields],
+                [.signsTwice, .starts, .signsTwice, .signsTwice, .starts]
+            )
+        case .ownBranch:
+            (
+                [.signsTwice, .refused, .refused, .starts, .yields],
+                [.signsTwice, .waits, .waits, .signsTwice, .starts]
+            )
+        // A sole producer's operator vouches for the silent outside nodes.
+        case .confirm:
+            (
+                [.refused, .refused, .refused, .refused, .yields],
+                [.signsTwice, .refused, .waits, .signsTwice, .starts]
+            )
+        case .survive:
+            ([.refused, .refused, .refused, .refused, .yields], [.refused, .refused, .refused, .refused, .starts])
+        case .groupReturn: ([.waits, .waits, .waits, .starts, .yields], [.waits, .waits, .waits, .waits, .starts])
         }
     }
 }

@@ -96,7 +96,7 @@ import Vocabulary
             peer.groupState.region.epoch, OperatorAct(operation: "a", who: "b", from: "c", reason: "", at: 0)
         )
         let change = RegionChange(expects: epoch, epoch: epoch.next, activity: .active, isPaused: false, act: act)
-        peer.value.begin(Activation(change, isForced: isForced, otherSigner: .unknown, deadline: nil), peer.facts)
+        peer.value.begin(Activation(change, isForced: isForced, word: .none, deadline: nil), peer.facts)
         guard isForced else { return }
         _ = peer.value.followHeadInquiry(peer.facts)
         peer.facts.now = peer.facts.now + HeadInquiry.connectTime
@@ -250,7 +250,7 @@ import Vocabulary
     @Test func aTakeOverDoesNotVouchForBlocksFromAfterTheProducersEnd() {
         let block = ArrivedBlock(blockNum: 110, slotAgeMS: 60_000, acceptedAgeMS: 60_000)
         let counts = [OtherSigner.unknown, .stopped, .ended(agoMS: 60_000), .ended(agoMS: 90_000)].map {
-            block.showsProduction(dueAgeMS: 63_000, stoppedForMS: $0.stoppedForMS)
+            block.isYounger(thanMS: $0.stoppedForMS)
         }
         #expect(counts == [true, false, false, true])
     }
@@ -333,7 +333,7 @@ import Vocabulary
         let act = OperatorAct(operation: "a", who: "b", from: "c", reason: "", at: 0)
         let change = RegionChange(
             expects: region.epoch, epoch: region.epoch.next, activity: .active, isPaused: false, act: act)
-        peer.value.begin(Activation(change, isForced: false, otherSigner: .unknown, deadline: nil), peer.facts)
+        peer.value.begin(Activation(change, isForced: false, word: .none, deadline: nil), peer.facts)
         peer.facts.now = peer.facts.now + .seconds(3)
         peer.value.searchForBase(peer.facts)
         let starts = peer.value.actions.contains { if case .activationEnded(_, .found) = $0 { true } else { false } }

@@ -31,12 +31,11 @@ import Testing
         #expect(steps(heights: Array(109...119), delay: .zero, timeout: .seconds(4)).firstIndex(of: .over) == 5)
     }
 
-    @Test(arguments: [(nil, 1), (100, 1), (101, SurvivorSearch.mostRounds)] as [(UInt32?, Int)])
-    func blocksAboveTheLogProlongTheListeningOfAReturnWithinABound(offered: UInt32?, rounds: Int) {
+    @Test(arguments: [false, true]) func aReturnGivesUpOnlyBlocksThatNoKnownNodeHasNamed(areKnown: Bool) {
         var search = SurvivorSearch()
-        if let offered { search.offers.wasOffered(height: offered, at: start) }
-        let steps = (0...3 * rounds).map { search.listen(above: 100, at: start + .seconds($0)) }
-        #expect(requests(steps).count == rounds && steps.firstIndex(of: .over) == 3 * rounds)
+        search.offers.wasOffered(height: 101, at: start)
+        let steps = (0..<300).map { search.listen(above: 100, areBlocksKnown: areKnown, at: start + .seconds($0)) }
+        #expect(requests(steps).count == (areKnown ? 100 : 1) && steps.firstIndex(of: .over) == (areKnown ? nil : 3))
     }
 
     @Test func anUnlistedNodesHigherOfferDoesNotShortenTheLifeOfARealOne() {

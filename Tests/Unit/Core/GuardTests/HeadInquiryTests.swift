@@ -40,7 +40,7 @@ import Vocabulary
         peer.groupState.region.activity = .standby
         let epoch = peer.groupState.region.epoch
         let change = RegionChange(expects: epoch, epoch: epoch.next, activity: .active, isPaused: false)
-        return step(.request(.activate(Activation(change, isForced: true, otherSigner: .unknown, deadline: nil))))
+        return step(.request(.activate(Activation(change, isForced: true, word: .none, deadline: nil))))
     }
 
     private func returnWithAllPeers() {

@@ -26,44 +26,18 @@ import Testing
         }
     }
 
-    /// A round takes 3 s, and nodeos is at block 100.
-    @Test(arguments: [(nil, 1), (100, 1), (101, 3), (102, 22), (.max, 22)] as [(UInt32?, Int)])
-    func aSurvivorAsksOnceOrWhileOfferedBlocksFailToCome(offered: UInt32?, rounds: Int) {
-        if let offered { peer.value.survivorSearch.offers.wasOffered(height: offered, at: peer.facts.now) }
-        peer.value.noteSurvival(peer.facts)
-        while let wake = peer.value.survivorSearch.lostBlocks.nextWake {
-            peer.facts.now = wake
-            peer.value.requestLostBlocks(peer.facts)
-        }
+    @Test func aSurvivorAsksOnceWhateverAnUnlistedNodeHasOffered() {
+        peer.value.noteOffer(of: .max, peer.facts)
+        peer.value.askForLostBlocks()
         let requests = takeRequests()
-        #expect(requests.map(\.after) == Array(repeating: committed, count: rounds))
-        #expect(requests.map(\.keepsLinks) == Array(repeating: true, count: rounds))
-    }
-
-    @Test func theWaitEndsWithTheOfferedBlock() {
-        peer.value.noteOffer(of: 106, peer.facts)
-        peer.value.noteSurvival(peer.facts)
-        let waits = [105, 106].map { height in
-            peer.nodeosStatus.head = BlockID(number: UInt32(height), digest: .zero)
-            return !peer.value.observe([], peer.facts)
-        }
-        #expect(waits == [true, false])
-    }
-
-    @Test(arguments: [(105, [106]), (106, [])] as [(UInt32, [UInt32])])
-    func aStartBelowTheOfferedBlockIsReportedOnce(base: UInt32, reported: [UInt32]) {
-        peer.value.noteOffer(of: 106, peer.facts)
-        peer.value.noteSurvival(peer.facts)
-        for _ in 0..<2 { peer.value.giveUpLostBlocks(above: base) }
-        let heights = peer.value.actions.compactMap {
-            if case .notice(.startsWithoutBlocks(let head)) = $0 { head.height } else { nil }
-        }
-        #expect(heights == reported)
+        #expect(requests.map(\.after) == [committed] && requests.map(\.keepsLinks) == [true])
+        let maySearch = peer.value.observe([], peer.facts)
+        #expect(maySearch)
     }
 
     @Test func theRequestBeginsBelowAnUncommittedHead() {
         peer.nodeosStatus.head = BlockID(number: committed.blockNumber + 1, digest: .zero)
-        peer.value.noteSurvival(peer.facts)
+        peer.value.askForLostBlocks()
         #expect(takeRequests().map(\.after) == [committed])
     }
 }

@@ -70,14 +70,13 @@ import Testing
         #expect(BootstrapProgress.stableTime + BootstrapProgress.reportWait < Activation.usualLimit)
         #expect(BootstrapProgress.stableTime + BootstrapProgress.spreadTime < Activation.usualLimit)
         #expect(HeadInquiry.followersTime + BootstrapProgress.fetchTime < Activation.usualLimit)
-        #expect(SurvivorSearch.waitForOneBlock < Activation.usualLimit)
     }
 
     @Test func anAnnouncementOutlastsEverySearchForItsBlocks() {
         #expect(
             HeadInquiry.connectTime < HeadInquiry.handshakeTime && HeadInquiry.handshakeTime < HeadInquiry.followersTime
         )
-        #expect(BlockFetch.round * SurvivorSearch.mostRounds < AnnouncedHead.lifetime)
+        #expect(BlockFetch.round < AnnouncedHead.lifetime)
         #expect(HeadInquiry.followersTime + BootstrapProgress.fetchTime < AnnouncedHead.lifetime)
     }
 

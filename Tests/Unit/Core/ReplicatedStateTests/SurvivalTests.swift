@@ -93,6 +93,14 @@ import Vocabulary
         #expect(trio.obstacle(0) == (isPresent ? nil : .askingMembers))
     }
 
+    @Test(arguments: [(secondsOld: 0, wasAbsent: false), (secondsOld: 30, wasAbsent: true)])
+    func onlyARecentReportOfAPresentPeerShowsThatTheGroupWasNotAbsent(secondsOld: Int, wasAbsent: Bool) throws {
+        let trio = try Trio.returned(listensToChain: true)
+        trio.step(0, .answered(PeerID(2), askedAt: trio.now + .seconds(-secondsOld)))
+        trio.replicas[0].hearOfPresence(of: PeerID(2), at: trio.now)
+        #expect(trio.replicas[0].wasAbsent == wasAbsent)
+    }
+
     @Test func aPeerThatAnswersWithoutFollowingMayStillGoOnAlone() throws {
         let trio = try Trio.returned(listensToChain: false)
         let request = VoteRequest(term: trio.replicas[0].raft.term, lastIndex: 0, lastTerm: 0)

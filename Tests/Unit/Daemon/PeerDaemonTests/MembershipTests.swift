@@ -3,6 +3,7 @@
 import Configuration
 import Foundation
 import Raft
+import Repository
 import Testing
 import Vocabulary
 
@@ -34,6 +35,20 @@ import Vocabulary
         let peers = gates.peers(
             listed: [gate(1), gate(3), gate(99)], members: Set((2...4).map { PeerID($0) }), own: PeerID(2))
         #expect(peers == [gate(3), gate(99), gate(4, port: 9000)])
+    }
+
+    /// Every later release must read this form.
+    @Test func theStoredListOfOutsideNodesOpens() throws {
+        let fixture = Repository.file("Tests/Support/StoredForms/outside-nodes")
+        let names = ["127.0.0.1:9876", "192.0.2.9", "2001:db8::9"]
+        #expect(try MarkerFiles(directory: fixture.deletingLastPathComponent().path).outsideNodes() == names)
+        let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        let marks = MarkerFiles(directory: folder.path)
+        #expect(try marks.outsideNodes() == [])
+        try marks.remember(outsideNodes: names)
+        #expect(try Data(contentsOf: folder.appending(path: "outside-nodes")) == Data(contentsOf: fixture))
     }
 
     @Test func rejoiningSetsTheDataAsideOnce() throws {

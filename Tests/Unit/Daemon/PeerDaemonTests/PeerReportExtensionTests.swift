@@ -41,6 +41,27 @@ import Vocabulary
         #expect(received?.announcedHeight == height && received?.confirmedActivation == 7)
     }
 
+    @Test(arguments: [nil, 7] as [Epoch?]) func whatAStartNeedsIsDecodedCompletelyOrNotAtAll(confirmed: Epoch?) {
+        var sent = PeerReport(chain: .init(acceptsOtherProducers: false))
+        sent.confirmedActivation = confirmed
+        let released = sent.encoded()
+        let block = Sighting(height: 61, slot: BlockTimestamp(slot: 900))
+        (sent.start.hasBeenPresent, sent.start.latest) = (true, .init(block, age: .milliseconds(40)))
+        (sent.start.rival, sent.start.excusedUpTo) = (block, BlockTimestamp(slot: 800))
+        sent.start.links = [
+            NodeLink(to: "192.0.2.9", .accepted, height: 42, silence: .milliseconds(7)),
+            NodeLink(to: "127.0.0.1:9876", .listed, height: 43, silence: nil),
+        ]
+        sent.start.knownNodes = ["192.0.2.9", "2001:db8::9"]
+        let bytes = sent.encoded()
+        #expect(bytes.starts(with: released))
+        #expect(PeerReport(encoded: bytes)?.start == sent.start)
+        #expect(PeerReport(encoded: bytes)?.confirmedActivation == confirmed)
+        for count in released.count..<bytes.count {
+            #expect(PeerReport(encoded: Array(bytes.prefix(count)))?.start == GuardReport.Start())
+        }
+    }
+
     @Test func theRecordFollowsAllThatReleasedVersionsRead() {
         let clean = PeerReport(chain: .init(acceptsOtherProducers: true))
         var failed = clean

@@ -508,7 +508,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
             CanProduceReason.known.map(\.rawValue) == [
                 "not_leader", "no_leader", "no_quorum", "lease_expired", "lease_wait", "term_not_applied",
                 "region_standby", "region_paused", "region_unconfirmed", "regions_in_conflict", "asking_members",
-                "group_superseded", "nodeos_unreachable",
+                "other_signer", "group_superseded", "nodeos_unreachable",
                 "nodeos_behind", "nodeos_diverged", "nodeos_wrong_chain", "nodeos_clock_off", "nodeos_paused",
                 "nodeos_signer_failed", "nodeos_unsupported", "nodeos_without_votes", "nodeos_other_producers",
                 "nodeos_link_past_gate", "witness", "draining",

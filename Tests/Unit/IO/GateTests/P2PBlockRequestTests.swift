@@ -51,7 +51,7 @@ import Testing
                 return !gate.links.isEmpty
             }
             try #require(isKept == (keepsAcceptedLinks || !isListed))
-            try await outside.receives(Frames.handshake(2) + (isKept ? Self.catchUp : []))
+            try await outside.receives(Frames.ownHandshake(2) + (isKept ? Self.catchUp : []))
         }
         await node.stop()
     }
@@ -67,13 +67,13 @@ import Testing
             try await gate.on { $0.askForBlocks(after: Self.own, keepsAcceptedLinks: true) }
             try await old.closes()
             let (outside, local) = (try await listed.wire(1), try await node.wire(1))
-            try await local.send(Frames.handshake(2))
-            try await outside.receives(Frames.handshake(2))
+            try await local.send(Frames.ownHandshake(2))
+            try await outside.receives(Frames.ownHandshake(2))
             try await outside.send(Frames.handshake(1, asUnlisted: false))
             try await eventually("the link is established") { try await gate.on { $0.links.first?.isUp } == true }
             try await local.send(Frames.time(1))
             let request = isInTime ? try #require(frame(forNodeAhead: 1003, irreversible: 1001)) : []
-            try await outside.receives(Frames.handshake(2) + request + Frames.time(1))
+            try await outside.receives(Frames.ownHandshake(2) + request + Frames.time(1))
         }
         for fake in [node, listed] { await fake.stop() }
     }

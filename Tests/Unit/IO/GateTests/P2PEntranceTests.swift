@@ -87,8 +87,8 @@ import Testing
             let outside = try await Wire.dial(gate.port)
             try await outside.send(Frames.time(2) + handshake("\(long):1 - abc"))
             let local = try await node.wire(0)
-            try await local.send(handshake("[::1]:9876:1MB/s - def") + both)
-            let answer = handshake("[::1]:9876\(traffic.rawValue):1MB/s - def") + wanted
+            try await local.send(Frames.ownHandshake(address: "[::1]:9876:1MB/s - def") + both)
+            let answer = Frames.ownHandshake(address: "[::1]:9876\(traffic.rawValue):1MB/s - def") + wanted
             try await outside.receives(answer)
             try await outside.send(both)
             try await local.receives(Frames.time(2) + handshake("\(long):1\(traffic.rawValue) - abc") + wanted)
@@ -106,8 +106,8 @@ import Testing
             try await eventually("the gate opens the session") { Frames.split(local.bytes).count == 1 }
             let opening = local.bytes
             #expect(String(decoding: opening, as: UTF8.self).contains(":blk - prodha"))
-            try await local.send(handshake("bp:9876 - abc"))
-            try await outside.receives(handshake("bp:9876:blk - abc"))
+            try await local.send(Frames.ownHandshake(address: "bp:9876 - abc"))
+            try await outside.receives(Frames.ownHandshake(address: "bp:9876:blk - abc"))
             try await outside.send(handshake("seed:9876:blk - def") + transaction + Frames.time(1))
             try await local.receives(opening + handshake("seed:9876:blk - def") + Frames.time(1))
         }
@@ -154,7 +154,7 @@ import Testing
             }
             // Another gate's nodeos must not take a link straight to this gate for one through its own.
             try await accepted.local.send(Frames.handshake(9, os: "linux"))
-            try await accepted.outside.receives(Frames.handshake(2) + Frames.handshake(9, os: "linux"))
+            try await accepted.outside.receives(Frames.ownHandshake(2) + Frames.ownHandshake(9))
         }
         await node.stop()
         await peer.stop()

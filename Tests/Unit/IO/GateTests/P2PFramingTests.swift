@@ -90,7 +90,7 @@ import Testing
             let notice = Frames.frame(13, Checksum256.zero.bytes)
             for wire in [outside, local] { try await wire.send(Frames.frame(14, Frames.block(1)) + notice) }
             try await local.receives(Frames.handshake(1) + notice)
-            try await outside.receives(Frames.handshake(2) + notice)
+            try await outside.receives(Frames.ownHandshake(2) + notice)
         }
         await node.stop()
     }
@@ -104,8 +104,8 @@ import Testing
             try await outside.send(Frames.handshake(1, version: sent))
             let local = try await node.wire(0)
             try await local.receives(Frames.handshake(1, version: heard))
-            try await local.send(Frames.handshake(2, version: sent))
-            try await outside.receives(Frames.handshake(2, version: heard))
+            try await local.send(Frames.ownHandshake(2, version: sent))
+            try await outside.receives(Frames.ownHandshake(2, version: heard))
         }
         await node.stop()
     }
@@ -134,7 +134,7 @@ import Testing
             try await outside.send(Frames.time(1) + Frames.frame(7, long) + Frames.time(2))
             try await local.receives(Frames.handshake(1) + Frames.time(1) + Frames.block(1) + Frames.time(2))
             try await local.send(Frames.frame(7, long))
-            try await outside.receives(Frames.handshake(2) + Frames.frame(7, long))
+            try await outside.receives(Frames.ownHandshake(2) + Frames.frame(7, long))
         }
         await node.stop()
     }

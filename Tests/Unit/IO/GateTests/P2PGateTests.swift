@@ -47,30 +47,30 @@ import Testing
                 try await local.send(Frames.time(1) + Frames.block(0) + Frames.time(2))
             }
             let before = Frames.time(1) + Frames.time(2)
-            try await one.outside.receives(Frames.handshake(11) + before)
-            try await two.outside.receives(Frames.handshake(21) + before)
+            try await one.outside.receives(Frames.ownHandshake(11) + before)
+            try await two.outside.receives(Frames.ownHandshake(21) + before)
             try await eventually("the gate notifies its owner") { !gate.owner.heldBlocks.isEmpty }
             #expect(gate.owner.heldBlocks == [Frames.id(Frames.blocks[0])])
             #expect(gate.owner.state.withLockedValue(\.heldBytes) == [Frames.blocks[0]])
             try await gate.release(0)
             try await gate.release(0)
-            try await one.outside.receives(Frames.handshake(11) + before + Frames.block(0))
-            try await two.outside.receives(Frames.handshake(21) + before + Frames.block(0))
-            try await three.outside.receives(Frames.handshake(31) + Frames.block(0))
+            try await one.outside.receives(Frames.ownHandshake(11) + before + Frames.block(0))
+            try await two.outside.receives(Frames.ownHandshake(21) + before + Frames.block(0))
+            try await three.outside.receives(Frames.ownHandshake(31) + Frames.block(0))
             // The late copy is dropped as a duplicate, but a requested copy passes.
             gate.owner.state.withLockedValue { $0.hold = { _ in false } }
             try await three.local.send(Frames.block(0) + Frames.time(3))
-            try await three.outside.receives(Frames.handshake(31) + Frames.block(0) + Frames.time(3))
+            try await three.outside.receives(Frames.ownHandshake(31) + Frames.block(0) + Frames.time(3))
             try await three.local.send(Frames.block(0) + Frames.time(4))
             try await three.outside.receives(
-                Frames.handshake(31) + Frames.block(0) + Frames.time(3) + Frames.block(0) + Frames.time(4))
+                Frames.ownHandshake(31) + Frames.block(0) + Frames.time(3) + Frames.block(0) + Frames.time(4))
             let status = try await gate.status
             #expect(status.held == 1 && status.duplicates == 1)
             #expect(status.links.map(\.held) == [1, 1, 0] && status.links.map(\.released) == [1, 1, 1])
             // A link that is opened later does not get the block unless it asks for it.
             let four = try await gate.link(node, 40)
             try await four.local.send(Frames.time(5))
-            try await four.outside.receives(Frames.handshake(41) + Frames.time(5))
+            try await four.outside.receives(Frames.ownHandshake(41) + Frames.time(5))
         }
         await node.stop()
     }
@@ -82,15 +82,15 @@ import Testing
             let two = try await gate.link(node, 20)
             let long = Frames.blocks[1] + [UInt8](repeating: 0, count: P2PGate.longestRepeatedBlock)
             try await one.local.send(Frames.frame(7, long) + Frames.time(1))
-            try await one.outside.receives(Frames.handshake(11) + Frames.time(1))
+            try await one.outside.receives(Frames.ownHandshake(11) + Frames.time(1))
             for block in [Frames.blocks[0], long] { try await gate.release(block, isFirstSender: false) }
             try await one.outside.receives(
-                Frames.handshake(11) + Frames.time(1) + Frames.block(0) + Frames.frame(7, long))
+                Frames.ownHandshake(11) + Frames.time(1) + Frames.block(0) + Frames.frame(7, long))
             // On the other link, nodeos relays it later.
             gate.owner.state.withLockedValue { $0.hold = { _ in false } }
             try await two.local.send(Frames.time(2) + Frames.frame(7, long))
             try await two.outside.receives(
-                Frames.handshake(21) + Frames.block(0) + Frames.time(2) + Frames.frame(7, long))
+                Frames.ownHandshake(21) + Frames.block(0) + Frames.time(2) + Frames.frame(7, long))
         }
         await node.stop()
     }
@@ -100,11 +100,11 @@ import Testing
         try await TestGate.run(node: node.port) { gate in
             let (outside, local) = try await gate.link(node)
             try await gate.release(0)
-            try await outside.receives(Frames.handshake(2) + Frames.block(0))
+            try await outside.receives(Frames.ownHandshake(2) + Frames.block(0))
             try await outside.send(Frames.syncRequest)
             try await local.receives(Frames.handshake(1) + Frames.syncRequest)
             try await local.send(Frames.block(0))
-            try await outside.receives(Frames.handshake(2) + Frames.block(0) + Frames.block(0))
+            try await outside.receives(Frames.ownHandshake(2) + Frames.block(0) + Frames.block(0))
         }
         await node.stop()
     }
@@ -118,11 +118,11 @@ import Testing
             try await one.local.receives(Frames.handshake(10) + Frames.block(1))
             // On this link, nodeos sends the block before the gate releases it.
             try await two.local.send(Frames.block(3))
-            try await two.outside.receives(Frames.handshake(21) + Frames.block(3))
+            try await two.outside.receives(Frames.ownHandshake(21) + Frames.block(3))
             for index in 0..<5 { try await gate.release(index) }
-            try await one.outside.receives(Frames.handshake(11) + [0, 2, 3, 4].flatMap { Frames.block($0) })
+            try await one.outside.receives(Frames.ownHandshake(11) + [0, 2, 3, 4].flatMap { Frames.block($0) })
             try await two.outside.receives(
-                Frames.handshake(21) + Frames.block(3) + [0, 1, 2, 4].flatMap { Frames.block($0) })
+                Frames.ownHandshake(21) + Frames.block(3) + [0, 1, 2, 4].flatMap { Frames.block($0) })
         }
         await node.stop()
     }
@@ -134,9 +134,9 @@ import Testing
             for index in 3...4 { try await gate.release(index) }
             let requested = (0...4).flatMap { Frames.block($0) }
             try await local.send(requested)
-            try await outside.receives(Frames.handshake(2) + requested)
+            try await outside.receives(Frames.ownHandshake(2) + requested)
             try await gate.release(5)
-            try await outside.receives(Frames.handshake(2) + requested + Frames.block(5))
+            try await outside.receives(Frames.ownHandshake(2) + requested + Frames.block(5))
         }
         await node.stop()
     }
@@ -146,9 +146,9 @@ import Testing
         try await TestGate.run(node: node.port, hold: true) { gate in
             let (outside, local) = try await gate.link(node)
             try await local.send(Frames.block(3) + Frames.time(1))
-            try await outside.receives(Frames.handshake(2) + Frames.time(1))
+            try await outside.receives(Frames.ownHandshake(2) + Frames.time(1))
             try await gate.release(3)
-            try await outside.receives(Frames.handshake(2) + Frames.time(1) + Frames.block(3))
+            try await outside.receives(Frames.ownHandshake(2) + Frames.time(1) + Frames.block(3))
         }
         await node.stop()
     }
@@ -167,9 +167,9 @@ import Testing
             try await gate.release(1)
             try await local.send(Frames.time(1))
             try await outside.receives(Frames.notice(1) + Frames.time(1), "nothing before the handshake")
-            try await local.send(Frames.handshake(2) + Frames.time(2))
+            try await local.send(Frames.ownHandshake(2) + Frames.time(2))
             try await outside.receives(
-                Frames.notice(1) + Frames.time(1) + Frames.handshake(2) + Frames.block(0) + Frames.time(2))
+                Frames.notice(1) + Frames.time(1) + Frames.ownHandshake(2) + Frames.block(0) + Frames.time(2))
         }
         await node.stop()
     }
@@ -187,7 +187,7 @@ import Testing
                 }
             }
             try await local.send(Frames.time(1) + Frames.block(0) + Frames.block(2))
-            try await outside.receives(Frames.handshake(2) + Frames.time(1) + Frames.block(0) + Frames.block(1))
+            try await outside.receives(Frames.ownHandshake(2) + Frames.time(1) + Frames.block(0) + Frames.block(1))
         }
         await node.stop()
     }
@@ -265,11 +265,11 @@ import Testing
                 try await outside.closes()
                 try await local.closes()
                 try await (side ? local : outside).receives(
-                    Frames.handshake(side ? 1 : 2) + Frames.time(9), "what came before passes")
+                    (side ? Frames.handshake(1) : Frames.ownHandshake(2)) + Frames.time(9), "what came before passes")
             }
             try await eventually("one link is left") { try await gate.openConnections == 2 }
             try await well.local.send(Frames.time(8))
-            try await well.outside.receives(Frames.handshake(51) + Frames.time(8))
+            try await well.outside.receives(Frames.ownHandshake(51) + Frames.time(8))
         }
         await node.stop()
     }
@@ -282,7 +282,7 @@ import Testing
                 let outside = try await Wire.dial(gate.port)
                 try await outside.send(Frames.handshake(1, version: version))
                 let local = try await node.wire(before)
-                try await local.send(Frames.handshake(2, version: version))
+                try await local.send(Frames.ownHandshake(2, version: version))
                 try await outside.closes()
                 #expect(outside.bytes.isEmpty)
             }
@@ -298,13 +298,15 @@ import Testing
                 try await (side ? outside : local).send(Array(Frames.block(0).dropLast()))
                 try await outside.closes()
                 try await local.closes()
-                #expect((side ? local : outside).bytes == Frames.handshake(side ? 1 : 2), "half a message passes")
+                #expect(
+                    (side ? local : outside).bytes == (side ? Frames.handshake(1) : Frames.ownHandshake(2)),
+                    "half a message passes")
             }
             // Silence between messages is allowed.
             let (outside, local) = try await gate.link(node)
             try await Task.sleep(for: .milliseconds(400))
             try await local.send(Frames.time(1))
-            try await outside.receives(Frames.handshake(2) + Frames.time(1))
+            try await outside.receives(Frames.ownHandshake(2) + Frames.time(1))
         }
         await node.stop()
     }
@@ -339,7 +341,7 @@ import Testing
             let local = try await node.wire(0)
             try await local.receives(Frames.handshake())
             let large = Frames.frame(8, [UInt8](repeating: 5, count: 100_000))
-            let expected = Frames.handshake(2) + (0..<400).flatMap { _ in large }
+            let expected = Frames.ownHandshake(2) + (0..<400).flatMap { _ in large }
             let sending = Task { try await local.send(expected) }
             try await eventually("the gate holds back") {
                 // Reading resumes only below half of the limit.
@@ -368,7 +370,7 @@ import Testing
             let outside = try await Wire.dial(gate.port, autoRead: false)
             try await outside.send(Frames.handshake())
             let local = try await node.wire(0)
-            let large = Frames.handshake(2) + Frames.frame(8, [UInt8](repeating: 5, count: 8_000_000))
+            let large = Frames.ownHandshake(2) + Frames.frame(8, [UInt8](repeating: 5, count: 8_000_000))
             for _ in 0..<6 where !local.isClosed {
                 Task { try? await local.send(large) }
             }
@@ -389,7 +391,7 @@ import Testing
             let outside = try await Wire.dial(gate.port, autoRead: false)
             try await outside.send(Frames.handshake())
             let local = try await node.wire(0)
-            try await local.send(Frames.handshake(2))
+            try await local.send(Frames.ownHandshake(2))
             try await eventually("the link stands") { try await gate.status.links.first?.up == true }
             var most = 0
             for number in 0..<200 where !local.isClosed {

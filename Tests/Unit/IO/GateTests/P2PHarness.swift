@@ -74,6 +74,11 @@ enum Frames {
         if asUnlisted { content.replaceSubrange(start..<start + unlisted.count, with: unlisted) }
         return frame(0, content)
     }
+    /// One of the local nodeos. It has the mark of a guarded node already, so that it passes any link unchanged.
+    static func ownHandshake(_ mark: UInt8 = 1, version: UInt16 = 1212, address: String = "") -> [UInt8] {
+        handshake(mark, version: version, address: address, os: P2PSessionOpening.guardedMark)
+    }
+
     /// What nodeos gets of these frames from an unlisted node that runs on Linux.
     static func markingUnlisted(in stream: [UInt8]) -> [UInt8] {
         let (offset, mark) = P2PNodeID.unlistedMark
@@ -242,6 +247,7 @@ final class FakeOwner: P2PGateOwner, Sendable {
         var withheld: Set<TransactionID>?
         var deferral: EventLoopFuture<Void>?
         var deferredQuestions = 0
+        var nodeLinks: [NodeLink] = []
         var announcedHeight: UInt32?
         var areHandshakesPending = false
         /// Blocks that may be named only when a test says so, and the open questions about them.
@@ -304,6 +310,7 @@ final class FakeOwner: P2PGateOwner, Sendable {
     var mayWithholdTransactions: Bool { state.withLockedValue { $0.withheld != nil } }
     func withholds(_ id: TransactionID) -> Bool { state.withLockedValue { $0.withheld?.contains(id) ?? false } }
     func announced(_ head: AnnouncedHead) { state.withLockedValue { $0.announcedHeight = head.height } }
+    func linked(_ links: [NodeLink]) { state.withLockedValue { $0.nodeLinks = links } }
     func handshakes(arePending: Bool) { state.withLockedValue { $0.areHandshakesPending = arePending } }
     func nodeosLeft() { state.withLockedValue { $0.hasNodeosLeft = true } }
     func held(block: SignedBlockView) {
@@ -400,8 +407,8 @@ struct TestGate {
         try await outside.send(Frames.handshake(mark))
         let local = try await node.wire(before)
         try await local.receives(Frames.handshake(mark))
-        try await local.send(Frames.handshake(mark &+ 1))
-        try await outside.receives(Frames.handshake(mark &+ 1))
+        try await local.send(Frames.ownHandshake(mark &+ 1))
+        try await outside.receives(Frames.ownHandshake(mark &+ 1))
         return (outside, local)
     }
 }

@@ -24,7 +24,7 @@ import Testing
                     var local: Wire?
                     if point >= 3 { local = try await node.wire(thatGot: greeting) }
                     if point >= 4 { try await local?.send(Frames.notice(1)) }
-                    if point >= 5 { try await local?.send(Frames.handshake(8)) }
+                    if point >= 5 { try await local?.send(Frames.ownHandshake(8)) }
                     if point >= 6 { try await local?.send(Frames.block(point) + Frames.time(1)) }
                     if point >= 7 {
                         try await gate.release(6)
@@ -52,7 +52,7 @@ import Testing
                 try await local.send(goAway)
                 await local.close()
                 try await outside.closes()
-                #expect(outside.bytes == Frames.handshake(2) + goAway)
+                #expect(outside.bytes == Frames.ownHandshake(2) + goAway)
             }
         }
         await node.stop()
@@ -98,10 +98,11 @@ import Testing
                 try await local.send(first)
                 try await local.send(Array(Frames.frame(8, kept).prefix(9)))
                 try await outside.receives(
-                    Frames.handshake(mark + 1) + Frames.notice(1) + Frames.frame(8, other) + broken)
+                    Frames.ownHandshake(mark + 1) + Frames.notice(1) + Frames.frame(8, other) + broken)
                 try await local.send(Array(Frames.frame(8, kept).dropFirst(9)) + Frames.notice(2))
                 try await outside.receives(
-                    Frames.handshake(mark + 1) + Frames.notice(1) + Frames.frame(8, other) + broken + Frames.notice(2))
+                    Frames.ownHandshake(mark + 1) + Frames.notice(1) + Frames.frame(8, other) + broken
+                        + Frames.notice(2))
                 try await outside.send(Frames.frame(8, kept))
                 try await local.receives(Frames.handshake(mark) + Frames.frame(8, kept))
             }
@@ -125,13 +126,13 @@ import Testing
             #expect(networkVersion == 1212)
             #expect(chainID == [UInt8](repeating: 0, count: 32))
             // The gate drops what nodeos sends before its handshake, and forwards the rest.
-            try await local.send(Frames.notice(1) + Frames.block(0) + Frames.handshake(1) + Frames.time(2))
-            try await outside.receives(Frames.handshake(1) + Frames.time(2))
+            try await local.send(Frames.notice(1) + Frames.block(0) + Frames.ownHandshake(1) + Frames.time(2))
+            try await outside.receives(Frames.ownHandshake(1) + Frames.time(2))
             try await outside.send(Frames.notice(3) + Frames.handshake(4))
             // Spring can act on a notice only once it knows the node's head.
             try await local.receives(opening + Frames.handshake(4) + Frames.notice(3))
             try await gate.release(0)
-            try await outside.receives(Frames.handshake(1) + Frames.time(2) + Frames.block(0))
+            try await outside.receives(Frames.ownHandshake(1) + Frames.time(2) + Frames.block(0))
             let status = try await gate.status
             #expect(status.peers.map(\.linked) == [true] && status.links.map(\.direction) == ["out"])
         }
@@ -271,9 +272,9 @@ import Testing
         try await TestGate.run(node: nil, peers: peers.map(\.port), limits: quick()) { gate in
             for (index, peer) in peers.enumerated() {
                 let local = try await Wire.dial(gate.localPort)
-                try await local.send(Frames.handshake(1))
+                try await local.send(Frames.ownHandshake(1))
                 let outside = try await peer.wire(0)
-                try await outside.receives(Frames.handshake(1))
+                try await outside.receives(Frames.ownHandshake(1))
                 try await outside.send(Frames.handshake(2))
                 try await local.receives(Frames.handshake(2))
                 #expect(
@@ -282,7 +283,7 @@ import Testing
             try await Wire.dial(gate.localPort).closes("one more than there are peers")
             try await Wire.dial(gate.port).closes("without node nobody gets in")
             try await gate.release(0)
-            for peer in peers { try await peer.wire(0).receives(Frames.handshake(1) + Frames.block(0)) }
+            for peer in peers { try await peer.wire(0).receives(Frames.ownHandshake(1) + Frames.block(0)) }
         }
         for peer in peers { await peer.stop() }
     }
@@ -295,8 +296,8 @@ import Testing
             try await eventually("it waits for the dead peer") { try await gate.status.links.count == 1 }
             await first.close()
             try await eventually("no link is left") { try await gate.status.links.isEmpty }
-            try await Wire.dial(gate.localPort).send(Frames.handshake(1))
-            try await living.wire(0).receives(Frames.handshake(1))
+            try await Wire.dial(gate.localPort).send(Frames.ownHandshake(1))
+            try await living.wire(0).receives(Frames.ownHandshake(1))
         }
         await living.stop()
     }
@@ -323,7 +324,7 @@ import Testing
         }
         try await TestGate.run(node: node.port, peers: [peer.port], limits: limits) { gate in
             let (local, outside) = (try await node.wire(0), try await peer.wire(0))
-            try await local.send(Frames.handshake(1))
+            try await local.send(Frames.ownHandshake(1))
             try await outside.send(Frames.handshake(4))
             try await eventually("the link stands") { try await gate.status.links.first?.up == true }
             let start = NIODeadline.now()
@@ -345,7 +346,7 @@ import Testing
         try await TestGate.run(node: node.port, peers: [peer.port], limits: limits) { gate in
             let real = Frames.handshake(4, asUnlisted: false)
             let (local, outside) = (try await node.wire(0), try await peer.wire(0))
-            try await local.send(Frames.handshake(1))
+            try await local.send(Frames.ownHandshake(1))
             try await outside.send(real)
             try await eventually("nodeos gets the peer's id") { local.bytes.suffix(real.count) == real[...] }
             // The peer's address has two places, and the next link is an unlisted node's.
@@ -354,7 +355,7 @@ import Testing
             try await unlisted.send(real + real)
             let marked = try await node.wire(3)
             try await marked.receives(Frames.handshake(4) + Frames.handshake(4))
-            try await marked.send(Frames.handshake(1))
+            try await marked.send(Frames.ownHandshake(1))
             try await eventually("all links are up") { try await gate.status.links.count(where: \.up) == 4 }
             let nodes = try await gate.on(\.report.outsideNodes)
             #expect(Set(nodes).count == 4, "the checks count the unlisted node as the peer")

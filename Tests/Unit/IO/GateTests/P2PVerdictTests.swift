@@ -28,15 +28,15 @@ import Vocabulary
             let first = try await gate.owner.slowRun(1)
             try await slow.local.send(Frames.time(1) + (1...20).flatMap(Frames.block))
             try await other.local.send(Frames.block(100))
-            try await other.outside.receives(Frames.handshake(21) + Frames.block(100))
+            try await other.outside.receives(Frames.ownHandshake(21) + Frames.block(100))
             try await eventually("the gate reads on") { try await backlogs(gate) == [22, 0] }
-            #expect(slow.outside.bytes == Frames.handshake(11))
+            #expect(slow.outside.bytes == Frames.ownHandshake(11))
             first.verdicts.succeed([.pass])
             let second = try await gate.owner.slowRun(2)
             #expect(second.blocks == ids(1...20))
             second.verdicts.succeed((1...20).map { $0 == 7 ? .hold : .pass })
             let passed = (1...20).filter { $0 != 7 }.flatMap(Frames.block)
-            try await slow.outside.receives(Frames.handshake(11) + Frames.block(0) + Frames.time(1) + passed)
+            try await slow.outside.receives(Frames.ownHandshake(11) + Frames.block(0) + Frames.time(1) + passed)
         }
         await node.stop()
     }
@@ -57,7 +57,7 @@ import Vocabulary
             try await eventually("the copy is read") { try await backlogs(gate) == [6] }
             gate.owner.state.withLockedValue { $0.isSlow = { _ in false } }
             run.verdicts.succeed([.pass, verdict])
-            try await outside.receives(Frames.handshake(2) + (3...5).flatMap(Frames.block) + Frames.time(1))
+            try await outside.receives(Frames.ownHandshake(2) + (3...5).flatMap(Frames.block) + Frames.time(1))
         }
         await node.stop()
     }
@@ -77,7 +77,7 @@ import Vocabulary
             let child = try await gate.owner.slowRun(2)
             if isHeldBeforeItsRelease { try await gate.release(3) }
             child.verdicts.succeed([.pass])
-            try await outside.receives(Frames.handshake(2) + Frames.block(3) + Frames.block(4))
+            try await outside.receives(Frames.ownHandshake(2) + Frames.block(3) + Frames.block(4))
         }
         await node.stop()
     }
@@ -99,7 +99,7 @@ import Vocabulary
             await local.close()
             try await gate.owner.slowRun(1).verdicts.succeed([.pass])
             try await outside.closes()
-            try await outside.receives(Frames.handshake(2) + (0..<100).flatMap(Frames.block))
+            try await outside.receives(Frames.ownHandshake(2) + (0..<100).flatMap(Frames.block))
         }
         await node.stop()
     }
@@ -110,11 +110,11 @@ import Vocabulary
         try await TestGate.run(node: node.port, peers: [peer.port]) { gate in
             let (local, outside) = (try await node.wire(0), try await peer.wire(0))
             gate.owner.state.withLockedValue { $0.isSlow = { _ in true } }
-            try await local.send(Frames.handshake(1) + Frames.block(0) + Frames.time(1))
+            try await local.send(Frames.ownHandshake(1) + Frames.block(0) + Frames.time(1))
             let verdicts = try await gate.owner.slowRun(1).verdicts
             if reason.hasPrefix("nodeos") { verdicts.fail(PlainError(reason)) } else { verdicts.succeed([]) }
             try await outside.closes()
-            #expect(outside.bytes == Frames.handshake(1))
+            #expect(outside.bytes == Frames.ownHandshake(1))
             #expect(try await gate.status.peers.first?.lastFailure == reason)
         }
         await node.stop()

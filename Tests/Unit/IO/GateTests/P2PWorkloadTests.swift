@@ -34,8 +34,8 @@ import Testing
             try await member.outside.send(Frames.block(5))
             try await member.local.receives(Frames.handshake(10) + Frames.block(5))
             try await gate.release(0)
-            try await member.outside.receives(Frames.handshake(11) + Frames.block(0))
-            try await unlisted.outside.receives(Frames.handshake(31) + Frames.block(0))
+            try await member.outside.receives(Frames.ownHandshake(11) + Frames.block(0))
+            try await unlisted.outside.receives(Frames.ownHandshake(31) + Frames.block(0))
             #expect(unlisted.local.bytes == Frames.handshake(30))
         }
         await node.stop()
@@ -86,7 +86,7 @@ import Testing
             let (syncing, other) = (try await gate.link(node, 10), try await gate.link(node, 20))
             let old = (0..<50).flatMap(Frames.block)
             try await syncing.local.send(old)
-            try await syncing.outside.receives(Frames.handshake(11) + old)
+            try await syncing.outside.receives(Frames.ownHandshake(11) + old)
             let (waiting, new) = (Frames.id(Frames.blocks[50]), Frames.id(Frames.blocks[100]))
             gate.owner.state.withLockedValue {
                 $0.isSlow = { $0.id == waiting }

@@ -64,14 +64,14 @@ import Testing
             try await one.local.send(naming + Frames.block(0) + other)
             try await two.local.send(Frames.block(0) + naming + other)
             // Votes for other blocks do not wait for it.
-            try await one.outside.receives(Frames.handshake(11) + other)
-            try await two.outside.receives(Frames.handshake(21) + other)
+            try await one.outside.receives(Frames.ownHandshake(11) + other)
+            try await two.outside.receives(Frames.ownHandshake(21) + other)
             try await gate.release(0)
             try await gate.owner.answer(true, about: block)
-            try await one.outside.receives(Frames.handshake(11) + other + Frames.block(0) + naming)
-            try await two.outside.receives(Frames.handshake(21) + other + Frames.block(0) + naming)
+            try await one.outside.receives(Frames.ownHandshake(11) + other + Frames.block(0) + naming)
+            try await two.outside.receives(Frames.ownHandshake(21) + other + Frames.block(0) + naming)
             try await two.local.send(naming)
-            try await two.outside.receives(Frames.handshake(21) + other + Frames.block(0) + naming + naming)
+            try await two.outside.receives(Frames.ownHandshake(21) + other + Frames.block(0) + naming + naming)
             #expect(gate.owner.state.withLockedValue(\.namingQuestions).count { $0 == block } == 1)
         }
         await node.stop()
@@ -84,7 +84,7 @@ import Testing
             let lost = BlockID(number: block.blockNumber, digest: .zero)
             gate.owner.state.withLockedValue { $0.unproved = [lost] }
             let unreadable = Frames.frame(9, block.checksum.bytes) + Frames.frame(11, block.checksum.bytes)
-            var expected = Frames.handshake(2)
+            var expected = Frames.ownHandshake(2)
             // A refusal is not remembered as a proof.
             for mark in 1...UInt8(2) {
                 try await local.send(
@@ -114,7 +114,7 @@ import Testing
             // nodeos sends its own vote on all links, and the vote comes back as an echo.
             let own = Frames.vote(block, key: 1)
             for link in [one, two, three] { try await link.local.send(own) }
-            try await two.outside.receives(Frames.handshake(21) + own)
+            try await two.outside.receives(Frames.ownHandshake(21) + own)
             try await two.outside.send(own)
             // A foreign vote arrives on two links at once. nodeos relays it on all links except the one that it took it
             // from.
@@ -125,7 +125,7 @@ import Testing
             try await two.local.receives(Frames.handshake(20) + own + passed)
             try await three.local.send(passed)
             try await one.local.send(passed)
-            try await one.outside.receives(Frames.handshake(11) + own + passed)
+            try await one.outside.receives(Frames.ownHandshake(11) + own + passed)
             #expect(try await keys() == [1: false])
             #expect(try await gate.onHandle(\.latestVotes).ofOthers != nil)
             // A vote arrives from outside, and nodeos then sends the same vote on all links. So this nodeos has that
@@ -134,7 +134,7 @@ import Testing
             try await three.outside.send(shared)
             try await three.local.receives(Frames.handshake(30) + shared)
             for link in [one, two, three] { try await link.local.send(shared) }
-            try await three.outside.receives(Frames.handshake(31) + own + passed + shared)
+            try await three.outside.receives(Frames.ownHandshake(31) + own + passed + shared)
             #expect(try await keys() == [1: false, 3: true])
         }
         await node.stop()

@@ -37,12 +37,13 @@ import Vocabulary
     /// All times are ages, except that of the next turn.
     private func west(
         contact: Milliseconds, slot: Milliseconds, accepted: Milliseconds? = nil, due: Milliseconds = 3000,
-        turn: Milliseconds? = nil
+        turn: Milliseconds? = nil, isLagging: Bool = false
     ) -> ClusterView {
-        view(without: "east") {
+        let last = ArrivedBlock(blockNum: 1050, slotAgeMS: slot, acceptedAgeMS: accepted ?? slot)
+        let verdict = ArrivalVerdict(last, dueAgeMS: due, unheardMS: contact, silentMS: contact.value - 2500)
+        return view(without: "east") {
             $0.regions?[0].currentAgeMS = contact
-            $0.nodeos?.arrivals = .init(
-                last: .init(blockNum: 1050, slotAgeMS: slot, acceptedAgeMS: accepted ?? slot), dueAgeMS: due)
+            $0.nodeos?.arrivals = .init(last: last, dueAgeMS: due, verdict: isLagging ? .lagging : verdict)
             $0.evidence?.chain?.nextTurnInMS = turn
         }
     }
@@ -70,12 +71,16 @@ import Vocabulary
         }
     }
 
-    @Test func aBlockThatOutlastsTheCommandsOwnWaitRefusesIt() {
-        let view = west(contact: 500, slot: 200)
-        let statuses = view.regions.flatMap(\.answers).map(\.status)
-        var preflight = Preflight(view.regions, for: Self.force)
-        let isSettled = [0, 1500].map { preflight.checkChainAgain(statuses, elapsedMS: $0) }
-        #expect(isSettled == [false, true] && preflight.refusals.map(\.check) == [.blocksArrive])
+    @Test func theCommandWaitsAsLongAsThePeersWould() {
+        var preflight = Preflight(west(contact: 500, slot: 200).regions, for: Self.force)
+        let views = [
+            west(contact: 500, slot: 200), west(contact: 3000, slot: 20_000, accepted: 100, isLagging: true),
+            west(contact: 4000, slot: 200),
+        ]
+        let results = views.map { view in
+            [preflight.checkChainAgain(view.regions.flatMap(\.answers).map(\.status)), preflight.passes]
+        }
+        #expect(results == [[false, true], [false, true], [true, false]])
     }
 
     @Test func beforeTheNextTurnThePlanSaysWhenTheChainWillTell() {

@@ -128,7 +128,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         fakes.change { world in
             world.regions["east"]?.isSilent = true
             world.regions["west"]?.nodeosHead = 1001
-            world.regions["west"]?.arrivals = .init(last: nil, dueAgeMS: 3000)
+            world.regions["west"]?.arrivals = .init(last: nil, dueAgeMS: 3000, verdict: .noSign)
         }
         var alice = Operator(fakes)
         alice.typed = ["west", "accept loss"]

@@ -14,11 +14,11 @@ public struct ActivateAct: Act {
     private static let longestTakeOver = Duration.seconds(7 * 86_400)
 
     let takeOver: HostPort?
-    let hasOldProducerStopped: Bool
+    let word: StartWord
 
     /// - Parameter takeOver: where the nodeos that produces now listens. The region becomes active when that one ends.
-    public init(takeOver: HostPort? = nil, hasOldProducerStopped: Bool = false) {
-        (self.takeOver, self.hasOldProducerStopped) = (takeOver, hasOldProducerStopped)
+    public init(takeOver: HostPort? = nil, word: StartWord = StartWord()) {
+        (self.takeOver, self.word) = (takeOver, word)
     }
 
     public var name: String { "activate" }
@@ -35,7 +35,7 @@ public struct ActivateAct: Act {
         var change = RegionRequest(expects: region.epoch)
         // It is sent only after `waitUntilDue`.
         if takeOver != nil { change.producerEnded = true }
-        if hasOldProducerStopped { change.producerStopped = true }
+        word.add(to: &change)
         return change
     }
 

@@ -3,11 +3,11 @@
 import APITypes
 import CommandKit
 
-/// `prodha confirm`: the operator confirms that no other region is producing.
+/// `prodha confirm`: the operator confirms that nobody else is producing, or has continued the chain.
 public struct ConfirmAct: Act {
-    let hasOldProducerStopped: Bool
+    let word: StartWord
 
-    public init(hasOldProducerStopped: Bool = false) { self.hasOldProducerStopped = hasOldProducerStopped }
+    public init(word: StartWord = StartWord()) { self.word = word }
 
     public var name: String { "confirm" }
     public var endpoint: RegionEndpoint { Endpoints.confirm }
@@ -23,14 +23,15 @@ public struct ConfirmAct: Act {
 
     public func change(in region: RegionView) -> RegionRequest {
         var change = RegionRequest(expects: region.epoch)
-        if hasOldProducerStopped { change.producerStopped = true }
+        word.add(to: &change)
         return change
     }
 
     public func question(about region: String) -> ActQuestion {
         ActQuestion(
-            text: "If another region is producing, the chain forks. Type the name of the region (\(region)) to "
-                + "confirm that none is: ",
+            text:
+                "If another region is producing, or a silent node has later blocks, the chain forks. Type the name of the "
+                + "region (\(region)) to confirm that neither is so: ",
             expected: region)
     }
 

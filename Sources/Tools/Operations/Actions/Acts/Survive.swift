@@ -52,13 +52,14 @@ extension RegionView {
 }
 
 extension ActRunner {
-    /// The survivor waits up to 65 s for blocks that were offered, and then searches for the base.
+    /// A node that has the last blocks and dials in is back within two `connection-cleanup-period` of 30 s. The region stays
+    /// standby if the command gives up.
     private static let survivorsPatienceMS: Int64 = 80_000
 
     /// Lets the best of the peers that answer continue as the group, and activates the region if it was active.
     /// - Parameter confirmation: the region's name, in place of the question.
     public func survive(
-        region name: String?, _ metadata: RequestMetadata, confirmation: String?, hasOldProducerStopped: Bool = false
+        region name: String?, _ metadata: RequestMetadata, confirmation: String?, word: StartWord = StartWord()
     ) -> ActOutcome {
         var run = OwnPeerRun(metadata: metadata)
         do throws(CommandError) {
@@ -72,7 +73,7 @@ extension ActRunner {
             }
             let survivor = try region.survivor(isForced: skipsChecks).get()
             var request = OwnPeerRequest(id: survivor.id ?? -1)
-            if hasOldProducerStopped { request.producerStopped = true }
+            word.add(to: &request)
             try call(Endpoints.survive, request, of: survivor, metadata)
             let leads = waitUntil(name) {
                 $0.leaderStatus?.peer.id == survivor.id && $0.leaderStatus?.raft.lease.held == true
@@ -85,13 +86,7 @@ extension ActRunner {
             guard survivor.status?.production.regionActive == true else {
                 return run.outcome(.done, nil, "\(done). The region is standby, as before")
             }
-            // The checks would find the missing peers.
-            var outcome = ActRunner(
-                inspector, patienceMS: Self.survivorsPatienceMS, progress: progress, skipsChecks: true
-            )
-            .carryOut(
-                ActivateAct(hasOldProducerStopped: hasOldProducerStopped), region: name,
-                metadata.with(suffix: "activate"))
+            var outcome: ActOutcome = activateSurvivor(of: name, word, metadata)
             let isActive = outcome.kind.exitCode == 0
             if !isActive { outcome.kind = .halfway }
             outcome.message =
@@ -101,6 +96,22 @@ extension ActRunner {
             return outcome
         } catch {
             return run.outcome(error)
+        }
+    }
+
+    /// Repeats the search for the base while the survivor waits for an outside node.
+    private func activateSurvivor(of name: String?, _ word: StartWord, _ metadata: RequestMetadata) -> ActOutcome {
+        // The checks would find the missing peers.
+        let runner = ActRunner(inspector, patienceMS: Self.survivorsPatienceMS, progress: progress, skipsChecks: true)
+        let deadline = clock.now + .milliseconds(Self.survivorsPatienceMS)
+        var run: OwnPeerRun = OwnPeerRun(metadata: metadata)
+        while true {
+            let outcome: ActOutcome = runner.carryOut(
+                ActivateAct(word: word), region: name, metadata.with(suffix: "activate"))
+            guard outcome.kind == .refused, clock.now < deadline, !Invocation.current.isStopped,
+                let nodes = (try? inspect(name, &run))?.leaderStatus?.nodeos?.awaitedNodes
+            else { return outcome }
+            progress("waiting for the last blocks of \(printable(enumeration(nodes), limit: 200))")
         }
     }
 }

@@ -1,0 +1,192 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Antelope
+import Raft
+import ReplicatedState
+import Vocabulary
+
+/// A p2p link that carries blocks, and whose other node has named its head.
+package struct NodeLink: Hashable, Sendable {
+    package enum Kind: UInt8, Sendable {
+        /// The gate has dialled the node, so `nodeos.p2p.peers` lists it.
+        case listed
+        /// The node has dialled the gate. It may be anybody.
+        case accepted
+        /// The node is itself behind a gate, in this region or another, so it is no outside node.
+        case guarded
+    }
+
+    /// The address of the node's machine. A listed node on this machine has its port, too.
+    package let name: String
+    package let kind: Kind
+    /// The highest block that the node has named, sent or received.
+    package let height: UInt32
+    /// The time since it last sent anything. Nil if the link has ended.
+    package var silence: Duration?
+
+    package init(to name: String, _ kind: Kind, height: UInt32, silence: Duration?) {
+        (self.name, self.kind, self.height, self.silence) = (name, kind, height, silence)
+    }
+}
+
+/// The nodes outside the group that follow a sole producer's chain. They are the only ones that can show where it ends when
+/// the group's own machines may have missed or forgotten blocks.
+///
+/// Rule "outside answer": after an absence, a sole producer starts only when a listed or known outside node has just answered.
+/// A node becomes known by being linked while the chain moves, so a group that has never had such a link does not wait, and a
+/// node that first connects during the wait decides nothing.
+///
+/// Say all machines are restored from a backup of block 11, while the API node has block 42 and has not dialled again yet.
+/// Nothing on the machines differs from a power failure, and a start would sign 31 published heights again.
+///
+/// Rule "outside head": it does not start below a head that such a node has named since the chain stopped, however long ago,
+/// unless that node has named a lower one since. Say the API node names block 42, lacks the blocks after 11, and hangs up. If
+/// that were forgotten, the answer of a relay that was restored with the group would let it sign block 12.
+package struct OutsideNodes {
+    package static let mostNames: Int = 32
+    /// An answer counts for so long. Silent links are probed once a second, and reports take as long again.
+    fileprivate static let answerLifetime: Duration = .seconds(3)
+    /// A producer that has ended was heard until then if it has sent something so long before.
+    fileprivate static let gapBeforeEnd: Duration = .milliseconds(1500)
+    /// When the list is full, a node that has been away for so long makes room.
+    private static let shortestAbsence: Duration = .seconds(60)
+    /// The chain moves if nodeos's head is at most so old, in milliseconds.
+    fileprivate static let movingAgeMS: Int64 = 3000
+
+    /// When this process last saw each known node linked.
+    private var linkedAt: [String: Instant]
+    /// By the peer whose gate has heard them.
+    private var heads: [PeerID: [String: UInt32]] = [:]
+    private var answeredAt: Instant?
+    /// The last list of this peer's gate.
+    fileprivate var own: (links: [NodeLink], at: Instant)?
+    /// The entry with which the region was last activated or confirmed.
+    fileprivate var vouchedAt: LogIndex?
+
+    init(known: [String], at now: Instant) {
+        linkedAt = Dictionary(known.prefix(Self.mostNames).map { ($0, now) }) { first, _ in first }
+    }
+
+    package var known: [String] { linkedAt.keys.sorted() }
+
+    fileprivate func counts(_ link: NodeLink) -> Bool { link.kind != .accepted || linkedAt[link.name] != nil }
+
+    fileprivate mutating func learn(from links: [NodeLink], at now: Instant) {
+        heads = [:]
+        for link in links where link.kind != .guarded && link.silence != nil {
+            if linkedAt[link.name] == nil, linkedAt.count >= Self.mostNames {
+                guard let oldest = linkedAt.min(by: { ($0.value, $0.key) < ($1.value, $1.key) }),
+                    now - oldest.value >= Self.shortestAbsence
+                else { continue }
+                linkedAt[oldest.key] = nil
+            }
+            linkedAt[link.name] = now
+        }
+    }
+
+    /// - Parameter links: only those that count.
+    fileprivate mutating func hear(_ links: [NodeLink], through peer: PeerID, at now: Instant) {
+        // A node on the machine of a gate shares the fate of that machine.
+        let gates: Set<String> = Set(links.filter { $0.kind == .guarded }.map(\.name))
+        let outside: [NodeLink] = links.filter { !gates.contains($0.name) }
+        heads[peer, default: [:]].merge(Dictionary(outside.map { ($0.name, $0.height) }, uniquingKeysWith: max)) { $1 }
+        guard let silence = outside.compactMap(\.silence).min() else { return }
+        let heardAt: Instant = now + (.zero - silence)
+        answeredAt = max(answeredAt ?? heardAt, heardAt)
+    }
+
+    /// A plain nodeos has come behind its gates.
+    fileprivate mutating func forget(_ name: String) {
+        linkedAt[name] = nil
+        for peer in heads.keys { heads[peer]?[name] = nil }
+    }
+
+    /// The region continues at the chain's end, so later blocks can leave only over links that will make their nodes known.
+    fileprivate mutating func forgetKnownNodes() { linkedAt = [:] }
+
+    func head(above height: UInt32) -> AnnouncedHead? {
+        heads.values.joined().filter { $0.value > height }.map { AnnouncedHead(height: $0.value, by: $0.key) }.max()
+    }
+
+    fileprivate func hasAnswer(since start: Instant) -> Bool { answeredAt.map { $0 >= start } ?? false }
+}
+
+extension NodeosGuard {
+    /// - Parameter peer: the one whose gate has these links. A follower reports only those that count.
+    mutating func noteLinks(_ links: [NodeLink], of peer: PeerID, _ facts: Facts) {
+        guard !showsOtherProducers(facts) else { return }
+        let before: [String] = outsideNodes.known
+        // Each peer must know all nodes, because any peer may be the survivor.
+        if let head = status.head, let slot = status.headTime, isChainMoving(at: slot, facts) {
+            outsideNodes.learn(from: links.filter { $0.isAtOrBelow(head) }, at: facts.now)
+        }
+        if peer == facts.id { outsideNodes.own = (links, facts.now) }
+        outsideNodes.hear(peer == facts.id ? links.filter(outsideNodes.counts) : links, through: peer, at: facts.now)
+        for link in links where link.kind == .guarded { outsideNodes.forget(link.name) }
+        if outsideNodes.known != before { actions.append(.remember(outsideNodes: outsideNodes.known)) }
+    }
+
+    private func isChainMoving(at headSlot: BlockTimestamp, _ facts: Facts) -> Bool {
+        status.isReachable && abs(facts.wallClock - headSlot.unixMilliseconds) <= OutsideNodes.movingAgeMS
+    }
+
+    /// For the report.
+    func linksThatCount(_ facts: Facts) -> [NodeLink] {
+        guard let (links, at) = outsideNodes.own, !showsOtherProducers(facts) else { return [] }
+        // Anybody can call itself guarded, so those must not take the place of the others.
+        let counting: [NodeLink] = links.filter(outsideNodes.counts)
+        return (counting.filter { $0.kind != .guarded } + counting.filter { $0.kind == .guarded }).prefix(
+            OutsideNodes.mostNames
+        ).map { link in
+            var aged: NodeLink = link
+            aged.silence = link.silence.map { $0 + (facts.now - at) }
+            return aged
+        }
+    }
+
+    /// Call this after each step of the replica.
+    mutating func forgetOutsideNodesAtStart(_ facts: Facts) {
+        let entry: LogIndex = max(facts.state.region.activatedAt, facts.state.region.confirmedAt)
+        guard exchange(&outsideNodes.vouchedAt, with: entry) ?? entry < entry, !outsideNodes.known.isEmpty else {
+            return
+        }
+        outsideNodes.forgetKnownNodes()
+        actions += [.remember(outsideNodes: []), .sendReport(to: nil)]
+    }
+
+    /// Call this once a second. A node that has all blocks sends nothing by itself for 10 s.
+    mutating func probeOutsideNodes(_ facts: Facts) {
+        let isRunning: Bool = facts.replica.hasBeenPresent(at: facts.now)
+        if !isRunning, !knownOutsideNodes.isEmpty, !showsOtherProducers(facts) { actions.append(.probeLinks) }
+    }
+
+    /// Those that any peer knows.
+    private var knownOutsideNodes: [String] {
+        Set(outsideNodes.known + peers.values.flatMap(\.start.knownNodes)).sorted()
+    }
+
+    /// The known nodes, if a sole producer must wait for one of them.
+    /// - Parameter signer: a former producer that has ended may have been the only outside node. It must have been heard until then.
+    package func silentOutsideNodes(after signer: OtherSigner, _ facts: Facts) -> [String]? {
+        let known: [String] = knownOutsideNodes
+        guard !known.isEmpty, !showsOtherProducers(facts) else { return nil }
+        var start: Instant = facts.now + (.zero - OutsideNodes.answerLifetime)
+        // A link that fails looks like a producer that stops, unless it answers after the next block was due.
+        if let last = elsewhere.latest?.at { start = max(start, last + BootstrapProgress.longestGap) }
+        // What a frozen process reads when it thaws can be of any age.
+        if facts.replica.wasAbsent, let returnedAt = facts.replica.returnCheck.latest?.at {
+            start = max(start, returnedAt)
+        }
+        if case .ended(let agoMS) = signer {
+            start = facts.now + (.zero - .milliseconds(min(max(agoMS, 0), 1e9)) - OutsideNodes.gapBeforeEnd)
+        }
+        return outsideNodes.hasAnswer(since: start) ? nil : known
+    }
+}
+
+extension NodeLink {
+    /// nodeos's status can be some blocks old.
+    fileprivate func isAtOrBelow(_ head: BlockID) -> Bool {
+        Int64(height) - Int64(head.blockNumber) <= HeadLag.toleratedSlots
+    }
+}
