@@ -11,7 +11,7 @@ extension Guarded {
     @Suite struct LostBlocksTests {
         enum Link: CaseIterable {
             case dialsIn, isDialled
-            /// Its link has ended when the command begins, and is back only after the leader's usual search.
+            /// Its link has ended when the command begins, and is back only after the command has been refused for that.
             case returnsLate
         }
 
@@ -39,30 +39,31 @@ extension Guarded {
                 }
 
                 let gate = JSON.string("127.0.0.1:\(stranded.survivor.gatePort)")
-                if link == .returnsLate { try await chain.outside.ask("/v1/net/disconnect", gate) }
-                async let returned: Void =
-                    link == .returnsLate ? connectLate(chain.outside, to: gate, of: survivor) : ()
                 let command = ["survive", "--confirm", "default", "--config", survivor.configurationFile.path]
+                if link == .returnsLate {
+                    try await chain.outside.ask("/v1/net/disconnect", gate)
+                    try await eventually("the gate has no link") {
+                        try await stranded.survivor.status()["p2p.links"]?.array?.isEmpty == true
+                    }
+                    try await always("nobody leads until the node's last answer is old", for: .seconds(4)) {
+                        try await survivor.leaderID() != survivor.id
+                    }
+                    try await eventually("the command names the node that it needs", within: .seconds(90)) {
+                        let refused = try await Program.run(command, in: survivor.directory, within: .seconds(120))
+                        try #require(refused.ending == .exit(3), "\(refused)")
+                        return "\(refused)".contains("--accept-loss")
+                    }
+                    try await chain.outside.ask("/v1/net/connect", gate)
+                }
                 let finished = try await value("the command is not refused", within: .seconds(90)) {
                     let finished = try await Program.run(command, in: survivor.directory, within: .seconds(120))
                     return finished.ending == .exit(3) ? nil : finished
                 }
-                try await returned
                 try #require(finished.ending == .exit(0), "\(finished)")
                 #expect(try await stranded.survivor.nodeos.id(at: last.number) == last.id, "\(finished)")
                 try await chain.advances()
                 try chain.watch.check()
             }
-        }
-
-        private func connectLate(_ node: Nodeos, to gate: JSON, of survivor: Peer) async throws {
-            try await eventually("the survivor leads", within: .seconds(90)) {
-                try await survivor.leaderID() == survivor.id
-            }
-            try await always("the survivor waits", for: .seconds(15)) {
-                try await survivor.status()["production.region_active"]?.bool == false
-            }
-            try await node.ask("/v1/net/connect", gate)
         }
 
         private func droppedBlocks(_ machine: Machine) async throws -> Int {
