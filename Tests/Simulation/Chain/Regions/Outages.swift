@@ -120,7 +120,16 @@ extension TwoRegionRun {
             region.start()
             guard isUnheard else { return }
             if region.mustAsk { checkers.count("returns without an answer") }
+            let returnedAt = now
             script.sleep(random.milliseconds(3000...8000))
+            script.then { [self] in
+                // A signer is invisible until it signs, and the chain may prefer the shorter branch of that first turn.
+                guard !chain.isSole, !region.mustAsk, region.other.state?.activity == .active,
+                    let rival = region.blocks.first(where: { $0.committedAt ?? 0 > returnedAt })
+                else { return }
+                let turn = Turn(containing: rival.slot)
+                demand.excuse(during: turn.start..<turn.end, for: "first collisions")
+            }
         }
     }
 
