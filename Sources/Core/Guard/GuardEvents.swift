@@ -103,7 +103,7 @@ extension NodeosGuard {
         case .replica(let action): follow(action, facts)
         case .stepEnded:
             survivorSearch.follow(facts.replica.returnCheck)
-            forgetOutsideNodesAtStart(facts)
+            forgetOutsideNodesAtTakeOver(facts)
             followGroup(facts)
             reviewLeadership(facts)
         case .logScanned(let entries): for entry in entries { noteStored(entry, facts) }

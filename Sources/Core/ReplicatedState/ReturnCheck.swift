@@ -163,8 +163,11 @@ extension Replica {
 
     /// The region is active, and nobody can have continued the chain without this peer's knowledge. For its report.
     public func hasBeenPresent(at now: Instant) -> Bool {
-        state.region.activity == .active && !wasAbsent && hasNoticedReturn(at: now) && isCurrent(at: now)
+        state.region.activity == .active && !wasAbsent && knowsPresentState(at: now)
     }
+
+    /// Any absence up to now has begun a new return check.
+    public func knowsPresentState(at now: Instant) -> Bool { hasNoticedReturn(at: now) && isCurrent(at: now) }
 
     /// Rule "present peer": a peer that has only been restarted learns from the others that the group was not absent, so it
     /// waits for no outside node when it takes over. The report counts only after a recent proof of its sender's presence.

@@ -163,9 +163,8 @@ struct ConfirmCommand: ActCommand {
         abstract: "Confirm that no other region is producing.",
         discussion: """
             After a time without a leader, an active region asks the others before it produces, and waits while one of them does \
-            not answer (region_unconfirmed). A sole producer also waits for an outside node to name its head. This command \
-            replaces those answers. Use it with care: two regions that \
-            produce fork the chain, and so does a start below its last block. Refused while another region is known to be active, or while the producer's blocks arrive \
+            not answer (region_unconfirmed). This command replaces that answer. Use it with care: two regions that \
+            produce fork the chain. Its options also end a wait for another signer or for an outside node. Refused while another region is known to be active, or while the producer's blocks arrive \
             from elsewhere.
 
             Example:

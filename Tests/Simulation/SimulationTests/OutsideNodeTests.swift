@@ -1,7 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Guard
 import LongProofs
+import RegionRules
 import Simulation
 import Testing
 
@@ -30,6 +32,33 @@ import Testing
         start.plain.stop()
         start.acceptsLoss = true
         #expect([.starts, .signsTwice].contains(start.act()))
+    }
+
+    @Test(.longProof) func theOperatorsWordOutlastsTheLeaderAndNotTheNextOutage() throws {
+        let start = prepare(.groupReturn, .quiet)
+        let (region, group) = (start.region, start.region.group)
+        start.cutLinks(until: .max)
+        #expect(start.act() == .waits)
+        start.send(.state(.confirm, RegionRequest()), to: region)
+        #expect(start.refusal != nil, "a plain confirmation answers only for the other regions")
+        for machine in region.machines { machine.nodeos.hang(for: milliseconds(2000), isFrozen: true) }
+        var request = RegionRequest()
+        request.acceptLoss = true
+        start.send(.state(.confirm, request), to: region)
+        let (leader, since) = (try #require(group.leader), start.run.now)
+        group.kill(leader)
+        #expect(start.advance(for: milliseconds(15_000)) { region.lastCommittedAt ?? 0 > since })
+        region.hosts.filter(group.isRunning).forEach(group.kill)
+        start.advance(for: milliseconds(12_000))
+        #expect(start.act() == .waits)
+    }
+
+    @Test(.longProof) func aForceDoesNotPassInAGapOfARegionThatAnswers() {
+        let start = StartRun(StartCell(way: .forcedActivation, standing: .sole, machines: .witness, evidence: .quiet))
+        start.advance(for: milliseconds(15_000))
+        for machine in start.region.other.machines { machine.nodeos.hang(for: milliseconds(1800), isFrozen: true) }
+        start.send(.state(.activate, RegionRequest(force: true)), to: start.region)
+        #expect(start.refusal != nil && start.region.lastCommittedAt == nil)
     }
 
     @Test(.longProof) func aGroupThatKnowsNoOutsideNodeDoesNotWait() {

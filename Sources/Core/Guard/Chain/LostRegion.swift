@@ -53,6 +53,12 @@ extension NodeosGuard {
         {
             return .continues
         }
+        // A producer that still answers can leave a gap of a second, at the end of a turn or at a change of leader.
+        if !isAmongOthers, signer == .unknown, silentMS < 0, last?.isOfLastSlots(dueAgeMS: due) == true,
+            last?.isYounger(thanMS: due.value) == true
+        {
+            return .unsettled
+        }
         let verdict = ArrivalVerdict(last, dueAgeMS: due, unheardMS: unheard, silentMS: afterContactMS)
         guard verdict != .continues,
             elsewhere.lateHeads.areArriving(below: lost?.report.head?.blockNumber, at: facts.now),

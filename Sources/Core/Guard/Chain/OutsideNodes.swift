@@ -42,6 +42,9 @@ package struct NodeLink: Hashable, Sendable {
 /// Rule "outside head": it does not start below a head that such a node has named since the chain stopped, however long ago,
 /// unless that node has named a lower one since. Say the API node names block 42, lacks the blocks after 11, and hangs up. If
 /// that were forgotten, the answer of a relay that was restored with the group would let it sign block 12.
+///
+/// Anybody who can dial in can become known and lie later. So the answer of a listed node outweighs the head of one that has
+/// dialled in, whose blocks are still asked for once.
 package struct OutsideNodes {
     package static let mostNames: Int = 32
     /// An answer counts for so long. Silent links are probed once a second, and reports take as long again.
@@ -56,12 +59,12 @@ package struct OutsideNodes {
     /// When this process last saw each known node linked.
     private var linkedAt: [String: Instant]
     /// By the peer whose gate has heard them.
-    private var heads: [PeerID: [String: UInt32]] = [:]
-    private var answeredAt: Instant?
+    private var heads: [PeerID: [String: NodeLink]] = [:]
+    private var answeredAt: [NodeLink.Kind: Instant] = [:]
     /// The last list of this peer's gate.
     fileprivate var own: (links: [NodeLink], at: Instant)?
-    /// The entry with which the region was last activated or confirmed.
-    fileprivate var vouchedAt: LogIndex?
+    /// As this process has last seen it.
+    fileprivate var hasRegionBeenActive: Bool?
 
     init(known: [String], at now: Instant) {
         linkedAt = Dictionary(known.prefix(Self.mostNames).map { ($0, now) }) { first, _ in first }
@@ -89,10 +92,12 @@ package struct OutsideNodes {
         // A node on the machine of a gate shares the fate of that machine.
         let gates: Set<String> = Set(links.filter { $0.kind == .guarded }.map(\.name))
         let outside: [NodeLink] = links.filter { !gates.contains($0.name) }
-        heads[peer, default: [:]].merge(Dictionary(outside.map { ($0.name, $0.height) }, uniquingKeysWith: max)) { $1 }
-        guard let silence = outside.compactMap(\.silence).min() else { return }
-        let heardAt: Instant = now + (.zero - silence)
-        answeredAt = max(answeredAt ?? heardAt, heardAt)
+        let named = Dictionary(outside.map { ($0.name, $0) }) { $0.height < $1.height ? $1 : $0 }
+        heads[peer, default: [:]].merge(named) { $1 }
+        for link in outside {
+            guard let heardAt = link.silence.map({ now + (.zero - $0) }) else { continue }
+            answeredAt[link.kind] = max(answeredAt[link.kind] ?? heardAt, heardAt)
+        }
     }
 
     /// A plain nodeos has come behind its gates.
@@ -101,14 +106,16 @@ package struct OutsideNodes {
         for peer in heads.keys { heads[peer]?[name] = nil }
     }
 
-    /// The region continues at the chain's end, so later blocks can leave only over links that will make their nodes known.
     fileprivate mutating func forgetKnownNodes() { linkedAt = [:] }
 
-    func head(above height: UInt32) -> AnnouncedHead? {
-        heads.values.joined().filter { $0.value > height }.map { AnnouncedHead(height: $0.value, by: $0.key) }.max()
+    func head(above height: UInt32, isListed: Bool = false) -> AnnouncedHead? {
+        heads.values.flatMap(\.values).filter { $0.height > height && (!isListed || $0.kind == .listed) }
+            .map { AnnouncedHead(height: $0.height, by: $0.name) }.max()
     }
 
-    fileprivate func hasAnswer(since start: Instant) -> Bool { answeredAt.map { $0 >= start } ?? false }
+    fileprivate func hasAnswer(since start: Instant, isListed: Bool = false) -> Bool {
+        answeredAt.contains { $0.value >= start && (!isListed || $0.key == .listed) }
+    }
 }
 
 extension NodeosGuard {
@@ -144,12 +151,12 @@ extension NodeosGuard {
         }
     }
 
-    /// Call this after each step of the replica.
-    mutating func forgetOutsideNodesAtStart(_ facts: Facts) {
-        let entry: LogIndex = max(facts.state.region.activatedAt, facts.state.region.confirmedAt)
-        guard exchange(&outsideNodes.vouchedAt, with: entry) ?? entry < entry, !outsideNodes.known.isEmpty else {
-            return
-        }
+    /// Call this after each step of the replica. The producer from which a region first takes over may never return. The nodes
+    /// that stay linked become known again with the first block.
+    mutating func forgetOutsideNodesAtTakeOver(_ facts: Facts) {
+        let hasBeenActive: Bool = facts.state.region.activatedEpoch.isSet
+        let before: Bool? = exchange(&outsideNodes.hasRegionBeenActive, with: hasBeenActive)
+        guard before == false, hasBeenActive, !outsideNodes.known.isEmpty else { return }
         outsideNodes.forgetKnownNodes()
         actions += [.remember(outsideNodes: []), .sendReport(to: nil)]
     }
@@ -166,10 +173,21 @@ extension NodeosGuard {
     }
 
     /// The known nodes, if a sole producer must wait for one of them.
-    /// - Parameter signer: a former producer that has ended may have been the only outside node. It must have been heard until then.
     package func silentOutsideNodes(after signer: OtherSigner, _ facts: Facts) -> [String]? {
         let known: [String] = knownOutsideNodes
         guard !known.isEmpty, !showsOtherProducers(facts) else { return nil }
+        return outsideNodes.hasAnswer(since: earliestAnswer(after: signer, facts)) ? nil : known
+    }
+
+    /// A head that keeps a sole producer from starting at this height.
+    func outsideHead(above height: UInt32, _ facts: Facts) -> AnnouncedHead? {
+        guard !showsOtherProducers(facts) else { return nil }
+        let isListed: Bool = outsideNodes.hasAnswer(since: earliestAnswer(after: .unknown, facts), isListed: true)
+        return outsideNodes.head(above: height, isListed: isListed)
+    }
+
+    /// - Parameter signer: a former producer that has ended may have been the only outside node. It must have been heard until then.
+    private func earliestAnswer(after signer: OtherSigner, _ facts: Facts) -> Instant {
         var start: Instant = facts.now + (.zero - OutsideNodes.answerLifetime)
         // A link that fails looks like a producer that stops, unless it answers after the next block was due.
         if let last = elsewhere.latest?.at { start = max(start, last + BootstrapProgress.longestGap) }
@@ -180,7 +198,7 @@ extension NodeosGuard {
         if case .ended(let agoMS) = signer {
             start = facts.now + (.zero - .milliseconds(min(max(agoMS, 0), 1e9)) - OutsideNodes.gapBeforeEnd)
         }
-        return outsideNodes.hasAnswer(since: start) ? nil : known
+        return start
     }
 }
 

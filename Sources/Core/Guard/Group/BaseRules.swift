@@ -44,7 +44,7 @@ package enum StartMode: Hashable, CaseIterable, Sendable {
             [.ownBlocks, .otherRegions, .laterBlocks, .blocksAmongOthers, .chainIsSeen, .outsideHead, .outsideAnswer]
         case .forced: [.ownBlocks, .lostRegionsBlocks]
         case .ownBranch: [.blocksAmongOthers]
-        case .confirmation: [.blocksFromElsewhere, .chainIsSeen]
+        case .confirmation: [.blocksFromElsewhere, .chainIsSeen, .outsideAnswer]
         case .survival: [.lastBlockIsKept, .blocksBesideSurvivor, .chainIsSeen, .outsideAnswer]
         case .groupReturn: [.lastTurnIsSeen, .laterBlocks, .outsideHead, .outsideAnswer]
         }
@@ -293,6 +293,8 @@ extension Replica {
         case .outsideHead:
             return word.acceptsLoss ? nil : chain?.outsideHead(base.id.blockNumber).map(BaseObjection.chainIsLonger)
         case .outsideAnswer:
+            // An unconfirmed region needs the confirmation first, and its return check asks afterwards.
+            if mode == .confirmation, isRegionUnconfirmed { return nil }
             // A standby's survivor stays standby.
             guard !word.acceptsLoss, mode != .survival || state.region.activity == .active else { return nil }
             return chain?.silentOutsideNodes(otherSigner).map(BaseObjection.outsideIsSilent)
@@ -399,7 +401,7 @@ extension NodeosGuard {
                 isAmongOthers && isAhead($0, of: status.head?.blockNumber ?? 0) ? $0 : nil
             }
         }
-        chain.outsideHead = { showsOtherProducers(facts) ? nil : outsideNodes.head(above: $0) }
+        chain.outsideHead = { outsideHead(above: $0, facts) }
         chain.silentOutsideNodes = { silentOutsideNodes(after: $0, facts) }
         chain.doesNodeosAnswer = status.isReachable
         return chain

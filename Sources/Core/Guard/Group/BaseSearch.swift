@@ -134,7 +134,9 @@ extension NodeosGuard {
     /// The rules have let the region begin with this word. A force says that the lost region has stopped.
     mutating func accept(_ word: OperatorWord, isForced: Bool, _ facts: Facts) {
         excuseBlocks(of: isForced && word.otherSigner == .unknown ? .stopped : word.otherSigner, facts)
-        if word.acceptsLoss { survivorSearch.acceptsLoss = true }
+        guard word.acceptsLoss || isForced, facts.replica.wasAbsent else { return }
+        survivorSearch.vouchedReturn = facts.replica.returnCheck.latest
+        actions.append(.sendReport(to: nil))
     }
 
     mutating func endActivation(_ outcome: Activation.Outcome) {

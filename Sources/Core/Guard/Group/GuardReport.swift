@@ -123,6 +123,8 @@ extension NodeosGuard {
         report.isAskingForHeads = headInquiry.isOpen
         report.announcedHeight = ownAnnouncedHead(at: facts.now)?.height
         report.nodeos = ownNodeosReport(facts)
+        // The next leader must not ask again for what the operator has given up.
+        if isReturnVouched(facts), facts.replica.knowsPresentState(at: facts.now) { report.start.hasBeenPresent = true }
         report.start.latest = elsewhere.latest.map { .init($0.block, age: facts.now - $0.at) }
         (report.start.rival, report.start.excusedUpTo) = (elsewhere.rivals.decisive, elsewhere.excusedUpTo)
         (report.start.links, report.start.knownNodes) = (linksThatCount(facts), outsideNodes.known)

@@ -97,8 +97,8 @@ extension BaseObjection {
         case .chainIsLonger(let head):
             """
             the region cannot start: \(head.source) has announced block \(head.height), and nodeos has not got that far. \
-            Link nodeos to that node. If its blocks are not the chain's, take it out of nodeos.p2p.peers, or give \
-            --accept-loss to prodha activate, confirm or survive
+            Link nodeos to that node. If its blocks are not the chain's, give --accept-loss to prodha activate, confirm or \
+            survive. For any other command, stop that node
             """
         }
     }

@@ -17,14 +17,14 @@ struct SurvivorSearch {
     private var latestReturn: ReturnCheck.Return?
     /// The replica has been told that the check is over, and has not answered yet.
     var isEnding = false
-    /// The operator has given up the blocks that only outside nodes have, for this return.
-    var acceptsLoss: Bool = false
+    /// The return for which the operator has given up the blocks that only outside nodes have.
+    var vouchedReturn: ReturnCheck.Return?
 
     /// Each return needs a search of its own.
     mutating func follow(_ check: ReturnCheck) {
         guard check.latest != latestReturn else { return }
         stopListening()
-        (latestReturn, acceptsLoss) = (check.latest, false)
+        latestReturn = check.latest
     }
 
     /// - Parameter areBlocksKnown: a node that counts has named later blocks, so the fetch never ends. Otherwise it has one
@@ -96,12 +96,16 @@ extension NodeosGuard {
         endReturnCheck(facts)
     }
 
+    func isReturnVouched(_ facts: Facts) -> Bool {
+        survivorSearch.vouchedReturn.map { $0 == facts.replica.returnCheck.latest } ?? false
+    }
+
     /// Why this leader's group, which has made no block since its return, must not continue.
     private func objectionToReturn(_ facts: Facts) -> BaseObjection? {
         guard facts.groupObstacle == .askingMembers, facts.replica.wasAbsent,
             isAmongOthers || mayChainHaveContinued(facts)
         else { return nil }
-        let word: OperatorWord = OperatorWord(acceptsLoss: survivorSearch.acceptsLoss)
+        let word: OperatorWord = OperatorWord(acceptsLoss: isReturnVouched(facts))
         return facts.replica.objection(toContinuing: .groupReturn, word: word, chain: chainEvidence(facts))
     }
 
@@ -143,7 +147,7 @@ extension NodeosGuard {
         guard isListening, isKnownPaused, !isWhole || hasSignOfLaterBlocks(facts) else {
             return survivorSearch.stopListening()
         }
-        let mayAnnounce: Bool = makesAllBlocks(facts) && !survivorSearch.acceptsLoss
+        let mayAnnounce: Bool = makesAllBlocks(facts) && !isReturnVouched(facts)
         // An absent member may have made that block.
         let announced = mayAnnounce && !isWhole ? announcedHead(above: height, at: facts.now) : nil
         var areBlocksKnown: Bool = false

@@ -4,6 +4,7 @@ import Antelope
 import Leadership
 import Raft
 import ReplicatedState
+import Vocabulary
 
 // The failure detector: all that the guard knows against the local nodeos as the producer, as one `Diagnosis`.
 // `OverdueBlockWatch` sees missing blocks, `ProductionRecord` keeps the results, and `StallDetector` times the calls.
@@ -42,6 +43,8 @@ extension NodeosGuard {
 
     private func fault(isBlockOverdue: Bool, _ facts: Facts) -> NodeosFault? {
         guard !holdsSurvivorsBlock(facts) else { return nil }
+        // Every nodeos of a group that yields has the other signer's blocks as its head.
+        if facts.groupObstacle == .otherSigner, status.isDiverged { return nil }
         guard !isHealthy(facts) else { return isBlockOverdue ? .lateBlock : nil }
         if let obstacle = obstacle(facts) { return .obstacle(obstacle) }
         if let blocks = lag(facts) { return .lag(blocks: blocks) }

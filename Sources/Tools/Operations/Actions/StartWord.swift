@@ -14,6 +14,12 @@ public struct StartWord: Sendable {
         acceptLoss = acceptsLoss ? true : nil
     }
 
+    /// Sentences that continue the outcome's last one.
+    var effects: String {
+        (keyStolen == true ? ". For 24 hours it also signs beside any other signer: change the key now" : "")
+            + (acceptLoss == true ? ". It gives up any blocks that only outside nodes have" : "")
+    }
+
     func add(to request: inout RegionRequest) {
         (request.producerStopped, request.keyStolen, request.acceptLoss) = (producerStopped, keyStolen, acceptLoss)
     }

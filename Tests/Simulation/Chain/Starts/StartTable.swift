@@ -236,11 +236,9 @@ extension StartCell.Way {
                 [.signsTwice, .refused, .refused, .starts, .yields],
                 [.signsTwice, .waits, .waits, .signsTwice, .starts]
             )
-        // A sole producer's operator vouches for the silent outside nodes.
         case .confirm:
             (
-                [.refused, .refused, .refused, .refused, .yields],
-                [.signsTwice, .refused, .waits, .signsTwice, .starts]
+                [.refused, .refused, .refused, .refused, .yields], [.waits, .refused, .waits, .waits, .starts]
             )
         case .survive:
             ([.refused, .refused, .refused, .refused, .yields], [.refused, .refused, .refused, .refused, .starts])

@@ -72,6 +72,16 @@ import Testing
         #expect(peer.facts.replica.objection(toContinuing: .groupReturn, chain: chain()) == nil)
     }
 
+    @Test func aListedNodesAnswerOutweighsOnlyTheHeadOfOneThatHasDialledIn() {
+        link("liar", .accepted)
+        pass(seconds: 60)
+        link("liar", .accepted, height: 9_000_000)
+        link("api", .listed)
+        #expect(peer.value.outsideHead(above: 100, peer.facts) == nil)
+        link("relay", .listed, height: 101)
+        #expect(peer.value.outsideHead(above: 100, peer.facts)?.source == "relay")
+    }
+
     @Test func aFormerProducerMustHaveBeenHeardUntilItsEnd() {
         link("old", .listed)
         pass(seconds: 20)

@@ -3,7 +3,7 @@
 import APITypes
 import CommandKit
 
-/// `prodha confirm`: the operator confirms that nobody else is producing, or has continued the chain.
+/// `prodha confirm`: the operator confirms that no other region is producing, and vouches for what the options say.
 public struct ConfirmAct: Act {
     let word: StartWord
 
@@ -29,9 +29,8 @@ public struct ConfirmAct: Act {
 
     public func question(about region: String) -> ActQuestion {
         ActQuestion(
-            text:
-                "If another region is producing, or a silent node has later blocks, the chain forks. Type the name of the "
-                + "region (\(region)) to confirm that neither is so: ",
+            text: "If another region is producing, the chain forks. Type the name of the region (\(region)) to "
+                + "confirm that none is: ",
             expected: region)
     }
 
@@ -49,7 +48,7 @@ public struct ConfirmAct: Act {
         }
         return run.outcome(
             .done,
-            "\(region.label) is confirmed (epoch \(document.epoch)): it asks no other region before it produces",
+            "\(region.label) is confirmed (epoch \(document.epoch)): it asks no other region before it produces\(word.effects)",
             facts)
     }
 }
