@@ -262,6 +262,10 @@ final class StartRun {
             var force = FailoverRequest.force(region)
             force.hasSeenStop = saysStopped
             switchOver(force)
+            // The check only shows the peers' answer, so a caller that skips it gets no further.
+            guard refusal == ErrorKind.blocksArrive.name else { return }
+            request.force = true
+            send(.state(.activate, request), to: region)
         case .rollback: send(.state(.activate, RegionRequest(switch: Self.switchID)), to: region)
         case .ownBranch:
             let known = region.group.leader.flatMap {
