@@ -42,10 +42,12 @@ extension Guarded {
             try await withCluster(GroupSettings(active: false)) { cluster in
                 let machines = try cluster.peers.map { try Machine($0, environment: [:]) }
                 let alone = try Nodeos(.itself, in: cluster.directory.appending(path: "alone"))
-                for (index, machine) in machines.enumerated() {
-                    try machine.configure(dialling: Array(machines[..<index]), nodes: index == 0 ? [] : [alone])
-                }
                 let outside = try Nodeos(.nobody, in: cluster.directory.appending(path: "outside"))
+                // The old producer's address ends with it here, so the group needs another node to name the chain's head.
+                for (index, machine) in machines.enumerated() {
+                    try machine.configure(
+                        dialling: Array(machines[..<index]), nodes: index == 0 ? [] : [alone, outside])
+                }
                 defer { for node in machines.map(\.nodeos) + [alone, outside] { node.killNow() } }
                 // The chain before prodha: one node produces, and the others follow it.
                 try await alone.startAndServe()
