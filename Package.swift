@@ -245,8 +245,8 @@ let ioTests = folder(
         tests(
             "StorageTests",
             uses: [
-                "Antelope", "CSQLite", "LongProofs", "Raft", "ReplicatedState", "SimulatedDisk", "Storage",
-                "Vocabulary", "NIOConcurrencyHelpers",
+                "Antelope", "CSQLite", "LongProofs", "Raft", "ReplicatedState", "Repository", "SimulatedDisk",
+                "Storage", "Vocabulary", "NIOConcurrencyHelpers",
             ]),
         tests(
             "TransportTests",

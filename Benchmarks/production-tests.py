@@ -9,6 +9,7 @@ which have no tests, are the control. Prints a Markdown table. PRODHA_CONTRACTS 
 Exit codes: 0 no turn of the guarded producer lacks a block or a vote, and no test has failed; 1 otherwise; 2 usage.
 """
 import argparse
+import itertools
 import signal
 import sys
 from dataclasses import astuple, dataclass
@@ -16,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'Tests/Support/Python'))
+from harness.keys import SigningKey
 from harness.machine import Machine
 from harness.nodeos import Nodeos, is_spring
 from harness.p2p import kept_alive
@@ -78,8 +80,10 @@ class Experiment:
             peer.nodeos.produce_as(GUARDED)
             peer.nodeos.vote_as(key)
         guarded.run_setup(self.group)
-        for peer in self.group.peers:
-            peer.edit('\nnodeos:\n', '\nnodeos:\n  production_test: true\n')
+        self.spare_key = workspace.folder / 'spare.key'
+        self.spare_key.touch(0o600)
+        self.spare_keys = itertools.cycle(SigningKey(label) for label in ('first spare', 'second spare'))
+        self.signer_line = '  signer:\n'
         guarded.start_as_standby(self.group, snapshot, self.other)
         elect(self.other, self.schedule.producers)
         self.listener = VoteListener(self.other.p2p, self.other.info())
@@ -91,14 +95,13 @@ class Experiment:
         self.group.wait_until_well(self.other)
 
     def forget_results(self) -> None:
-        """Turning the tests off and on makes them due again."""
-        def change(old: str, new: str) -> None:
-            for peer in self.group.peers:
-                peer.edit(f'production_test: {old}', f'production_test: {new}')
-                peer.send(signal.SIGHUP)
-        change('true', 'false')
-        until('the tests are off', lambda: all(state_of_test(peer)['hindrance'] == 'turned_off' for peer in self.group.peers), every=0.3)
-        change('false', 'true')
+        """A change of the signer's keys makes the tests due again."""
+        key, old = next(self.spare_keys), self.signer_line
+        self.spare_key.write_text(key.private_text + '\n')
+        self.signer_line = f'  signer:\n    keys: [{{public_key: {key.public_text}, key_file: {self.spare_key}}}]\n'
+        for peer in self.group.peers:
+            peer.edit(old, self.signer_line)
+            peer.send(signal.SIGHUP)
 
     def measure(self, phase: str, tests: int) -> Row:
         row, idle_turns, first_height = Row(phase), 0, self.other.head()

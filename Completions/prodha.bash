@@ -1159,7 +1159,7 @@ _prodha_setup() {
     repeating_flags=()
     non_repeating_flags=(--sole-producer --start --remote-clients --remote-prometheus --dry-run --yes -y --version -h --help)
     repeating_options=(--nodeos-config --nodeos-script --nodeos-arguments --accept --witness --p2p-peer --queue --keep-key)
-    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --remove-region --queue-name --queue-password --queue-ca --update --install --restart --new-key --new-finalizer-key --directory --output -o)
+    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --remove-region --queue-name --queue-password --queue-ca --update --install --nodeos-user --restart --new-key --new-finalizer-key --directory --output -o)
     __prodha_offer_flags_options -1
 
     # Offer option value completions
@@ -1185,7 +1185,7 @@ _prodha_setup() {
         return
         ;;
     '--accept')
-        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''finalizer-host'$'\n''real-keosd'$'\n''host-network'$'\n''all-keys'$'\n''nodeos-errors'$'\n''unchecked-keys'
+        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''finalizer-host'$'\n''real-keosd'$'\n''host-network'$'\n''all-keys'$'\n''nodeos-errors'$'\n''unchecked-keys'$'\n''plain-queue'$'\n''unused-key'
         return
         ;;
     '--name')
@@ -1229,6 +1229,9 @@ _prodha_setup() {
         ;;
     '--install')
         __prodha_add_completions -o plusdirs -fX '!*.@(tar)'
+        return
+        ;;
+    '--nodeos-user')
         return
         ;;
     '--restart')

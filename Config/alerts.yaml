@@ -359,6 +359,14 @@ groups:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: log behind"
           description: "prodha doctor has the finding. Expected: the peer has applied the group's log."
           action: "wait until it has caught up; if this lasts, check its disk and its network"
+      - alert: ProdhaProducerUnguarded
+        expr: prodha_check_failed{check="producer_guarded"} == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: unguarded"
+          description: "prodha doctor has the finding. Expected: a nodeos is attached, or another producer asks the group before it makes a block."
+          action: "add the section nodeos to its file; if another program asks can_produce before each block, start it, or write external_producer_control: true"
       - alert: ProdhaNodeosDown
         expr: prodha_check_failed{check="nodeos_answers"} == 1 unless on (job, region, peer) prodha_snapshot_pause == 1
         for: 1m

@@ -27,5 +27,6 @@ api:
     key_file: /etc/prodha/tls/api.key
     ca_file: /etc/prodha/tls/ca.pem           # whom the commands trust; without it, whom the system trusts
     client_ca_file: /etc/prodha/tls/operators-ca.pem  # who has a certificate of it is an operator; may be left out
+  remote_clients: false                       # true: anybody may read the chain and send transactions
   token_file: /etc/prodha/operator.token      # lines of a name and: head -c 24 /dev/urandom | base64
   read_token_file: /etc/prodha/reader.token   # who has it may look

@@ -33,8 +33,8 @@ allowed_ssl_subject_names: [east1, east2, east3]
 api:
   listen: "[::]:9988"             # the other region asks here
   tls:
-    cert_file: /etc/prodha/tls/api.pem
+    cert_file: /etc/prodha/tls/api.pem   # of the authority above, for server and client authentication
     key_file: /etc/prodha/tls/api.key
-    ca_file: /etc/prodha/tls/ca.pem   # whom this region trusts for the APIs of the others
+  remote_clients: false           # true: anybody may read the chain and send transactions
   token_file: /etc/prodha/operator.token
   read_token_file: /etc/prodha/reader.token

@@ -122,7 +122,7 @@ private func checkFrame(_ type: FrameType, _ body: ByteBuffer) {
 }
 
 private func checkBounds(_ message: Message) {
-    let most = BodyReader.maxCounter
+    let most = WireFormat.maxCounter
     check(message.term <= most, "term \(message.term)")
     switch message {
     case .append(let append):
@@ -160,7 +160,7 @@ private func checkGreeting(_ body: ByteBuffer) throws(FrameError) {
     }
     let greeting = try Greeting(head: head, reading: &reader)
     check(greeting.peers.count <= LinkLimits.maxPeers, "\(greeting.peers.count) peers")
-    check(max(greeting.lastIndex, greeting.lastTerm) <= BodyReader.maxCounter, "\(greeting)")
+    check(max(greeting.lastIndex, greeting.lastTerm) <= WireFormat.maxCounter, "\(greeting)")
     for role in [Role.accepted, .dialed(PeerID(1)), .dialed(head.sender)] {
         let own = GroupID(bytes: [UInt8](repeating: 7, count: GroupID.byteCount))
         if let refusal = settings.mismatch(with: greeting, role: role, group: own) { checkSentence(refusal.encoded) }

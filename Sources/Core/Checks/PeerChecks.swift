@@ -136,6 +136,21 @@ extension Check {
     private static let restartUnlessBusy =
         "restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory)"
 
+    /// A call to any peer counts for all, because a producer may call only the leader. It is no fault, so that an operator can
+    /// still move the lead or the region.
+    public static let producerGuarded: Check = Check(
+        "producer_guarded", .warning, label: "unguarded",
+        promise: "a nodeos is attached, or another producer asks the group before it makes a block",
+        remedy:
+            "add the section nodeos to {file}; if another program asks can_produce before each block, start it, or write external_producer_control: true",
+        alert: Alert("ProdhaProducerUnguarded", after: "10m")
+    ) { facts in
+        guard facts.status.peer.witness != true else { return .skipped("it is a witness") }
+        let isUnguarded: Bool =
+            facts.status.production.control == .nobody && !facts.all.contains { $0.production.control == .external }
+        return isUnguarded ? .it("has no nodeos, and no producer has called") : .passed
+    }
+
     public static let nodeosAnswers = Check(
         "nodeos_answers", .fault, label: "nodeos down", promise: "nodeos answers",
         remedy:
@@ -179,7 +194,7 @@ extension Check {
     }
 
     private static let nodeos: [Check] = [
-        snapshotPause, nodeosAnswers,
+        producerGuarded, snapshotPause, nodeosAnswers,
         Check(
             "nodeos_fits", .fault, label: "wrong nodeos",
             promise:

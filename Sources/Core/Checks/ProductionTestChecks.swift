@@ -23,9 +23,7 @@ extension Check {
         remedy: "wait for a turn of the producer whose blocks come neither early nor late", alert: nil
     ) { facts in
         facts.withProductionTest { test in
-            if test.failedBefore, test.failure == nil, test.proved || test.hindrance == .turnedOff,
-                !facts.status.production.canProduce
-            {
+            if test.failedBefore, test.failure == nil, test.proved, !facts.status.production.canProduce {
                 return .its(
                     "nodeos lost blocks when it last led, and has not done better since",
                     remedy:
@@ -37,7 +35,6 @@ extension Check {
             let untested = "nodeos has had no production test"
             return switch test.hindrance {
             case nil: .its("\(untested) yet")
-            case .turnedOff?: .skipped("nodeos.production_test is false")
             case .noGates?:
                 .its("\(untested), which needs both gates", remedy: "set nodeos.signer and nodeos.p2p in {file}")
             case .linksPastGate?:

@@ -103,7 +103,7 @@ extension StatusDocument.Disk {
     /// In percent, rounded down.
     fileprivate var share: Int { Int(Double(usedBytes) * 100 / Double(max(1, totalBytes))) }
 
-    fileprivate func hasReached(_ limit: DiskLimit) -> Bool {
+    public func hasReached(_ limit: DiskLimit) -> Bool {
         if case .percent(let most) = limit { share >= most } else { freeBytes < limit.reserve(of: totalBytes) }
     }
 

@@ -24,6 +24,8 @@ extension NodeosGuard {
         case readSchedule
         case readActiveFinalizerKey(Term)
         case activateFinalizerKey(FinalizerActivation.Transaction, Term)
+        /// Store this durably for `Settings.hasTestMark` of the next start.
+        case storeTestMark(isSet: Bool)
         /// Close the links that nodeos has dialled at these addresses. The next list of connections shows the result.
         case disconnect([String])
 

@@ -55,6 +55,8 @@ extension NodeosGuard {
         /// Nil if the contract's table cannot be read, or has no key of the producer.
         case activeFinalizerKey(FinalizerKey?, askedIn: Term)
         case finalizerActionEnded(FinalizerActivation.Outcome, sentIn: Term)
+        /// The result of `Action.storeTestMark`.
+        case testMarkStored(hasSucceeded: Bool)
     }
 
     package enum P2PEvent {
@@ -89,7 +91,7 @@ extension NodeosGuard {
         case accept(OperatorWord, isForced: Bool)
         /// The configuration files no longer ask for the activation, or must not be followed now.
         case withdrawActivationByFiles
-        /// What the settings and nodeos's links say against production tests; nil if nothing.
+        /// What the p2p gate and nodeos's links say against production tests; nil if nothing.
         case hinderTests(ProductionTest.Hindrance?)
         /// The name of the check by which this peer's status says that it could not produce; nil if there is none. It ranks the
         /// peers, and never withholds a signature.
@@ -150,6 +152,9 @@ extension NodeosGuard {
         case .connections(let connections): nodeosListed(connections, facts)
         case .activeFinalizerKey(let key, let term): finalizerTableWasRead(key, in: term, facts)
         case .finalizerActionEnded(let outcome, let term): finalizerActionEnded(outcome, in: term, facts)
+        case .testMarkStored(let hasSucceeded):
+            productionTest.mark.storingEnded(hasSucceeded: hasSucceeded, at: facts.now)
+            testProductionIfDue(facts)
         }
     }
 
@@ -181,7 +186,7 @@ extension NodeosGuard {
         case .handOver(let successor, let diagnosis): handOver(to: successor, after: diagnosis, facts)
         case .activate(let activation): begin(activation, facts)
         case .accept(let word, let isForced): accept(word, isForced: isForced, facts)
-        case .hinderTests(let hindrance): hinderTests(hindrance)
+        case .hinderTests(let hindrance): productionTest.outerHindrance = hindrance
         case .noteFailedCheck(let name): noteFailedCheck(name, facts)
         case .withdrawActivationByFiles: if baseSearch.activation?.isByFiles == true { endActivation(.refused(.busy)) }
         }

@@ -21,22 +21,22 @@ import ReplicatedState
 package struct NodeosGuard {
     package struct Settings {
         package var producers: GuardedProducers
-        /// Nil without a signature gate.
-        package var signingKeys: [PublicKey]?
+        package var signingKeys: [PublicKey]
         /// Nil unless `nodeos.finalizer` is configured.
         package var finalizer: FinalizerActivation.Settings?
-        package var hasP2PGate: Bool
         /// `nodeos.p2p.local_listen` is set.
         package var nodeosDialsGate: Bool
         /// From the last `Action.remember`.
         package var outsideNodes: [String] = []
+        /// From the last `Action.storeTestMark`.
+        package var hasTestMark: Bool = false
 
         package init(
-            producers: GuardedProducers, signingKeys: [PublicKey]?, finalizer: FinalizerActivation.Settings?,
-            hasP2PGate: Bool = true, nodeosDialsGate: Bool = false
+            producers: GuardedProducers, signingKeys: [PublicKey], finalizer: FinalizerActivation.Settings?,
+            nodeosDialsGate: Bool = false
         ) {
             (self.producers, self.signingKeys, self.finalizer) = (producers, signingKeys, finalizer)
-            (self.hasP2PGate, self.nodeosDialsGate) = (hasP2PGate, nodeosDialsGate)
+            self.nodeosDialsGate = nodeosDialsGate
         }
     }
 
@@ -66,7 +66,7 @@ package struct NodeosGuard {
     package internal(set) var recentBlocks = RecentIDs<BlockID>(limit: GuardReport.Nodeos.mostBlocks)
 
     // Signatures and proposals.
-    package internal(set) var signer: SignatureGate?
+    package internal(set) var signer: SignatureGate
     package internal(set) var drain = Drain()
     /// When the gate last signed, or else when this process started, in milliseconds since 1970.
     var lastSignedAt: Int64
@@ -82,7 +82,6 @@ package struct NodeosGuard {
     var lastRefused: BlockID?
 
     // The p2p gate.
-    let hasP2PGate: Bool
     package internal(set) var linksPastGate: LinksPastGate
     /// Ids of committed blocks by height, as far as the log has them.
     var committedIDs = CommittedIDs()
@@ -110,7 +109,7 @@ package struct NodeosGuard {
 
     // Results.
     package internal(set) var record = ProductionRecord()
-    package internal(set) var productionTest = ProductionTest()
+    package internal(set) var productionTest: ProductionTest
     var stalledSync = StalledSync()
     var blockRun = BlockRun()
 
@@ -133,14 +132,14 @@ package struct NodeosGuard {
 
     package init(_ settings: Settings, _ facts: Facts) {
         producers = settings.producers
-        hasP2PGate = settings.hasP2PGate
         linksPastGate = LinksPastGate(nodeosDialsGate: settings.nodeosDialsGate)
-        control = NodeosControl(producers: producers, hasSignatureGate: settings.signingKeys != nil, at: facts.now)
+        control = NodeosControl(producers: producers, at: facts.now)
         overdue = OverdueBlockWatch(producers: producers)
-        signer = settings.signingKeys.map { SignatureGate(keys: $0) }
-        soleCheck = SoleProducerCheck(ownKeys: Self.spellings(of: settings.signingKeys ?? []))
+        signer = SignatureGate(keys: settings.signingKeys)
+        soleCheck = SoleProducerCheck(ownKeys: Self.spellings(of: settings.signingKeys))
         finalizer = settings.finalizer.map(FinalizerActivation.init)
         outsideNodes = OutsideNodes(known: settings.outsideNodes, at: facts.now)
+        productionTest = ProductionTest(isMarked: settings.hasTestMark)
         (startedAt, lastSignedAt) = (facts.now, facts.wallClock)
         routineDue = facts.now + Self.firstRoutine
         nextWake = facts.now
@@ -157,7 +156,7 @@ package struct NodeosGuard {
 
     private var earliestTask: Instant? {
         var wake = earlier(min(control.nextWake, routineDue), leaseEndsAt)
-        wake = earlier(wake, earlier(signer?.nextWake, drain.nextWake))
+        wake = earlier(wake, earlier(signer.nextWake, drain.nextWake))
         wake = earlier(wake, proofs.nextWake)
         wake = earlier(wake, earlier(baseSearch.activation?.deadline, baseSearch.resumesAt))
         wake = earlier(wake, earlier(deferralEndsAt, headInquiry.nextWake))
@@ -183,6 +182,7 @@ package struct NodeosGuard {
         if followHeadInquiry(facts) { searchForBase(facts) }
         followOtherSigner(facts)
         followReturnCheck(facts)
+        storeTestMarkIfChanged(at: facts.now)
         if case .stopping(let until) = phase, isKnownPaused || !status.isReachable || facts.now >= until {
             endActivation(.refused(.notLeader))
             phase = .stopped
@@ -201,7 +201,7 @@ package struct NodeosGuard {
             leaseEndsAt = nil
             followGroup(facts)
         }
-        if isDue(signer?.nextWake) { driveSigner(.tick, facts) }
+        if isDue(signer.nextWake) { driveSigner(.tick, facts) }
         if isDue(drain.nextWake) { advanceDrain(facts) }
         if isDue(control.nextWake) { driveControl(.tick, facts) }
         if isDue(proofs.nextWake) { advanceProofs(facts) }

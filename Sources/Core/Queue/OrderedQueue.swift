@@ -31,6 +31,8 @@ public struct OrderedQueue: Sendable {
         public var body: [UInt8]?
         /// The broker has delivered the message before, to any consumer. May be missing after a broker crashed.
         public var isRedelivered: Bool
+        /// The header `x-delivery-count` of a quorum queue: how often the message has returned to it.
+        public var returns: Int64 = 0
         /// The queue for the reply, and the id that the reply must carry.
         public var replyTo: String?
         public var correlationID: String?
@@ -196,6 +198,8 @@ public struct OrderedQueue: Sendable {
     /// The message after which this step has retried all refusals.
     var retriedAfterTag: UInt64?
     private var lastBlock: BlockID?
+    /// See `DeliveryLimit.executionDelay`.
+    private var executesFrom: Instant?
     var actions: [Action] = []
     /// Queues that were told about this block, so that each is told once.
     private var notified: (block: BlockID, queues: Set<String>)?
@@ -257,6 +261,9 @@ public struct OrderedQueue: Sendable {
                     transaction: message.transaction,
                     mayBeElsewhere: delivery.isRedelivered || !twins.isEmpty,
                     mayAcknowledge: mode == .received, id: id))
+            guard delivery.isNearDeliveryLimit else { return }
+            reply(to: delivery, QueueReply.unknown(id, refusal: nil))
+            executesFrom = now + DeliveryLimit.executionDelay
         } catch {
             counters.rejected += 1
             actions.append(.reject(delivery.tag, why: "\(error)"))
@@ -301,7 +308,7 @@ public struct OrderedQueue: Sendable {
                 doubt(index, nil, now)
                 continue
             }
-            guard facts.mayExecute else { return }
+            guard facts.mayExecute, now >= executesFrom ?? now else { return }
             items[index].phase = .sending
             return actions.append(.execute(body: items[index].body, id: items[index].id))
         }
@@ -423,12 +430,15 @@ public struct OrderedQueue: Sendable {
 
     /// The reply is sent first: if this peer fails in between, it is sent twice instead of never.
     mutating func finish(_ item: Item, _ ending: Ending, _ body: [UInt8], _ now: Instant) {
-        if let queue = item.delivery.replyTo {
-            actions.append(.publish(QueueReply(queue: queue, correlationID: item.delivery.correlationID, body: body)))
-        }
+        reply(to: item.delivery, body)
         if item.isAcknowledged { earlyAcknowledgements -= 1 } else { actions.append(.acknowledge(item.delivery.tag)) }
         if case .executed(let reply?, _) = item.phase { replyBytes -= reply.body.count }
         if item.isDoubtful { doubtfulCount -= 1 }
         actions.append(.done(item.id, ending, after: now - item.since))
+    }
+
+    private mutating func reply(to delivery: Delivery, _ body: [UInt8]) {
+        guard let queue = delivery.replyTo else { return }
+        actions.append(.publish(QueueReply(queue: queue, correlationID: delivery.correlationID, body: body)))
     }
 }

@@ -134,6 +134,8 @@ extension RaftCore {
         becomeFollower(term: snapshot.term, leader: nil, at: now)
         changeHardState { $0.voterSince = min($0.voterSince ?? snapshot.term, snapshot.term) }
         (transfer, links, electionsFailed) = (nil, [:], 0)
+        // The others return without data, and count their writes anew in terms that the old group may have used.
+        watermarks = [:]
         electionDeadline = now
         forgetPersisted(from: commitIndex + 1)
         log.reset(toBase: snapshot.index, term: snapshot.term)

@@ -10,6 +10,8 @@ public enum Event: Sendable {
     case linkDown(PeerID)
     /// The peer has answered a ping. Report this in the link's order of messages.
     case answered(PeerID, askedAt: Instant)
+    /// The peer has reported its `RaftCore.durableWatermark`.
+    case reported(Watermark, by: PeerID)
     /// An applied entry or snapshot has changed the members. Report this before any other event.
     case members(Members)
     /// Append these, in order. Allowed only while `acceptsProposals`.
@@ -134,6 +136,8 @@ public struct HardState: Hashable, Sendable {
     public var writes: UInt64 = 0
 
     public init() {}
+
+    var watermark: Watermark { voterSince.map { Watermark(voterSince: $0, writes: writes) } ?? .none }
 }
 
 /// What the store held when the process started.
@@ -151,6 +155,7 @@ public struct RecoveredLog: Sendable {
     public var tail: [Entry]
     /// nil if the members have never changed.
     public var members: Members?
+    public var watermarks: [PeerID: Watermark] = [:]
 
     public init(
         hardState: HardState = HardState(), baseIndex: LogIndex = 0, baseTerm: Term = 0, terms: [TermRun] = [],

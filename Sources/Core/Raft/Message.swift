@@ -30,7 +30,7 @@ public enum Message: Hashable, Sendable {
     }
 }
 
-/// How many writes a peer's disk has. Votes and acknowledgements carry it. The receiver remembers it, and repeats it
+/// How many writes a peer's disk has. Votes, acknowledgements and reports carry it. The receiver stores it, and repeats it
 /// when the two connect again: if the disk then has fewer writes, it has lost some, or an old copy was restored.
 public struct Watermark: Hashable, Comparable, Sendable {
     /// The first term in which the peer has a vote. It grows when a peer that had lost its data gets a vote again.

@@ -63,7 +63,9 @@ public struct RaftCore: Sendable {
     /// When the leader sent the last new entries, by its clock. Nil if they came over an earlier link.
     var entriesSent: (term: Term, at: Instant)?
     /// How many writes the other peers' disks have, as far as they have said.
-    var watermarks: [PeerID: Watermark] = [:]
+    public internal(set) var watermarks: [PeerID: Watermark]
+    /// This peer's own, as of its last finished write.
+    public private(set) var durableWatermark: Watermark
 
     // The leader.
     var stream = ProposalStream()
@@ -91,7 +93,7 @@ public struct RaftCore: Sendable {
     var persistedWrite: UInt64 = 0
     /// The last write that changed the hard state.
     var hardStateWrite: UInt64 = 0
-    var writesUnderWay: Deque<(sequence: UInt64, lastIndex: LogIndex, bytes: Int)> = []
+    var writesUnderWay: Deque<(sequence: UInt64, lastIndex: LogIndex, bytes: Int, watermark: Watermark)> = []
     var bytesUnderWay = 0
     var isRetiring = false
     var hardStateIsDirty = false
@@ -126,6 +128,7 @@ public struct RaftCore: Sendable {
         members = recovered.members ?? Members(voters: settings.peers, quorum: settings.quorum)
         leaseLength = settings.leaseLength
         hardState = recovered.hardState
+        (watermarks, durableWatermark) = (recovered.watermarks, recovered.hardState.watermark)
         log = Log(recovered)
         commitIndex = recovered.applied
         persistedIndex = recovered.lastIndex
@@ -212,6 +215,7 @@ public struct RaftCore: Sendable {
         switch event {
         case .tick: tick(at: now)
         case .answered(let peer, let askedAt): links[peer]?.presence.answered(askedAt: askedAt, now: now)
+        case .reported(let watermark, let peer): remember(watermark, of: peer)
         case .received(let message, let peer):
             notePresence(of: peer, in: message, at: now)
             if peer != settings.id, role == .leader || !isBacklogged { receive(message, from: peer, at: now) }
@@ -261,8 +265,12 @@ public struct RaftCore: Sendable {
         expireTransfer(at: now)
     }
 
+    private mutating func remember(_ durable: Watermark, of peer: PeerID) {
+        if durable > watermark(of: peer) { watermarks[peer] = durable }
+    }
+
     private mutating func receive(_ message: Message, from peer: PeerID, at now: Instant) {
-        if let durable = message.durable { watermarks[peer] = max(watermarks[peer] ?? .none, durable) }
+        if let durable = message.durable { remember(durable, of: peer) }
         switch message {
         case .preVoteRequest(let request):
             take(request.committed)
@@ -385,7 +393,7 @@ public struct RaftCore: Sendable {
         guard sequence > persistedWrite else { return }
         persistedWrite = sequence
         while let first = writesUnderWay.first, first.sequence <= sequence {
-            persistedIndex = first.lastIndex
+            (persistedIndex, durableWatermark) = (first.lastIndex, first.watermark)
             bytesUnderWay -= first.bytes
             writesUnderWay.removeFirst()
         }
@@ -408,7 +416,7 @@ public struct RaftCore: Sendable {
             let write = Persist(
                 sequence: lastWrite, hardState: hardState, snapshot: unwrittenSnapshot, entries: entries)
             let bytes = entries.reduce(unwrittenSnapshot?.state.count ?? 0) { $0 + $1.payload.count }
-            writesUnderWay.append((lastWrite, lastIndex, bytes))
+            writesUnderWay.append((lastWrite, lastIndex, bytes, hardState.watermark))
             bytesUnderWay += bytes
             effects.append(.persist(write))
             (hardStateIsDirty, firstUnwritten, unwrittenSnapshot) = (false, nil, nil)

@@ -339,7 +339,7 @@ extension RaftCore {
     /// If another peer remembers more writes than this disk has, the disk has lost some. It is treated like a replaced
     /// disk.
     mutating func noticeLostWrites(remembered: Watermark, by peer: PeerID, at now: Instant) {
-        guard let voterSince = hardState.voterSince else {
+        guard let voterSince = hardState.voterSince, !hasEmptyDisk else {
             // It may get its vote in the same term as the lost disk did, so the count must go on above the remembered
             // one.
             if remembered.writes > hardState.writes { changeHardState { $0.writes = remembered.writes } }

@@ -21,6 +21,8 @@ public enum Action: Sendable {
     case passedOver(BlockID)
     /// The state was replaced by a snapshot, or its head by a block that does not follow the previous one.
     case restored
+    /// The log has dropped its blocks of these heights, although fewer than two nodeos are known to have them.
+    case droppedBlocks(ClosedRange<UInt32>, LogRetention.Obstacle)
     case notice(Notice)
     /// Ping the peer now, and report `Event.answered`. The last proof of its presence may be a second old.
     case ping(PeerID)
@@ -43,6 +45,7 @@ public enum StoreWrite: Sendable {
     /// A snapshot of this peer's own, and up to where entries may be dropped.
     case keep(Snapshot, dropThrough: LogIndex, droppedTerm: Term)
     case flag(FlagRecord)
+    case watermarks(StoredWatermarks)
     /// Entries up to this index, all of which were written before, are known to be committed. The core's own writes say
     /// so too; this is for a commit that must be remembered even if nothing else is written for a long time.
     case commit(LogIndex)

@@ -104,6 +104,11 @@ public struct BlockIndex: Sendable {
         runs.first { $0.number >= number || number - $0.number < $0.count }.map { max($0.number, number) }
     }
 
+    /// The highest block in the entries up to and including `index`.
+    func lastHeight(through index: LogIndex) -> UInt32? {
+        runs.last { $0.index <= index }.map { $0.number + UInt32(min(index - $0.index, LogIndex($0.count - 1))) }
+    }
+
     /// nil if the log does not have the block, or no longer.
     public func index(ofHeight number: UInt32) -> LogIndex? {
         var (low, high) = (0, runs.count)

@@ -12,6 +12,7 @@ public struct Replica: Sendable {
         /// A snapshot is also due after this much payload, because a start reads and checks every entry above the
         /// snapshot. With blocks of 1 MB, `snapshotDistance` alone would make that 7 GB.
         public var snapshotBytes = 64 << 20
+        public var retentionLimit: LogRetention.Limit = LogRetention.Limit()
         /// What the file says that a new group starts with. `FirstActivation.swift` has the conditions.
         public var startsActive = false
         public var newGroupID: GroupID
@@ -47,6 +48,7 @@ public struct Replica: Sendable {
     public private(set) var snapshotIndex: LogIndex
     /// The payload of the entries that were applied after it.
     private var bytesSinceSnapshot: Int
+    public var retention: LogRetention
 
     /// The state as it will be when all proposed entries are applied; nil unless this peer leads and has applied an
     /// entry of its own term.
@@ -94,6 +96,7 @@ public struct Replica: Sendable {
     var releaseQueue: ReleaseQueue
     /// What the store has of a provisional block, once the writes so far are done.
     private var storedDoubt: ProvisionalBlock?
+    var watermarkWriter: WatermarkWriter
     var steppedAt: Instant?
     /// This leader was away with an uncommitted block. Only a new term tells every peer that the block is late.
     var mustResign = false
@@ -109,9 +112,10 @@ public struct Replica: Sendable {
     ///   - lastSnapshot: the index of the snapshot in the store.
     ///   - flag: what the store has of the configuration file.
     ///   - bytesSinceSnapshot: the payload of the applied entries above `lastSnapshot`.
+    ///   - sizes: of the same entries as `blocks`.
     public init(
         raft: RaftCore, state: GroupState, blocks: BlockIndex, lastSnapshot: LogIndex, options: Options,
-        flag: FlagRecord = FlagRecord(), bytesSinceSnapshot: Int = 0
+        flag: FlagRecord = FlagRecord(), bytesSinceSnapshot: Int = 0, sizes: LogSizes = LogSizes()
     ) {
         invariant(state.index == raft.commitIndex, "state at \(state.index), core at \(raft.commitIndex)")
         self.raft = raft
@@ -122,7 +126,9 @@ public struct Replica: Sendable {
         self.blocks = blocks
         self.snapshotIndex = lastSnapshot
         self.bytesSinceSnapshot = bytesSinceSnapshot
+        retention = LogRetention(sizes: sizes)
         (releaseQueue, storedDoubt) = (ReleaseQueue(state), state.doubt)
+        watermarkWriter = WatermarkWriter(stored: raft.watermarks)
         membersInCore = state.membersAt
         self.options = options
         regions = RegionWatch(others: options.otherRegions, returnGate: options.returnGate, logEnd: raft.lastIndex)
@@ -280,6 +286,8 @@ public struct Replica: Sendable {
         if exchange(&mustResign, with: false) { drive(.resign, at: now) }
         switch event {
         case .received where supersededBy != nil: break
+        // Its links may lead to peers of two groups.
+        case .reported where state.groupID == nil: break
         case .transfer(let peer) where groupMembers.isWitness(peer):
             actions.append(.notice(.transferEnded(to: peer, .targetIsWitness)))
         case .received(.transferRequest, let peer) where hasLowPriority(peer): break
@@ -350,9 +358,12 @@ public struct Replica: Sendable {
     mutating func drive(_ event: Event, at now: Instant) {
         noticeAbsence(at: now)
         var lastChange: LogIndex?
+        var isWriting: Bool = false
         for effect in raft.step(event, at: now) {
             switch effect {
-            case .persist(let persist): actions.append(.write(.persist(persist)))
+            case .persist(let persist):
+                actions.append(.write(.persist(persist)))
+                isWriting = true
             case .send(let message, let peer):
                 if message.showsLeadership { showedLeadershipAt = now }
                 actions.append(.send(message, to: peer))
@@ -376,6 +387,7 @@ public struct Replica: Sendable {
         // A restart must not take back a change of the region or its members, or a recorded loss. The core stores its commit
         // index only with its next write, and an idle group or a removed peer has none.
         if let lastChange { actions.append(.write(.commit(lastChange))) }
+        storeWatermarksIfDue(isWriting: isWriting, at: now)
         if state.membersAt != membersInCore, let members = state.members {
             membersInCore = state.membersAt
             drive(.members(members.raft), at: now)
@@ -419,6 +431,7 @@ public struct Replica: Sendable {
         let isFromPresentLeader = entry.term == raft.term && raft.leader != nil
         let (applied, isProvisional) = applyToState(entry, isFromPresentLeader: isFromPresentLeader, at: now)
         bytesSinceSnapshot += entry.payload.count
+        retention.sizes.append(entry.index, bytes: entry.payload.count)
         if entry.kind == .operation || entry.kind == .members { setPriority() }
         if entry.kind == .region { flags.follow(state) }
         returnCheck.follow(state)
@@ -516,7 +529,7 @@ public struct Replica: Sendable {
         flags.follow(state)
         setPriority()
         (snapshotIndex, bytesSinceSnapshot) = (snapshot.index, 0)
-        blocks = BlockIndex()
+        (blocks, retention.sizes) = (BlockIndex(), LogSizes())
         (releaseQueue, storedDoubt) = (ReleaseQueue(state), state.doubt)
         actions.append(.restored)
     }
@@ -530,13 +543,20 @@ public struct Replica: Sendable {
         let isLarge = bytesSinceSnapshot >= options.snapshotBytes
         let isDue = isLarge || state.index >= snapshotIndex + options.snapshotDistance
         guard state.doubt != storedDoubt || isDue else { return }
+        let addedBytes: Int = bytesSinceSnapshot
         (snapshotIndex, bytesSinceSnapshot, storedDoubt) = (state.index, 0, state.doubt)
-        let keepFrom = state.index > options.snapshotDistance ? state.index - options.snapshotDistance : 0
-        let dropThrough = min(keepFrom, raft.persistedIndex)
+        let usual: LogIndex = min(firstRecentIndex - 1, raft.persistedIndex)
+        let (dropThrough, loss) =
+            retainsBlocks
+            ? retention.cut(usual: usual, blocks: blocks, addedBytes: addedBytes, limit: options.retentionLimit)
+            : (usual, nil)
         let droppedTerm = raft.termOfEntry(at: dropThrough) ?? 0
         actions.append(.write(.keep(state.snapshot(), dropThrough: dropThrough, droppedTerm: droppedTerm)))
         if dropThrough > raft.baseIndex {
+            let highest: UInt32? = blocks.lastHeight(through: dropThrough)
+            if let (lowest, obstacle) = loss, let highest { actions.append(.droppedBlocks(lowest...highest, obstacle)) }
             blocks.drop(through: dropThrough)
+            retention.sizes.drop(through: dropThrough)
             drive(.compacted(through: dropThrough), at: now)
         }
     }

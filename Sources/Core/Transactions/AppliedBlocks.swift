@@ -61,7 +61,7 @@ package struct AppliedBlocks {
             return entry.kind == .block && block != nil ? turned + [parse(entry.payload)] : turned
         case .released(let head): return [parse(head.bytes)]
         case .restored: return restored(facts())
-        case .applied, .passedOver, .notice, .write, .send, .load, .answer, .ping, .closeLink: return []
+        case .applied, .passedOver, .notice, .write, .send, .load, .answer, .ping, .closeLink, .droppedBlocks: return []
         }
     }
 

@@ -25,8 +25,8 @@ public enum Endpoints {
     public static let events = ReadEndpoint<EventsDocument>([.get], "/v1/prodha/events", needs: .reading)
     /// Peers of other regions poll this once a second, and have no token for this region.
     public static let region: ReadEndpoint<RegionReportDocument> = .read("/v1/prodha/region", needs: .nothing)
-    /// A region that takes over the queue must not execute these messages. It has no token, and gets only digests and codes.
-    public static let regionRefusals = ReadEndpoint<OtherContent>([.get], "/v1/prodha/region/refusals", needs: .nothing)
+    /// A region that takes over the queue must not execute these messages. It gets only digests and codes.
+    public static let regionRefusals = ReadEndpoint<OtherContent>([.get], "/v1/prodha/region/refusals", needs: .chain)
     public static let loss: ReadEndpoint<LossDocument> = .read("/v1/prodha/loss")
     public static let orphanedBlocks: ReadEndpoint<OrphanedBlocksDocument> = .read("/v1/prodha/loss/blocks")
     public static let transaction: ReadEndpoint<TransactionDocument> = .read("/v1/prodha/transaction")
@@ -49,11 +49,11 @@ public enum Endpoints {
         [.post], "/v1/prodha/check_block", needs: .reading)
     public static let block: ReadEndpoint<BlockDocument> = .read("/v1/prodha/block")
     public static let waitBlock: ReadEndpoint<WaitBlockDocument> = .read("/v1/prodha/wait_block")
-    /// These blocks are broadcast to the chain anyway, and a superseded region serves none.
-    public static let regionHead = ReadEndpoint<OtherContent>([.get], "/v1/prodha/region/head", needs: .nothing)
-    /// A region that has orphaned blocks compares them with these. It has no token for this region, and gets only ids.
+    /// A superseded region serves no blocks.
+    public static let regionHead = ReadEndpoint<OtherContent>([.get], "/v1/prodha/region/head", needs: .chain)
+    /// A region that has orphaned blocks compares them with these. It gets only ids.
     public static let regionOutline = ReadEndpoint<BlockOutlineDocument>(
-        [.get], "/v1/prodha/region/outline", needs: .nothing)
+        [.get], "/v1/prodha/region/outline", needs: .chain)
 
     // MARK: - Snapshots of nodeos
 
@@ -86,10 +86,10 @@ public enum Endpoints {
 
     // MARK: - Families of paths
 
-    /// One of nodeos's calls that take a transaction. It needs no permission, because a transaction is signed.
+    /// One of nodeos's calls that take a transaction.
     /// - Parameter path: that of a `TransactionCall`.
     public static func sendTransaction(at path: String) -> Endpoint<OtherContent, OtherContent> {
-        Endpoint([.post], path, needs: .nothing)
+        Endpoint([.post], path, needs: .chain)
     }
 
     public static let chainPrefix = "/v1/chain/"
@@ -98,12 +98,12 @@ public enum Endpoints {
         "abi_json_to_bin", "abi_bin_to_json", "compute_transaction", "send_read_only_transaction",
     ]
 
-    /// One of nodeos's read-only calls, or nil for any other path. It needs no permission, because the chain is public.
+    /// One of nodeos's read-only calls, or nil for any other path.
     public static func readChain(at path: String) -> Endpoint<OtherContent, OtherContent>? {
         guard path.hasPrefix(chainPrefix) else { return nil }
         let call = path.dropFirst(chainPrefix.count)
         let isRead = !call.contains("/") && (call.hasPrefix("get_") || otherChainReads.contains(call))
-        return isRead ? Endpoint([.post, .get], path, needs: .nothing) : nil
+        return isRead ? Endpoint([.post, .get], path, needs: .chain) : nil
     }
 
     public static let forwardingPrefix = "/v1/prodha/peer/"

@@ -15,7 +15,7 @@ public struct ForwardedCall: Document {
     public var permission: Permission
     /// The caller's address and means of authentication.
     public var from: String
-    /// The caller proved nothing: the forwarding peer permits everything to everybody. Older peers leave this out.
+    /// The caller showed no credentials, because the forwarding peer demands none. Older peers leave this out.
     public var anonymous: Bool?
 
     public init(

@@ -2,8 +2,10 @@
 
 /// What a route requires, or what a caller may do. Each permission includes those before it.
 public enum Permission: String, Codable, CaseIterable, Sendable {
-    /// For health checks, and for transactions, which carry their own signatures.
+    /// For health checks, and the state of the region.
     case nothing
+    /// For reading the chain, which may be private, and for transactions.
+    case chain
     /// For reading the state.
     case reading
     /// For the log and the configuration, which not every local user may read.

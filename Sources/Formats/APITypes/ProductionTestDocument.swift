@@ -9,7 +9,6 @@ extension StatusDocument {
             public let rawValue: String
             public init(rawValue: String) { self.rawValue = rawValue }
 
-            public static let turnedOff: Self = "turned_off"
             public static let noGates: Self = "no_gates"
             public static let linksPastGate: Self = "links_past_gate"
             public static let linksUnknown: Self = "links_unknown"

@@ -354,7 +354,7 @@ public struct ProducerControl: Word {
 
     /// The peer itself, which has a nodeos attached.
     public static let nodeos: Self = "nodeos"
-    /// Another program asks `can_produce`, as the operator has confirmed.
+    /// Another program asks `can_produce`, as the operator has confirmed or a call has shown.
     public static let external: Self = "external"
     /// Nobody, as far as the peer knows.
     public static let nobody: Self = "none"

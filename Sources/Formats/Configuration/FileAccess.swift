@@ -27,6 +27,18 @@ enum FileAccess {
     /// False also if this user may not look.
     static func isMissing(_ path: String) -> Bool { access(path, F_OK) != 0 && errno == ENOENT }
 
+    /// Whether every account can read the file, which takes passing all folders above it.
+    static func isOpenToAll(_ path: String) -> Bool {
+        func permits(_ bit: mode_t, _ path: String) -> Bool {
+            var status: stat = stat()
+            return stat(path, &status) == 0 && status.st_mode & bit != 0
+        }
+        guard permits(S_IROTH, path), let resolved = realpath(path, nil) else { return false }
+        defer { free(resolved) }
+        let names: [Substring] = String(cString: resolved).split(separator: "/")
+        return names.indices.allSatisfy { permits(S_IXOTH, "/" + names[..<$0].joined(separator: "/")) }
+    }
+
     /// Reads at most one byte more than the size limit, so that the caller can detect a file that is too large.
     static func read(_ path: String) throws(FileProblem) -> [UInt8] {
         guard let file = fopen(path, "re") else { throw FileProblem() }
@@ -54,8 +66,8 @@ enum FileAccess {
 /// How strict the permissions of a file must be.
 enum FilePrivacy {
     case notNeeded
-    /// Warns when everyone on the machine can read it.
-    case advised
+    /// Not everyone on the machine may be able to read it.
+    case notForAll
     /// Mode 0600 or stricter.
     case required
     /// The same, but root may lend it to a group, whose members then use it, too.
@@ -76,8 +88,8 @@ extension Findings {
                     key, "\(file.quoted) has mode \(mode), wanted 0600 or stricter", file.adviceToMakePrivate)
             } else if status.st_size == 0 {
                 error(key, "the file \(file.quoted) is empty", "check the path")
-            } else if privacy == .advised, status.st_mode & 0o007 != 0 {
-                warn(
+            } else if privacy == .notForAll, FileAccess.isOpenToAll(file) {
+                errorUnlessTaurus(
                     key, "the private key \(file.quoted) has mode \(mode), open to everyone on this machine",
                     file.adviceToMakePrivate)
             }

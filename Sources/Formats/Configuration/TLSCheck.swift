@@ -9,7 +9,8 @@ public typealias TLSCheck = (TLSSetting) -> [TLSProblem]
 public enum TLSSetting: Hashable, Sendable {
     case peers(PeerTLS, use: TLSUse, peerCount: Int)
     /// Clients call the API at `url`, and trust `authorityFile` unless they are told otherwise.
-    case api(APITLS, url: ServiceURL?, authorityFile: String?)
+    /// - Parameter callsRegions: other regions will want to see the certificate.
+    case api(APITLS, url: ServiceURL?, authorityFile: String?, callsRegions: Bool)
 }
 
 public struct TLSProblem: Hashable, Sendable {

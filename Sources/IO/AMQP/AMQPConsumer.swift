@@ -151,8 +151,8 @@ public final class AMQPConsumer {
 
     /// Publishes a persistent message to a queue. `.repliesLost` reports messages that will not arrive.
     ///
-    /// At most one or two for each delivery: the session ends if more than three calls for each message of the prefetch
-    /// wait to be written.
+    /// At most three for each delivery: the session ends if more than that for each message of the prefetch wait to be
+    /// written.
     /// - Parameter convert: makes the message of `body`, on the publisher's thread.
     public func publish(
         to queue: String, correlationID: String?, contentType: String, body: [UInt8],

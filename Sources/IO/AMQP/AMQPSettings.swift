@@ -43,8 +43,8 @@ public struct AMQPSettings: Sendable {
 
     public subscript<Value>(dynamicMember key: KeyPath<QueueSettings, Value>) -> Value { configured[keyPath: key] }
 
-    /// Acknowledgements, rejections and publications that may wait to be written. A correct owner has one
-    /// acknowledgement or rejection and at most two publications for each message.
+    /// Acknowledgements, rejections and publications that may wait to be written to one connection. A correct owner
+    /// has one acknowledgement or rejection and at most three publications for each message.
     var maxWaitingCalls: Int { 3 * configured.queueSize + 1 }
 
     var unknownHostText: String {

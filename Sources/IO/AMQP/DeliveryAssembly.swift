@@ -53,8 +53,12 @@ struct DeliveryAssembly {
         if has(AMQP_BASIC_CORRELATION_ID_FLAG) { delivery?.correlationID = text(properties.correlation_id) }
         guard has(AMQP_BASIC_HEADERS_FLAG) else { return }
         for header in UnsafeBufferPointer(start: properties.headers.entries, count: Int(properties.headers.num_entries))
-        where header.value.kind == UInt8(AMQP_FIELD_KIND_UTF8.rawValue) && text(header.key) == "block-uuid-msg" {
-            delivery?.blockQueue = queueName(header.value.value.bytes)
+        {
+            switch (text(header.key), amqp_field_value_kind_t(UInt32(header.value.kind))) {
+            case ("block-uuid-msg", AMQP_FIELD_KIND_UTF8): delivery?.blockQueue = queueName(header.value.value.bytes)
+            case ("x-delivery-count", AMQP_FIELD_KIND_I64): delivery?.returns = header.value.value.i64
+            default: break
+            }
         }
     }
 }

@@ -14,20 +14,9 @@ import NIOPosix
 import Networking
 import Vocabulary
 
-/// TLS for `HTTPServer`. The caller supplies it, so that this module does not depend on a TLS library.
-public struct ChannelSecurity {
-    /// Adds TLS to a new connection, on the loop.
-    public var prepare: (any Channel) throws -> Void
-    /// The subject of the client's verified certificate, if it has one. Called on the loop at the first request.
-    public var subjectOfClient: (any Channel) -> String?
-
-    public init(
-        prepare: @escaping (any Channel) throws -> Void, subjectOfClient: @escaping (any Channel) -> String?
-    ) {
-        self.prepare = prepare
-        self.subjectOfClient = subjectOfClient
-    }
-}
+/// TLS for `HTTPServer`: adds it to a new connection, on the loop. The result is called at the first request, and gives
+/// `Request.certified`.
+public typealias ChannelSecurity = (any Channel) throws -> () -> (any Sendable)?
 
 /// An HTTP/1.1 server. Use it only on its event loop.
 public final class HTTPServer {
@@ -99,12 +88,20 @@ public final class HTTPServer {
 
     /// Starts to listen. Fails with `PlainError`. With port 0 the system chooses a port, see `port`. A server may
     /// listen on several addresses.
-    public func start(host: String, port: Int) -> EventLoopFuture<Void> {
-        listen(on: HostPort(host: host, port: port).description) {
-            $0.serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+    /// - Parameter isReserved: another process of this user may have bound the port, to keep other users from it.
+    public func start(host: String, port: Int, isReserved: Bool = false) -> EventLoopFuture<Void> {
+        let place: HostPort = HostPort(host: host, port: port)
+        return listen(on: place.description) { bootstrap in
+            let bootstrap: ServerBootstrap = bootstrap.serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+                .serverChannelOption(.socketOption(.init(rawValue: SO_REUSEPORT)), value: isReserved ? 1 : 0)
                 .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
                 .childChannelOption(.socketOption(.so_keepalive), value: 1)
-                .bind(to: HostPort(host: host, port: port), on: eventLoop)
+            return NameResolver.shared.addresses(of: place, on: eventLoop).assumeIsolated().flatMap { [eventLoop] _ in
+                // The system would let a second server of this user share the port.
+                isReserved && LocalAccount.listening(at: place) != nil
+                    ? eventLoop.makeFailedFuture(IOError(errnoCode: EADDRINUSE, reason: "bind"))
+                    : bootstrap.bind(to: place, on: eventLoop)
+            }.nonisolated()
         }
     }
 
@@ -155,13 +152,14 @@ public final class HTTPServer {
         let reads = readingLane.map { PacedReads($0, sender: sender) }
         reads?.bytesReadAtEnd = longestAbandonedRequest
         if let reads { try pipeline.addHandler(reads) }
-        if usesTLS { try security?.prepare(channel) }
+        let certified: (() -> (any Sendable)?)? = usesTLS ? try security?(channel) : nil
         let refusal = clients.refusal(of: origin, limits)
         let decoding = NIOHTTPDecoderLimitConfiguration(bytes: limits.maxHeaderBytes, fields: limits.maxHeaderFields)
         let parser = HTTPRequestDecoder(leftOverBytesStrategy: .dropBytes, limitConfiguration: decoding)
         let rejecter = RejectHandler(limits: limits)
         let handler = ServerConnection(
-            server: self, number: served, origin: origin, reads: reads, rejecter: rejecter, unlessTrusted: refusal)
+            server: self, number: served, origin: origin, reads: reads, rejecter: rejecter, unlessTrusted: refusal,
+            certified: certified)
         try pipeline.addHandler(HTTPResponseEncoder())
         try pipeline.addHandler(rejecter)
         try pipeline.addHandler(ByteToMessageHandler(parser))

@@ -15,10 +15,10 @@ public struct Request: Sendable {
     /// Nil if the client had left before it could be read.
     public var remoteAddress: SocketAddress?
     public var origin: ClientOrigin
-    /// The subject of the client's verified certificate.
-    public var clientSubject: String?
-    /// The user id of the process at the other end of a unix socket; nil for TCP.
-    public var clientUser: UInt32?
+    /// Who the client is by its verified certificate, as the server's `ChannelSecurity` says.
+    public var certified: (any Sendable)?
+    /// The account of a client on loopback or a unix socket, if it is known.
+    public var clientAccount: LocalAccount?
     /// The application's own proof of who the caller is, for a request that it created itself, such as a forwarded one.
     public var voucher: (any Sendable)?
     /// `HTTPServer.isTrusted` has accepted the request's head, so unauthenticated clients cannot use up the room for
@@ -33,7 +33,7 @@ public struct Request: Sendable {
     public init(
         method: HTTPMethod, path: String, query: Query = Query(), headers: HTTPHeaders = [:],
         body: ByteBuffer = ByteBuffer(), remoteAddress: SocketAddress? = nil, origin: ClientOrigin? = nil,
-        clientSubject: String? = nil, clientUser: UInt32? = nil, connection: UInt64 = 0,
+        certified: (any Sendable)? = nil, clientAccount: LocalAccount? = nil, connection: UInt64 = 0,
         over: EventLoopFuture<Void>? = nil
     ) {
         self.method = method
@@ -43,8 +43,8 @@ public struct Request: Sendable {
         self.body = body
         self.remoteAddress = remoteAddress
         self.origin = origin ?? ClientOrigin(remoteAddress)
-        self.clientSubject = clientSubject
-        self.clientUser = clientUser
+        self.certified = certified
+        self.clientAccount = clientAccount
         self.connection = connection
         self.over = over
     }

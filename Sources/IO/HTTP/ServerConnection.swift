@@ -6,13 +6,6 @@ import NIOHTTP1
 import Networking
 import Vocabulary
 
-/// The system's `struct ucred`.
-private struct SocketCredentials {
-    var process: Int32
-    var user: UInt32
-    var group: UInt32
-}
-
 /// A client's connection behind the parser: assembles each request, passes it to the server's handler, writes the
 /// response and enforces the time limits.
 ///
@@ -71,13 +64,16 @@ final class ServerConnection: ChannelInboundHandler {
     private let number: UInt64
     private var remoteAddress: SocketAddress?
     private let origin: ClientOrigin
-    private var clientUser: UInt32?
-    private lazy var clientSubject = context.flatMap { server.security?.subjectOfClient($0.channel) }
+    private var clientAccount: LocalAccount?
+    /// Until the first request has asked it.
+    private var readCertificate: (() -> (any Sendable)?)?
+    private lazy var certified: (any Sendable)? = readCertificate.take()?()
 
     init(
         server: HTTPServer, number: UInt64, origin: ClientOrigin, reads: PacedReads?, rejecter: RejectHandler,
-        unlessTrusted: HTTPRefusal?
+        unlessTrusted: HTTPRefusal?, certified: (() -> (any Sendable)?)?
     ) {
+        readCertificate = certified
         self.reads = reads
         self.unlessTrusted = unlessTrusted
         self.server = server
@@ -93,17 +89,10 @@ final class ServerConnection: ChannelInboundHandler {
         remoteAddress = context.remoteAddress
         rejecter.onBytes = { [weak self] in self?.bytesArrived() }
         setTimeout(unlessTrusted == nil ? limits.openingTime : limits.surplusTime)
-        if origin == .unixSocket { readClientUser(context.channel) }
+        if origin.isLocal { clientAccount = context.channel.remoteAccount }
     }
 
     func handlerRemoved(context: ChannelHandlerContext) { connectionClosed() }
-
-    private func readClientUser(_ channel: any Channel) {
-        guard let options = channel as? any SocketOptionProvider else { return }
-        let credentials: EventLoopFuture<SocketCredentials> = options.unsafeGetSocketOption(
-            level: .socket, name: .init(rawValue: SO_PEERCRED))
-        credentials.assumeIsolated().whenSuccess { [weak self] in self?.clientUser = $0.user }
-    }
 
     func channelInactive(context: ChannelHandlerContext) {
         connectionClosed()
@@ -221,7 +210,7 @@ final class ServerConnection: ChannelInboundHandler {
         }
         var request = Request(
             method: head.method, path: target.path, query: target.query, headers: head.headers,
-            remoteAddress: remoteAddress, origin: origin, clientSubject: clientSubject, clientUser: clientUser,
+            remoteAddress: remoteAddress, origin: origin, certified: certified, clientAccount: clientAccount,
             connection: number)
         request.isTrusted = server.isTrusted(request)
         // A proxy sends the requests of many clients over one connection.

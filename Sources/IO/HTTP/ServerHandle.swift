@@ -15,8 +15,8 @@ public struct ServerHandle: Sendable {
         self.ownerLoop = ownerLoop
     }
 
-    public func start(host: String, port: Int) -> EventLoopFuture<Void> {
-        server.flatMap { $0.value.start(host: host, port: port) }.hop(to: ownerLoop)
+    public func start(host: String, port: Int, isReserved: Bool = false) -> EventLoopFuture<Void> {
+        server.flatMap { $0.value.start(host: host, port: port, isReserved: isReserved) }.hop(to: ownerLoop)
     }
 
     public func start(unixSocket path: String) -> EventLoopFuture<Void> {

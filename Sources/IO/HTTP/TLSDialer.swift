@@ -43,7 +43,7 @@ public final class TLSDialer: Sendable {
 
     /// The rules of NIOSSL for other names: an alternative name fits the host or its address, and the common name
     /// counts only in a certificate without alternative names.
-    private static func isValid(_ certificate: NIOSSLCertificate, for host: String, at address: SocketAddress?)
+    public static func isValid(_ certificate: NIOSSLCertificate, for host: String, at address: SocketAddress?)
         -> Bool
     {
         let alternatives = certificate._subjectAlternativeNames()

@@ -15,6 +15,19 @@ extension SocketAddress {
         }
     }
 
+    /// The same, but only 4 for an IPv4 address that has arrived on an IPv6 socket.
+    var plainBytes: [UInt8] {
+        let bytes: [UInt8] = ipBytes
+        return bytes.starts(with: Self.mappedPrefix) ? Array(bytes.suffix(4)) : bytes
+    }
+
+    private static let mappedPrefix: [UInt8] = Array(repeating: 0, count: 10) + [0xff, 0xff]
+
+    public var isLoopback: Bool { ClientOrigin(self) == .loopback }
+
+    /// Whether both have the same IP address.
+    public func isSameHost(as other: SocketAddress) -> Bool { plainBytes == other.plainBytes }
+
     /// The IP address. An IPv4 address that has arrived on an IPv6 socket is shown as IPv4.
     public var plainHost: String {
         let host = ipAddress ?? ""

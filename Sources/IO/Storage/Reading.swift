@@ -63,9 +63,8 @@ extension Store {
     /// The newest snapshot; nil if there is none.
     public func snapshot() throws(StoreError) -> Snapshot? {
         guard let rest = try partOfSnapshot(in: "snapshot") else { return nil }
-        let hasTable = try database.firstRow("SELECT 1 FROM sqlite_schema WHERE name = 'refusals'") { _ in true }
         // An older version replaces only the other part.
-        guard hasTable == true, let refusals = try partOfSnapshot(in: "refusals"),
+        guard try database.hasTable("refusals"), let refusals = try partOfSnapshot(in: "refusals"),
             (refusals.index, refusals.term) == (rest.index, rest.term)
         else { return rest }
         return Snapshot(index: rest.index, term: rest.term, state: refusals.state + rest.state)
@@ -78,6 +77,18 @@ extension Store {
                 throw damaged("the snapshot is not what was written")
             }
             return found
+        }
+    }
+
+    /// nil if none were ever written.
+    public func watermarks() throws(StoreError) -> StoredWatermarks? {
+        guard try database.hasTable("watermarks") else { return nil }
+        return try database.firstRow("SELECT sum, peers FROM watermarks") { (row) throws(StoreError) in
+            let bytes: [UInt8] = row.blob(1)
+            guard row.signed(0) == Checksum.of(bytes), let watermarks = StoredWatermarks(encoded: bytes) else {
+                throw damaged("the other peers' counts of writes are not what was written")
+            }
+            return watermarks
         }
     }
 

@@ -14,6 +14,7 @@ public struct Recovery: Sendable {
     ) throws(StoreError) {
         var state = GroupState()
         var blocks = BlockIndex()
+        var sizes: LogSizes = LogSizes()
         var tail: [Entry] = []
         var replayedBytes = 0
         let commit = store.ownState.commit
@@ -23,12 +24,13 @@ public struct Recovery: Sendable {
                 throw .damaged(path: "the snapshot", reason: "it is of a kind that this version does not know")
             }
             state = kept
-            blocks = try Self.blocks(of: store, after: store.peer.base.index, through: state)
+            blocks = try Self.blocks(of: store, after: store.peer.base.index, through: state, sizes: &sizes)
         } _: { (entry) throws(StoreError) in
             if entry.index > commit {
                 tail.append(entry)
             } else {
                 replayedBytes += entry.payload.count
+                sizes.append(entry.index, bytes: entry.payload.count)
                 if state.apply(entry) == .accepted { blocks.applied(entry, leaving: state.lastBlock) }
             }
         }
@@ -36,21 +38,22 @@ public struct Recovery: Sendable {
         if let changed = store.changedShape, state.members == nil { throw changed }
         var hardState = contents.hardState
         hardState.commit = max(hardState.commit, state.index)
-        let recovered = RecoveredLog(
+        var recovered = RecoveredLog(
             hardState: hardState, baseIndex: contents.base.index, baseTerm: contents.base.term, terms: contents.terms,
             lastIndex: contents.lastIndex, applied: state.index,
             tail: tail, members: state.members?.raft)
+        if let stored = try store.watermarks(), stored.group == state.groupID { recovered.watermarks = stored.peers }
         let raft = RaftCore(
             settings: settings, recovered: recovered, randomSeed: randomSeed,
             hasLowPriority: state.hasLowPriority(settings.id, first: options.members), at: now)
         replica = Replica(
             raft: raft, state: state, blocks: blocks, lastSnapshot: contents.snapshot?.index ?? 0, options: options,
-            flag: contents.flag, bytesSinceSnapshot: replayedBytes)
+            flag: contents.flag, bytesSinceSnapshot: replayedBytes, sizes: sizes)
     }
 
-    /// Indexes the blocks of entries that are still in the log, although the snapshot includes them.
+    /// Indexes the blocks and sizes of entries that are still in the log, although the snapshot includes them.
     private static func blocks(
-        of store: Store, after base: LogIndex, through state: GroupState
+        of store: Store, after base: LogIndex, through state: GroupState, sizes: inout LogSizes
     ) throws(StoreError) -> BlockIndex {
         var blocks = BlockIndex()
         let refused = Set(state.refused)
@@ -61,6 +64,7 @@ public struct Recovery: Sendable {
             try store.outlines(from: next, through: state.index, .noPayload) { outline in
                 let entry = outline.entry
                 next = entry.index + 1
+                sizes.append(entry.index, bytes: outline.size)
                 if refused.contains(entry.index) { return true }
                 if let height = outline.height { blocks.append(number: height, index: entry.index) }
                 turning = entry.kind.mayTurn ? entry.index : nil

@@ -47,8 +47,8 @@ public final class Store {
     /// The newest format that this program knows.
     let format: Int
     private let insert, truncate, drop, droppable, setPeer, setSnapshot: Statement
-    /// Nil until it is needed, because its table may not exist.
-    private var setRefusals: Statement?
+    /// Nil until they are needed, because their tables may not exist.
+    private var setRefusals, setWatermarks: Statement?
     let selectOldestFirst, selectNewestFirst: Statement
     var peer: PeerRow
     /// The oldest entry in the table. Entries up to the base are no longer part of the log.
@@ -154,6 +154,7 @@ public final class Store {
                         try save(snapshot)
                         if dropThrough > peer.base.index { peer.base = (dropThrough, term) }
                     case .flag(let record): peer.flag = record
+                    case .watermarks(let watermarks): try save(watermarks)
                     case .commit(let index): peer.state.commit = max(peer.state.commit, index)
                     }
                 }
@@ -215,6 +216,16 @@ public final class Store {
             setRefusals = try database.prepare("INSERT OR REPLACE INTO refusals VALUES (1, ?1, ?2, ?3, ?4, ?5)")
         }
         if let setRefusals { try save(refusals, by: setRefusals) }
+    }
+
+    /// Older versions ignore this table, too.
+    private func save(_ watermarks: StoredWatermarks) throws(StoreError) {
+        try database.execute("CREATE TABLE IF NOT EXISTS watermarks (\(Self.watermarkColumns))")
+        if setWatermarks == nil {
+            setWatermarks = try database.prepare("INSERT OR REPLACE INTO watermarks VALUES (1, ?1, ?2)")
+        }
+        let bytes: [UInt8] = watermarks.encoded()
+        try setWatermarks?.run([Checksum.of(bytes)], blob: bytes)
     }
 
     /// Deletes some of the entries that are no longer part of the log.

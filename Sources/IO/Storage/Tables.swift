@@ -17,6 +17,10 @@ extension Store {
         state_sum INTEGER NOT NULL, sum INTEGER NOT NULL, state BLOB NOT NULL
         """
 
+    /// The table `watermarks` is created with its first row, too.
+    static let watermarkColumns: String =
+        "one INTEGER PRIMARY KEY CHECK (one = 1), sum INTEGER NOT NULL, peers BLOB NOT NULL"
+
     /// A version that knows no changes of members would ignore them, and count quorums among the peers of its file.
     func lockOutOlderVersions() throws(StoreError) { try database.execute("PRAGMA user_version = \(format)") }
 
@@ -102,6 +106,10 @@ extension Store {
 }
 
 extension Database {
+    func hasTable(_ name: String) throws(StoreError) -> Bool {
+        try firstRow("SELECT 1 FROM sqlite_schema WHERE name = '\(name)'") { _ in true } ?? false
+    }
+
     /// The lowest and the highest index in the table of entries; nil if there is none.
     func entryBounds(_ condition: String = "") throws(StoreError) -> (first: LogIndex, last: LogIndex)? {
         try firstRow("SELECT MIN(i), MAX(i) FROM entry \(condition)") { row in

@@ -30,11 +30,13 @@ package enum FrameError: Error, Hashable, CustomStringConvertible {
     }
 }
 
+extension WireFormat {
+    /// Higher log positions and terms are refused, so that no sum of them can overflow.
+    public static let maxCounter: UInt64 = 1 << 62
+}
+
 /// Reads a frame's body, little endian. It never reads or allocates more than the body has.
 struct BodyReader {
-    /// Higher log positions and terms are refused, so that no sum of them can overflow.
-    static let maxCounter: UInt64 = 1 << 62
-
     /// The wire version of the link; 0 before it is known.
     let version: UInt16
     private var bytes: ByteBuffer
@@ -54,14 +56,14 @@ struct BodyReader {
     /// A term or a log position.
     mutating func counter(_ field: String) throws(FrameError) -> UInt64 {
         let value: UInt64 = try integer()
-        guard value <= Self.maxCounter else { throw .invalid(field: field) }
+        guard value <= WireFormat.maxCounter else { throw .invalid(field: field) }
         return value
     }
 
     /// A reading of a clock or a duration, never negative.
     mutating func nanoseconds(_ field: String) throws(FrameError) -> Int64 {
         let value: Int64 = try integer()
-        guard (0...Int64(Self.maxCounter)).contains(value) else { throw .invalid(field: field) }
+        guard (0...Int64(WireFormat.maxCounter)).contains(value) else { throw .invalid(field: field) }
         return value
     }
 

@@ -20,6 +20,8 @@ final class Connection: ChannelInboundHandler {
         /// TCP or TLS is being set up.
         case opening
         case greeting
+        /// The greeting has come without TLS, and the name of its sender is being looked up.
+        case admitting
         case up(PeerID)
         /// One side has refused the other, or an inquiry was answered. After its own last frame, this side waits until
         /// the other closes the connection.
@@ -49,7 +51,8 @@ final class Connection: ChannelInboundHandler {
 
     /// The peer to which this side connected, or which the other side claims to be.
     private(set) var peer: PeerID?
-    private(set) var remoteAddress = "an unknown address"
+    private var source: SocketAddress?
+    var remoteAddress: String { source?.hostAndPort ?? "an unknown address" }
     private(set) var upSince: NIODeadline?
     /// The highest version that both sides know; set by the greeting.
     private(set) var wireVersion: UInt16 = 0
@@ -95,7 +98,7 @@ final class Connection: ChannelInboundHandler {
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        if let address = context.remoteAddress { remoteAddress = address.hostAndPort }
+        source = context.remoteAddress
         isConnected = true
         lastHeard = .now()
         schedule(after: limits.greetingTimeout) {
@@ -165,6 +168,19 @@ final class Connection: ChannelInboundHandler {
         return true
     }
 
+    /// Returns whether the other side's account may have a link without TLS, and refuses it if not. Ask when it has sent
+    /// something, because a socket that nobody has accepted yet has no owner.
+    private func authenticateAccount() -> Bool {
+        guard let source, let channel = context?.channel else {
+            end("the other side closed the connection")
+            return false
+        }
+        let obstacle: String? = PlainLinks.obstacle(
+            ofAccount: channel.remoteAccount, at: source, own: SocketAddress.ofInterfaces)
+        if let obstacle { refuse(obstacle) }
+        return obstacle == nil
+    }
+
     /// The side that connects greets first, so that the other one knows which peer it is.
     private func greet() {
         phase = .greeting
@@ -198,16 +214,41 @@ final class Connection: ChannelInboundHandler {
                 links.turnedAway(self, greeting: theirs)
                 return refuse(mismatch)
             }
-            guard let greeting = links.owner?.makeGreeting(to: theirs.sender) else { return end("this peer stops") }
-            if let mismatch = links.settings.mismatch(with: theirs, role: role, group: greeting.group) {
-                return refuse(mismatch)
-            }
-            write(.frame(greeting))
+            admit(theirs)
         } else if let mismatch = links.settings.mismatch(with: theirs, role: role, group: greetedGroup) {
-            return refuse(mismatch)
+            refuse(mismatch)
         } else if links.owner?.makeGreeting(to: theirs.sender).group != greetedGroup {
-            return end("this peer has joined a group since its greeting")
+            end("this peer has joined a group since its greeting")
+        } else {
+            becomeLink(theirs)
         }
+    }
+
+    /// Answers an incoming greeting, if it comes from where its sender is.
+    private func admit(_ theirs: Greeting) {
+        guard links.settings.tls == nil, let source else { return answer(theirs) }
+        phase = .admitting
+        links.obstacle(toPeer: theirs.sender, from: source).assumeIsolated().whenSuccess { [self] obstacle in
+            guard phase == .admitting else { return }
+            guard let obstacle else { return answer(theirs) }
+            links.turnedAway(self, greeting: theirs)
+            refuse(obstacle)
+        }
+    }
+
+    private func answer(_ theirs: Greeting) {
+        guard let greeting = links.owner?.makeGreeting(to: theirs.sender) else { return end("this peer stops") }
+        // The members or the group may have changed during a look-up.
+        if let refusal = links.owner?.refusal(of: theirs)
+            ?? links.settings.mismatch(with: theirs, role: role, group: greeting.group)
+        {
+            return refuse(refusal)
+        }
+        write(.frame(greeting))
+        becomeLink(theirs)
+    }
+
+    private func becomeLink(_ theirs: Greeting) {
         self.reader.maxBodyBytes = limits.maxFrameBytes
         phase = .up(theirs.sender)
         upSince = .now()
@@ -223,6 +264,7 @@ final class Connection: ChannelInboundHandler {
     // MARK: - Frames
 
     private func handle(_ frame: FrameReader.Frame) throws(FrameError) {
+        if phase == .greeting, links.settings.tls == nil, !authenticateAccount() { return }
         if frame.type == .refusal { return receive(refusal: frame.body) }
         guard case .up(let peer) = phase else {
             if frame.type == .call, phase == .greeting, role == .accepted, frame.body == StatusInquiry.question {
@@ -252,6 +294,9 @@ final class Connection: ChannelInboundHandler {
     }
 
     private func answerInquiry() {
+        guard links.settings.tls != nil || source.map(links.isOfMember) == true else {
+            return refuse("without enable_ssl, only the machines of the peers may ask")
+        }
         guard let status = links.owner?.statusForInquiry() else { return refuse("it is asked too often") }
         write(.frame(.callAnswer) { $0.writeBytes(status) })
         flush()
@@ -407,7 +452,7 @@ final class Connection: ChannelInboundHandler {
         shut(reason)
         switch phase {
         case .up(let peer): links.lost(self, to: peer, reason: reason)
-        case .opening, .greeting:
+        case .opening, .greeting, .admitting:
             if isConnected { links.failed(self, reason: reason, wasSilent: !heardAnything && failure == nil) }
         case .refusing, .ended: break
         }

@@ -22,16 +22,17 @@ extension PeerLinks {
         remote.attemptBegan = .now()
         remote.isBusy = true
         // The look-up is no part of `remote.dial`, for which the end of the links waits.
-        NameResolver.shared.addresses(of: remote.address, on: eventLoop).assumeIsolated().whenComplete { result in
+        let addresses = NameResolver.shared.addresses(of: remote.address, on: eventLoop)
+        addresses.and(sources()).assumeIsolated().whenComplete { result in
             guard self.isRunning, self.remotes[remote.id] === remote else { return }
             switch result {
-            case .success(let addresses): self.connect(to: remote, at: addresses)
+            case .success(let (addresses, sources)): self.connect(to: remote, at: addresses, from: sources)
             case .failure(let error): self.dialFailed(remote, reason: "\(error)")
             }
         }
     }
 
-    private func connect(to remote: RemotePeer, at addresses: [SocketAddress]) {
+    private func connect(to remote: RemotePeer, at addresses: [SocketAddress], from sources: [SocketAddress]) {
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         let id = remote.id
         let dial = ClientBootstrap(group: eventLoop)
@@ -40,7 +41,7 @@ extension PeerLinks {
                 channel.eventLoop.makeCompletedFuture { try bound.value.prepare(channel, role: .dialed(id)) }
             }
             .connect(
-                to: remote.address, at: addresses, within: TimeAmount(settings.limits.connectTimeout),
+                to: remote.address, at: addresses, from: sources, within: TimeAmount(settings.limits.connectTimeout),
                 on: eventLoop)
         remote.dial = dial.map { _ in }
         dial.assumeIsolated().whenComplete { result in

@@ -5,7 +5,7 @@
 // name look-ups and the `Acceptor` runs on the event loop that also owns the consensus core.
 //
 // Read in this order: LinkSettings, Greeting, Frame, WireFormat, CallParts, Calls, PeerLinks, Dialing, Accepting,
-// Handshake, MovableTLS, Connection, ConnectionEvents, PeerCertificate.
+// Handshake, MovableTLS, Connection, ConnectionEvents, PeerCertificate, PlainLinks.
 import Configuration
 import NIOCore
 import Networking
@@ -26,15 +26,13 @@ public struct LinkSettings: Sendable {
     public var highestID: PeerID?
     /// The first wire version whose peers know that members change.
     public static let firstWithMembers: UInt16 = 5
-    /// The IP address to listen on; nil for all addresses. The port is that of this peer's entry in `peers`.
-    public var listenHost: String?
     public var limits: LinkLimits
     public var wire = WireFormat.current
-    /// Without TLS, links are neither encrypted nor authenticated, and need a network of their own.
+    /// Without TLS, links are not encrypted, and `PlainLinks` decides who may have one.
     public var tls: PeerTLS?
 
     public init(
-        id: PeerID, region: String, peers: [PeerID: HostPort], quorum: Int, listenHost: String? = nil,
+        id: PeerID, region: String, peers: [PeerID: HostPort], quorum: Int,
         limits: LinkLimits = LinkLimits(), tls: PeerTLS? = nil
     ) {
         precondition(peers[id] != nil, "peer \(id) is not a member of its own group")
@@ -46,12 +44,17 @@ public struct LinkSettings: Sendable {
         self.region = region
         self.peers = peers
         self.quorum = quorum
-        self.listenHost = listenHost
         self.limits = limits
         self.tls = tls
     }
 
     public var members: [PeerID] { peers.keys.sorted() }
+
+    /// Where this peer listens: on all addresses, unless no peer is on another machine.
+    var listener: HostPort {
+        let own: HostPort = peers[id] ?? HostPort(host: "", port: 0)
+        return peers.values.allSatisfy(\.isLoopback) ? own : HostPort(host: "::", port: own.port)
+    }
 
     func wasRemoved(_ peer: PeerID) -> Bool { peers[peer] == nil && highestID.map { peer <= $0 } ?? false }
 

@@ -125,8 +125,8 @@ public struct TLSIdentity: Sendable {
     private(set) var allowedSubjectNames: [String] = []
 
     /// Reads PEM files. Throws `TransportError.tlsFiles` when one is missing, malformed or does not fit the others.
-    /// `authority` replaces the system's authorities; without it, no certificate of the other side is verified.
-    public init(_ file: String, key: String, authority: String?, verification: CertificateVerification) throws {
+    /// `authorities` replace the system's; without any, no certificate of the other side is verified.
+    public init(_ file: String, key: String, authorities: [String], verification: CertificateVerification) throws {
         do {
             let chain = try Self.certificates(in: file)
             var tls = TLSConfiguration.makeServerConfiguration(
@@ -134,13 +134,13 @@ public struct TLSIdentity: Sendable {
                 privateKey: .privateKey(try NIOSSLPrivateKey(file: key, format: .pem)))
             tls.minimumTLSVersion = .tlsv12
             tls.shutdownTimeout = .seconds(1)
-            if let authority {
-                tls.trustRoots = .certificates(try Self.certificates(in: authority))
+            if !authorities.isEmpty {
+                tls.trustRoots = .certificates(try authorities.flatMap(Self.certificates))
                 tls.certificateVerification = verification
             }
             (certificate, context) = (OwnCertificate(chain[0]), try NIOSSLContext(configuration: tls))
         } catch {
-            let files = [file, key, authority].compactMap { $0 }.joined(separator: ", ")
+            let files = ([file, key] + authorities).joined(separator: ", ")
             throw error as? TransportError
                 ?? .tlsFiles(reason: "\(files) cannot be read, or do not fit together: \(error)")
         }
@@ -150,7 +150,8 @@ public struct TLSIdentity: Sendable {
     /// the host.
     public init(_ files: PeerTLS) throws {
         try self.init(
-            files.certificateFile, key: files.keyFile, authority: files.rootFile, verification: .noHostnameVerification)
+            files.certificateFile, key: files.keyFile, authorities: [files.rootFile],
+            verification: .noHostnameVerification)
         allowedSubjectNames = files.allowedSubjectNames
     }
 

@@ -66,12 +66,16 @@ public final class PeerLinks {
     private var stopped: EventLoopFuture<Void>?
     /// nil without TLS, and before `start`.
     private(set) var security: TLSIdentity?
-    private(set) var server: (any Channel)?
+    private(set) var listeners: [any Channel] = []
+    /// What `listeners` were made for.
+    private var listenerPlace: HostPort?
+    /// The members' hosts, as linked peers name them. A member that is not in this peer's log yet may lead.
+    public var reportedHosts: [PeerID: String] = [:]
     var connections: [ObjectIdentifier: Connection] = [:]
     /// Incoming connections that have not greeted or were refused, the oldest first.
     var unauthenticated: [Connection] = []
 
-    var isRunning: Bool { server != nil }
+    private(set) var isRunning = false
 
     /// - Parameters:
     ///   - queue: that of `eventLoop`, if it has one already.
@@ -138,6 +142,7 @@ public final class PeerLinks {
             if let known, let remote = remotes[id] { remote.inherit(from: known) }
             if isRunning, let remote = remotes[id] { begin(with: remote) }
         }
+        if isRunning, listenerPlace != settings.listener { listenAgain() }
     }
 
     /// Connects once to each peer that should have connected to this one. Nobody calls a peer that was removed while it
@@ -189,12 +194,10 @@ public final class PeerLinks {
         }
         warnOfEmptyList()
         startAcceptor()
-        let started = listen().assumeIsolated().flatMap { server -> EventLoopFuture<Void> in
-            guard self.stopped == nil else { return server.close(mode: .all) }
-            self.server = server
-            self.logger.info("listening for peers on \(server.localAddress?.hostAndPort ?? "an unknown address")")
+        let started = listen().assumeIsolated().map {
+            guard self.stopped == nil else { return }
+            self.isRunning = true
             for remote in self.remotes.values.sorted(by: { $0.id < $1.id }) { self.begin(with: remote) }
-            return self.eventLoop.makeSucceededVoidFuture()
         }.nonisolated()
         self.started = started
         return started
@@ -241,10 +244,8 @@ public final class PeerLinks {
             remote.connection = nil
             if let dial = remote.dial { ends.append(dial) }
         }
-        if let server = server.take() {
-            ends.append(server.closeFuture)
-            server.close(mode: .all, promise: nil)
-        }
+        isRunning = false
+        ends.append(closeListeners())
         unauthenticated = []
         ends.append(
             acceptor.eventLoop.flatSubmit { [acceptor] in
@@ -255,9 +256,20 @@ public final class PeerLinks {
         return done
     }
 
-    private func listen() -> EventLoopFuture<any Channel> {
-        let port = settings.peers[settings.id]?.port ?? 0
-        let address = HostPort(host: settings.listenHost ?? "*", port: port).description
+    private func closeListeners() -> EventLoopFuture<Void> {
+        .andAllComplete(exchange(&listeners, with: []).map { $0.close() }, on: eventLoop)
+    }
+
+    /// A peer has moved from loopback to another machine, or back. Existing links continue.
+    private func listenAgain() {
+        listenerPlace = settings.listener
+        started = started?.assumeIsolated().flatMap(closeListeners).flatMap(listen)
+            .recover { self.logger.error("\($0); restart this peer") }.nonisolated()
+    }
+
+    private func listen() -> EventLoopFuture<Void> {
+        let place: HostPort = settings.listener
+        listenerPlace = place
         return ServerBootstrap(group: acceptor.eventLoop)
             .serverChannelOption(.backlog, value: 1024)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -268,8 +280,13 @@ public final class PeerLinks {
                     try acceptor.accept(channel)
                 }
             }
-            .bind(to: HostPort(host: settings.listenHost ?? "::", port: port), on: eventLoop).map { $0[0] }
-            .flatMapErrorThrowing { throw TransportError.cannotListen(address: address, reason: "\($0)") }
+            .bind(to: place, on: eventLoop)
+            .flatMapErrorThrowing { throw TransportError.cannotListen(address: "\(place)", reason: "\($0)") }
+            .assumeIsolated().flatMap { listeners in
+                self.listeners = listeners
+                self.logger.info("listening for peers on \(place)")
+                return self.stopped == nil ? self.eventLoop.makeSucceededVoidFuture() : self.closeListeners()
+            }.nonisolated()
     }
 
     /// Sets up the pipeline of a new incoming or outgoing connection.

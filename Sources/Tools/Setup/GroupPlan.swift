@@ -56,6 +56,8 @@ public struct GroupPlan: Hashable, Sendable {
     public let name: String?
     /// Clients and Prometheus can ask the peers from other machines, with a token that allows reading only.
     public var hasReaderToken = false
+    /// Clients on other machines need no token to read the chain and to send transactions.
+    public var servesRemoteClients = false
     public var queue: QueuePlan?
     /// The host names that lead to no IPv4 address. See `lookUpHosts`.
     var namesWithoutIPv4: Set<String> = []
@@ -218,6 +220,7 @@ public struct GroupPlan: Hashable, Sendable {
                 "    ca_file: \(folder)/tls/ca.pem",
             ]
         }
+        if servesRemoteClients { lines.append("  remote_clients: true") }
         lines.append("  token_file: \(folder)/operator.token")
         if hasReaderToken { lines.append("  read_token_file: \(folder)/\(PrometheusFiles.peersToken)") }
         if chainErrors == .nodeos { lines.append("  chain_errors: nodeos") }

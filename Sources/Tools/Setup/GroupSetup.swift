@@ -40,7 +40,8 @@ public struct GroupSetup: Sendable {
     /// The machine that the first `config.ini` is from, which is taken to be the one that produces now.
     private var producer: GroupPlan.Machine?
     /// By the name of each machine that has a nodeos.
-    private(set) var services: [String: NodeosService] = [:]
+    private var starts: [String: NodeosStart] = [:]
+    var services: [String: NodeosService] { starts.mapValues(\.service) }
     private(set) var finalizers = FinalizerKeys()
     let request: SetupRequest
     public private(set) var findings: [Diagnostic] = []
@@ -64,7 +65,7 @@ public struct GroupSetup: Sendable {
             }
             try guardNodeos(files, choices)
         }
-        notes = (notes + finalizers.notes).uniqued()
+        notes = (notes + finalizers.notes + (plan.queue?.notes ?? [])).uniqued()
         for index in notes.indices where !choices.canAsk && notes[index].consent == .hostNetwork {
             notes[index].consent = nil
         }
@@ -90,7 +91,7 @@ public struct GroupSetup: Sendable {
                 let start = try NodeosStart(
                     script: request.choices.scripts.element(forMachine: index),
                     arguments: request.choices.arguments.element(forMachine: index), configFile: path)
-                services[machine.name] = start.service
+                starts[machine.name] = start
                 ini.notes += start.notes
                 start.commandLine?.merge(into: &ini)
                 if start.commandLine == nil {
@@ -121,8 +122,8 @@ public struct GroupSetup: Sendable {
                 notes += files[index].notes
                 continue
             }
-            var own = GuardedNodeos(files[index], addresses: addresses, plan: plan, choices: choices)
-            own.service = services[machine.name]
+            var own = GuardedNodeos(
+                files[index], start: starts[machine.name], addresses: addresses, plan: plan, choices: choices)
             if addresses.ownsFile { own.noteFinalizerKeys(owner: owners[index], isOnlyFile: isOnlyFile) }
             if own.ini.isRefused { notes += own.ini.notes } else { all.append(own) }
         }
@@ -148,7 +149,10 @@ public struct GroupSetup: Sendable {
         if !findings.isEmpty { isUsable = false }
         for (machine, found) in zip(plan.machines, validation.findingsOfNodeos) {
             guard let ini = nodeos[machine]?.ini else { continue }
-            findings += found.map {
+            // `--start` does what this warning asks for.
+            let moved: String? =
+                services[machine.name].map(VoteRecord.isMoved) == true ? NodeosFolders.votesOption : nil
+            findings += found.filter { moved == nil || $0.key != moved || $0.severity == .error }.map {
                 // The operator corrects the old file.
                 var finding = $0
                 let place = ini.place(ofLine: finding.line)
@@ -207,8 +211,7 @@ public struct GroupSetup: Sendable {
     }
 
     func steps(in folder: String) -> [SetupStep] {
-        let files = Dictionary(nodeos.map { ($0.key.name, $0.value.text) }) { $1 }
-        let start = InstallationSteps(plan: plan, services: services, nodeosFiles: files).start(
+        let start = InstallationSteps(plan: plan, services: services).start(
             after: oldProducer, preparation: finalizers.registration + [plan.firewallStep { nodeos[$0]?.links.address }]
         )
         let last = [

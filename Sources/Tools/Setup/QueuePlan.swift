@@ -14,6 +14,8 @@ public struct QueuePlan: Hashable, Sendable {
     private let name: String
     private let password: String?
     private let authority: String?
+    /// Those that need consent.
+    public private(set) var notes: [SetupNote] = []
 
     /// - Parameter brokers: each like `amqps://user@host/vhost`, or that after `REGION=`.
     public init(brokers: [String], name: String, password: InputFile?, authority: InputFile?) throws(CommandError) {
@@ -38,6 +40,10 @@ public struct QueuePlan: Hashable, Sendable {
                 throw .usage("amqps:// and --queue-ca, the authority of the broker's certificate, come together")
             }
             self.brokers[region, default: []].append(url)
+            guard !address.isTLS, !address.endpoint.isLoopback else { continue }
+            let warning: String =
+                "the password and all transactions travel to \(address.endpoint) in plaintext; write amqps://, and give --queue-ca"
+            notes.append(SetupNote(.warning, at: SourcePlace(file: "--queue"), warning, consent: .plainQueue))
         }
     }
 

@@ -6,9 +6,9 @@ import Vocabulary
 
 /// Something that `prodha setup` does only if the operator agrees. The raw value is that of `--accept`.
 public enum SetupConsent: String, Hashable, Sendable, CaseIterable {
-    /// nodeos's HTTP server moves to loopback, so its clients on other machines lose it.
+    /// Leap 4.0's HTTP server moves to prodha's socket or to loopback, so its clients lose it.
     case closedHTTP = "closed-http"
-    /// nodeos's producer API is served on the network, or at an address that a proxy may publish.
+    /// The APIs for prodha are served at a port, which others reach, too. Only where a socket cannot keep them apart.
     case openAPI = "open-api"
     /// `/v1/chain/get_info` is served on the network, where it was not before.
     case publicInfo = "public-info"
@@ -24,6 +24,10 @@ public enum SetupConsent: String, Hashable, Sendable, CaseIterable {
     case nodeosErrors = "nodeos-errors"
     /// Signing keys leave the archives although the chain was not asked whether it still needs them.
     case uncheckedKeys = "unchecked-keys"
+    /// The broker's password and all transactions cross the network without TLS.
+    case plainQueue = "plain-queue"
+    /// A finalizer key is installed without a record of votes although the chain counts it, because it has never voted.
+    case unusedKey = "unused-key"
 }
 
 /// A line of one of the operator's files.

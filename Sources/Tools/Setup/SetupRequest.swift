@@ -31,6 +31,7 @@ public struct SetupRequest: Sendable {
             "--accept all-keys": ["\(choices.accepted.contains(.allKeys))"],
         ]
         // The records of earlier versions lack these.
+        texts["--remote-clients"] = plan.servesRemoteClients && plan.regions.count > 1 ? ["true"] : nil
         texts["--queue"] = plan.queue?.identity
         texts["--p2p-peer"] = choices.outsideNodes.isEmpty ? nil : choices.outsideNodes.map(\.description)
         return texts.mapValues { $0.map { Data(SHA256.hash(data: Array($0.utf8))).base64EncodedString() } }
@@ -87,10 +88,10 @@ public struct SetupRequest: Sendable {
     /// Whether it is the `nodeos.ini` of an archive. During a rotation, their signing keys differ.
     private static func isInstalled(_ file: InputFile, from archives: [MachineArchive]) -> Bool {
         archives.contains { archive in
-            guard let text = archive.nodeosText, let gate = archive.configuration.nodeos.signer?.listen else {
-                return false
+            guard let gate = archive.configuration.nodeos.signer?.listen else { return false }
+            return archive.installedTexts.contains { text in
+                Set([text, file.text].map { ProviderLines($0).text(after: .keep([]), gate: gate) }).count == 1
             }
-            return Set([text, file.text].map { ProviderLines($0).text(after: .keep([]), gate: gate) }).count == 1
         }
     }
 

@@ -37,7 +37,7 @@ struct SetupCommand: Command {
             Exit codes: 0 written, there already, or shown with --dry-run; 1 nothing was written, or a command of --start has failed; 3 the \
             chain may need a key that --keep-key would remove, or the region to remove is the active one; 64 usage; 69 the nodeos of \
             --nodeos-url does not answer; 74 the files cannot be written, or others are in their place; 78 nodeos's configuration cannot be used, or \
-            needs an --accept.
+            needs an --accept, or the archive's finalizer key has lost its record of votes.
             """)
 
     @Argument(
@@ -145,6 +145,12 @@ struct SetupCommand: Command {
         completion: .file(extensions: ["tar"]))
     var install: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "With --install: the user of nodeos, if no script or unit has shown it. It gets the folder of nodeos's socket.",
+            valueName: "name"))
+    var nodeosUser: String?
+
     @Flag(
         help:
             "With --install: also replace nodeos's config.ini, restart nodeos as its script or unit showed, and start the peer."
@@ -176,7 +182,10 @@ struct SetupCommand: Command {
 
     @Flag(
         name: [.long, .customLong("remote-prometheus")],
-        help: "Let the APIs listen on the network, with TLS and a reading token, for clients or a Prometheus elsewhere."
+        help: """
+            Let the APIs listen on the network, with TLS and a reading token, for clients or a Prometheus elsewhere. \
+            Whoever reaches them can read the chain and send transactions.
+            """
     )
     var remoteClients = false
 
@@ -229,6 +238,7 @@ struct SetupCommand: Command {
             throw ValidationError("--p2p-peer is for a new group, peer or region")
         }
         if start, install == nil { throw ValidationError("--start needs --install") }
+        if nodeosUser != nil, install == nil { throw ValidationError("--nodeos-user needs --install") }
         if restart != nil, !start { throw ValidationError("--restart needs --start") }
         if update != nil, dryRun { throw ValidationError("--update has no --dry-run") }
         if ["active", "owner"].contains(finalizerPermission) {
@@ -255,8 +265,12 @@ struct SetupCommand: Command {
             if let newKey { return try keys.add(newKey) }
             return try keys.keep(keepKey, isUnchecked: accept.contains(.uncheckedKeys))
         }
-        if let install, start { return try MachineStart(install, restartCommand: restart).run(isDryRun: dryRun) }
-        if let install { return try ArchiveInstallation.run(install, isDryRun: dryRun) }
+        if let install {
+            let choices: ArchiveInstallation.Choices = .init(
+                user: nodeosUser, hasUnusedKey: accept.contains(.unusedKey))
+            guard start else { return try ArchiveInstallation.run(install, choices, isDryRun: dryRun) }
+            return try MachineStart(install, choices, restartCommand: restart).run(isDryRun: dryRun)
+        }
         if let update {
             return try GroupFile.update(from: update) { file in
                 statuses(of: .directory(file.directory, file, environment: Invocation.current.environment))
@@ -266,6 +280,9 @@ struct SetupCommand: Command {
         (change.queue, change.admitsRemoteClients, change.outsideNodes) = (
             try queuePlan(), remoteClients, try endpoints()
         )
+        let notes: [SetupNote] = change.queue?.notes ?? []
+        for note in notes where output != .json { Invocation.current.sink.writeError(line: "\(note)") }
+        try obtainConsent(for: notes, findings: [])
         if changesServices { change.changeServices() }
         if let removeRegion {
             try change.removeRegion(removeRegion, statuses: change.peers.map(statuses) ?? [])
@@ -310,7 +327,7 @@ struct SetupCommand: Command {
             throw ValidationError("\(error)")
         }
         if !nodeosConfig.isEmpty { plan.lookUpHosts() }
-        if remoteClients { plan.hasReaderToken = true }
+        if remoteClients { (plan.hasReaderToken, plan.servesRemoteClients) = (true, true) }
         plan.queue = try queuePlan()
         for (option, values) in [("config", nodeosConfig), ("script", nodeosScript), ("arguments", nodeosArguments)]
         where values.count > 1 && values.count != plan.guarded.count {
@@ -345,8 +362,8 @@ struct SetupCommand: Command {
         if let earlier = try folder.repetition(of: request, isDryRun: dryRun) { return earlier }
         let setup = try GroupSetup(request)
         if output == .table { try show(setup) }
-        guard setup.isUsable else { throw refusal(of: setup, "correct the errors") }
-        try obtainConsent(for: setup)
+        guard setup.isUsable else { throw refusal(of: setup.notes, setup.findings, "correct the errors") }
+        try obtainConsent(for: setup.notes, findings: setup.findings)
         guard !dryRun else { return setup.report(in: directory, isDryRun: true) }
         let question = ActQuestion(text: "Make the folder \(directory) with this?")
         if let ask, !question.isConfirmed(by: ask("\n" + question.prompt)) {
@@ -368,18 +385,18 @@ struct SetupCommand: Command {
         for note in setup.notes { sink.writeError(line: "\(note)") }
     }
 
-    private func refusal(of setup: GroupSetup, _ remedy: String) -> CommandError {
+    private func refusal(of notes: [SetupNote], _ findings: [Diagnostic], _ remedy: String) -> CommandError {
         .badConfiguration(
             "nothing was written; \(remedy)",
-            findings: output == .json ? setup.findings + setup.notes.compactMap(\.finding) : nil)
+            findings: output == .json ? findings + notes.compactMap(\.finding) : nil)
     }
 
-    private func obtainConsent(for setup: GroupSetup) throws {
-        let missing = SetupConsent.allCases.filter(Set(setup.notes.compactMap(\.consent)).subtracting(accept).contains)
+    private func obtainConsent(for notes: [SetupNote], findings: [Diagnostic]) throws {
+        let missing = SetupConsent.allCases.filter(Set(notes.compactMap(\.consent)).subtracting(accept).contains)
         guard !missing.isEmpty else { return }
         guard let ask, !dryRun else {
             let options = missing.map { "--accept \($0.rawValue)" }.joined(separator: " ")
-            throw refusal(of: setup, "to continue despite the warning above, give \(options)")
+            throw refusal(of: notes, findings, "to continue despite the warning above, give \(options)")
         }
         for consent in missing {
             let question = ActQuestion(text: "Continue despite the warning above (\(consent.rawValue))?")

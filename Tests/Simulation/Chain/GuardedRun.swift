@@ -33,6 +33,7 @@ final class GuardedRun: PeerProgram {
     var termsHandedOver: Set<Term> = []
     /// Of all processes so far.
     var slotBooks: [SlotBook] = []
+    var copies: BlockCopies = BlockCopies()
     let broker: Broker?
     var firstFailedSignature: (host: Int, slot: BlockTimestamp)?
     /// The region has given way to a survivor, and stays standby until the operator has stopped that.
@@ -209,6 +210,8 @@ final class GuardedRun: PeerProgram {
             if let block = entry.blockID.flatMap(chain.block), !block.isCommitted { block.committedAt = timeline.time }
             if entry.kind == .noop { peer?.after(0) { $0.recordLeadership(of: entry.term) } }
             if entry.kind == .region { region?.appliedChange(on: host) }
+        case .write(.keep(_, let dropThrough, _)): noteTrim(through: dropThrough, on: host)
+        case .droppedBlocks(let heights, _): copies.announced[host] = heights
         case .notice(.becameLeader):
             checkers.noteElection(of: host) { machines[$0]?.nodeos.skipsOwnTurnAsStale == true }
         case .notice(.lostLeadership): peer?.after(0) { $0.sendReport(to: nil) }

@@ -9,8 +9,9 @@ import Simulation
 
 /// One of the group's machines: a nodeos, the peer that guards it, and the local calls between them.
 final class Machine {
-    /// The file in the peer's data directory.
+    /// The files in the peer's data directory.
     var outsideNodes: [String] = []
+    var hasTestMark = false
     /// One way between two processes.
     static let loopback: Time = 200_000
 

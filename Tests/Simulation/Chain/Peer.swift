@@ -53,7 +53,7 @@ final class Peer {
         var settings = NodeosGuard.Settings(
             producers: run.plan.guarded, signingKeys: machine.keys,
             finalizer: run.finalizerSettings(of: machine))
-        settings.outsideNodes = machine.outsideNodes
+        (settings.outsideNodes, settings.hasTestMark) = (machine.outsideNodes, machine.hasTestMark)
         nodeosGuard = NodeosGuard(settings, machine.guardFacts(latestVotes: LatestVotes()))
         handle(.group(.logScanned(log)))
         handle(.request(.hinderTests(nil)))
@@ -251,6 +251,9 @@ final class Peer {
         case .askForHeads: askForHeads()
         case .probeLinks: for port in nodeos.ports { port.probe() }
         case .remember(let names): machine.outsideNodes = names
+        case .storeTestMark(let isSet):
+            machine.hasTestMark = isSet
+            handle(.nodeos(.testMarkStored(hasSucceeded: true)))
         // The model of nodeos has no links but those of its gate.
         case .disconnect: break
         case .judgeDeferredBlocks: if !links.deferred.isEmpty { after(0) { $0.passDeferredIn() } }
@@ -293,7 +296,9 @@ final class Peer {
     }
 
     func sendReport(to peer: PeerID?) {
-        run.send(nodeosGuard.report(votingKeys: links.votes.own.map(\.key), facts), from: host, to: peer)
+        let report: GuardReport = nodeosGuard.report(votingKeys: links.votes.own.map(\.key), facts)
+        run.noteOwnBlocks(report, on: host)
+        run.send(report, from: host, to: peer)
         if peer == nil { handle(.group(.reportSent)) }
     }
 

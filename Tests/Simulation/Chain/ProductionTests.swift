@@ -17,6 +17,8 @@ extension GuardedRun {
         if lastProductionTest == nil, let fault = plan.faultInTest {
             timeline.after(fault.at) { [self] in inject(PlannedFault(at: timeline.time, kind: fault.kind)) }
         }
+        checkers.check(
+            machine.hasTestMark, "a production test is marked", "peer \(machine.host + 1) has stored no mark")
         defer { lastProductionTest = began }
         guard disturbed == nil else { return }
         let who = "peer \(machine.host + 1)"

@@ -9,6 +9,7 @@ import Storage
 struct Image {
     var hardState = HardState()
     var snapshot: Snapshot?
+    var watermarks: StoredWatermarks?
     var baseIndex: LogIndex = 0
     var baseTerm: Term = 0
     /// The entries from `baseIndex + 1` on.
@@ -45,14 +46,15 @@ struct Image {
             entries.removeFirst(Int(dropThrough - baseIndex))
             (baseIndex, baseTerm) = (dropThrough, droppedTerm)
         case .flag: break
+        case .watermarks(let stored): watermarks = stored
         case .commit(let index): hardState.commit = max(hardState.commit, index)
         }
     }
 
     /// Whether a store has exactly these contents.
-    func equals(_ contents: Store.Contents) -> Bool {
+    func equals(_ contents: Store.Contents, _ watermarks: StoredWatermarks?) -> Bool {
         contents.hardState == hardState && contents.base == (baseIndex, baseTerm) && contents.lastIndex == lastIndex
-            && contents.snapshot == snapshot
+            && contents.snapshot == snapshot && watermarks == self.watermarks
     }
 }
 
@@ -100,10 +102,10 @@ struct Disk {
         let shape = GroupShape(id: settings.id, peers: settings.peers, quorum: settings.quorum)
         let store = try Store(path: Self.name, vfs: device.vfs, shape: shape)
         self.store = store
-        let contents = try store.contents()
-        if !image.equals(contents) {
+        let (contents, watermarks) = try (store.contents(), store.watermarks())
+        if !image.equals(contents, watermarks) {
             for write in undecided { image.apply(write) }
-            guard image.equals(contents) else {
+            guard image.equals(contents, watermarks) else {
                 throw Wrong(
                     description:
                         "\(contents.hardState), entries \(contents.base.index + 1)...\(contents.lastIndex), where"

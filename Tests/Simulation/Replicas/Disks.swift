@@ -109,28 +109,32 @@ extension World {
         hosts[host].lostDisks.append(hosts[host].disk.image)
         hosts[host].disk.replace(seed: random.next())
         hosts[host].firstContact = nil
+        nobodyKnowsBetter(than: host, unlessStored: false)
     }
 
-    /// Puts an old copy of a disk back, if a leader that stays in reach remembers more: nobody else could notice.
+    /// Puts an old copy of a disk back, if a peer that it will meet first remembers more: nobody else could notice.
     func putBack(_ host: Int) {
-        guard let leader = leading.last, leader != host, let remembers = hosts[leader].replica?.raft,
+        guard let contact = plan.spares == 0 ? random.pick(inService) : leading.last, contact != host,
+            hosts[contact].firstContact == nil, let remembers = hosts[contact].replica?.raft,
             let copy = hosts[host].disk.copy, hosts[host].replica != nil, mayLose(host),
-            let voterSince = copy.image.hardState.voterSince,
-            remembers.watermark(of: PeerID(host + 1))
-                > Watermark(voterSince: voterSince, writes: copy.image.hardState.writes)
+            copy.image.lacksWrites(of: remembers.watermark(of: PeerID(host + 1)))
         else { return }
         report.copiesPutBack += 1
         crash(host, restartsAfter: random.milliseconds(1...200))
         trace.add(time, host) { "gets an old copy of its disk, of write \(copy.image.hardState.writes)" }
         hosts[host].lostDisks.append(hosts[host].disk.image)
         hosts[host].disk.putBack(copy, seed: random.next())
-        hosts[host].firstContact = Host.FirstContact(host: leader, life: hosts[leader].life)
+        hosts[host].firstContact = Host.FirstContact(host: contact)
+        nobodyKnowsBetter(than: host, unlessStored: false)
     }
 
     /// The peer that could have detected these old disks is gone, so an operator replaces them with empty ones.
-    func nobodyKnowsBetter(than contact: Int) {
+    /// - Parameter unlessStored: that peer will start again, and knows what its disk has.
+    func nobodyKnowsBetter(than contact: Int, unlessStored: Bool) {
         for host in hosts.indices {
             guard hosts[host].firstContact?.host == contact else { continue }
+            let stored: Watermark = hosts[contact].disk.image.watermarks?.peers[PeerID(host + 1)] ?? .none
+            if unlessStored, hosts[host].disk.image.lacksWrites(of: stored) { continue }
             if hosts[host].replica != nil { crash(host, restartsAfter: random.milliseconds(1...500)) }
             emptyDisk(host)
         }

@@ -273,4 +273,10 @@ extension World {
 extension Image {
     /// Whether the disk's peer has no vote: the disk is new, or the group has not refilled it yet.
     var hasNoSay: Bool { hardState.voterSince == nil || (hardState.term == 0 && entries.isEmpty && baseIndex == 0) }
+
+    /// The disk has a vote, and ends before this watermark.
+    func lacksWrites(of watermark: Watermark) -> Bool {
+        !hasNoSay
+            && hardState.voterSince.map { Watermark(voterSince: $0, writes: hardState.writes) < watermark } == true
+    }
 }

@@ -44,12 +44,11 @@ package final class Host {
     var longLease = false
     /// If set, it crashes at its next commit as leader, and stays down this long.
     var diesAtCommit: Int64?
-    /// Its disk is an old copy. It meets this process before any other one.
+    /// Its disk is an old copy. It meets this peer before any other one.
     var firstContact: FirstContact?
 
     struct FirstContact {
         var host: Int
-        var life: Int
         /// After they have met, the number of writes until this peer has stored the result.
         var writesLeft: Int?
     }

@@ -36,8 +36,18 @@ extension World {
     }
 
     func pingAll(from host: Int) {
-        for other in hosts.indices where other != host { ping(other, from: host) }
+        for other in hosts.indices where other != host {
+            ping(other, from: host)
+            reportWatermark(of: host, to: other)
+        }
         agenda.add(.pingAll(host: host, life: hosts[host].life), at: time + 1_000_000_000)
+    }
+
+    private func reportWatermark(of host: Int, to other: Int) {
+        guard let connection = network[other, host].established, !hosts[host].isStopped,
+            let watermark = hosts[host].replica?.inPlace({ $0.reportedWatermark })
+        else { return }
+        write(.reported(watermark, by: PeerID(host + 1)), connection, from: host, to: other)
     }
 
     private func distance(_ a: Int, _ b: Int) -> Int64 { plan.site(of: a) == plan.site(of: b) ? 0 : plan.distance }
@@ -93,7 +103,7 @@ extension World {
     /// A peer with an old copy of its disk first meets a peer that remembers more.
     private func mayMeet(_ host: Int, _ other: Int) -> Bool {
         guard let contact = hosts[host].firstContact else { return true }
-        return contact.host == other && hosts[other].life == contact.life
+        return contact.host == other
     }
 
     func greet(_ from: Int, _ to: Int, _ connection: Int, _ greeting: Greeting) {
@@ -137,7 +147,7 @@ extension World {
     func closeLink(of host: Int, to other: Int) {
         hosts[host].inbox.removeAll {
             switch $0 {
-            case .received(_, let peer), .answered(let peer, _): peer.value == other + 1
+            case .received(_, let peer), .answered(let peer, _), .reported(_, let peer): peer.value == other + 1
             default: false
             }
         }

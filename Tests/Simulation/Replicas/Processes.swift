@@ -23,6 +23,7 @@ extension World {
         options.otherRegions = plan.region?.others ?? []
         options.returnGate = plan.region?.returnGate
         options.snapshotDistance = plan.snapshotDistance
+        options.retentionLimit.entries = plan.snapshotDistance * 3
         options.producers = plan.producers
         options.awaitsBootstrap = program != nil
         (options.checksReturn, options.listensToChain) = (plan.checksReturn, plan.checksReturn)
@@ -69,7 +70,7 @@ extension World {
     func crash(_ host: Int, restartsAfter: Int64?, _ survival: SimulatedDisk.Survival? = nil) {
         guard hosts[host].replica != nil else { return }
         report.crashes += 1
-        defer { nobodyKnowsBetter(than: host) }
+        defer { nobodyKnowsBetter(than: host, unlessStored: restartsAfter != nil && plan.spares == 0) }
         let survival = survival ?? random.pick(SimulatedDisk.Survival.allCases)
         let operations = random.chance(1, in: 3) ? nil : Int.random(in: 0...12, using: &random)
         trace.add(time, host) {
@@ -186,7 +187,7 @@ extension World {
             case .released(let head):
                 trace.add(time, host) { "releases block \(head.block.number)" }
                 onPublished(host, head.bytes)
-            case .passedOver: break
+            case .passedOver, .droppedBlocks: break
             case .applied(let entry, let result, let block):
                 if result == .accepted, block != nil || entry.kind == .region, let bytes = entry.block {
                     onPublished(host, bytes)
@@ -237,7 +238,7 @@ extension World {
         case .keep(let snapshot, let dropThrough, _):
             report.snapshotsKept += 1
             trace.add(time, host) { "keeps a snapshot at \(snapshot.index), drops through \(dropThrough)" }
-        case .flag, .commit: break
+        case .flag, .commit, .watermarks: break
         }
     }
 
@@ -268,6 +269,9 @@ extension World {
             trace.add(time, host) { "has a vote from term \(term) on" }
         case .writesLost(let has, let remembered, let peer):
             report.lossesNoticed += 1
+            checkers.check(
+                !hosts[host].lostDisks.isEmpty, "no false accusation",
+                "peer \(host + 1) has lost no disk, but peer \(peer) remembers write \(remembered), and it has \(has)")
             trace.add(time, host) { "hears from \(peer) that it had \(remembered) writes, and has \(has)" }
         }
     }

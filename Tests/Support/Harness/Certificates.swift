@@ -45,6 +45,7 @@ public final class TestCertificates: Sendable {
         for ending in ["pem", "key"] {
             let (from, to) = (file("\(new).\(ending)"), file("\(old).\(ending)"))
             try Data(contentsOf: URL(fileURLWithPath: from)).write(to: URL(fileURLWithPath: to), options: .atomic)
+            try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: to)
         }
     }
 

@@ -62,6 +62,7 @@ final class Cluster: Sendable {
             "is_active_raft_cluster": .bool(settings.active), "leader_election_quorum_size": .int(settings.quorum),
             "self": .int(peer.id), "logging_level": 4, "peers": .array(entries),
             "api": ["listen": .string("127.0.0.1:\(peer.apiPort)")], "data_dir": .string(peer.dataDirectory.path),
+            "external_producer_control": true,
         ]
         for (key, value) in settings.keys {
             document[key] = value == .null ? nil : value

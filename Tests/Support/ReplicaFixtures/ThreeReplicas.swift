@@ -50,6 +50,10 @@ final class Trio {
     private(set) var kept: [Int: Snapshot] = [:]
     /// The commit index in each peer's store.
     private(set) var storedCommits: [Int: LogIndex] = [:]
+    /// Each write of the watermarks by a peer, and whether it shared a step with a write of the log.
+    private(set) var watermarks: [Int: [(stored: StoredWatermarks, isShared: Bool)]] = [:]
+    /// What each peer has announced as dropped from its log.
+    private(set) var dropped: [Int: [(heights: ClosedRange<UInt32>, obstacle: LogRetention.Obstacle)]] = [:]
     /// The peers whose state was replaced.
     private(set) var restored: Set<Int> = []
     /// The other ends of the links that peers have asked to close. The links stay open.
@@ -64,7 +68,7 @@ final class Trio {
         startsActive: Bool = true, awaitsBootstrap: Bool = false, otherRegions: [String] = [],
         returnGate: Duration? = nil, witnesses: Set<PeerID> = [], limits: Limits = Limits(),
         checksReturn: Bool = false, listensToChain: Bool = false, snapshotDistance: UInt64? = nil,
-        snapshotBytes: Int? = nil
+        snapshotBytes: Int? = nil, retentionLimit: LogRetention.Limit = LogRetention.Limit()
     ) throws {
         for id in 0..<3 {
             var settings = Settings(
@@ -81,6 +85,7 @@ final class Trio {
             options.returnGate = returnGate
             if let snapshotDistance { options.snapshotDistance = snapshotDistance }
             if let snapshotBytes { options.snapshotBytes = snapshotBytes }
+            options.retentionLimit = retentionLimit
             (options.checksReturn, options.listensToChain) = (checksReturn, listensToChain)
             replicas.append(
                 Replica(raft: raft, state: GroupState(), blocks: BlockIndex(), lastSnapshot: 0, options: options))
@@ -305,6 +310,10 @@ final class Trio {
             case .released(let head): published[id].append(head.block.id)
             case .write(.keep(let snapshot, _, _)): kept[id] = snapshot
             case .write(.commit(let index)): storedCommits[id] = max(storedCommits[id] ?? 0, index)
+            case .write(.watermarks(let stored)):
+                let isShared: Bool = actions.contains { if case .write(.persist) = $0 { true } else { false } }
+                watermarks[id, default: []].append((stored, isShared))
+            case .droppedBlocks(let heights, let obstacle): dropped[id, default: []].append((heights, obstacle))
             case .restored: restored.insert(id)
             case .closeLink(let peer, _): closedLinks.append(peer.value)
             case .load, .write, .applied, .passedOver, .notice, .ping: break

@@ -81,7 +81,7 @@ extension BrokerTests {
             let (broker, queue) = (try await Broker.shared(), newQueue())
             try await broker.declare(queue, QueueArgument.documented(forVersion: broker.majorVersion()))
             try await broker.publish(numbers(0..<10), to: queue)
-            for _ in 0..<25 {
+            for returns in Int64(0)..<25 {
                 let leader = try await value("the queue is free") { () -> TestSession in
                     let next = try TestSession(port: broker.port, queue: queue)
                     try await next.opened()
@@ -89,6 +89,7 @@ extension BrokerTests {
                 }
                 try await leader.delivered(10)
                 #expect(leader.texts == texts(0..<10))
+                #expect(leader.deliveries.allSatisfy { $0.returns == returns })
                 try await leader.close()
             }
         }

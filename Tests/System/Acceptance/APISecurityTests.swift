@@ -183,7 +183,7 @@ extension Acceptance {
                 let publicKey = "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV"
                 try peer.edit { document in
                     document["nodeos"] = [
-                        "http": .string("http://127.0.0.1:\(ports[0])"),
+                        "http": .string("http://127.0.0.1:\(ports[0])"), "p2p": ["node": "127.0.0.1:1"],
                         "signer": [
                             "listen": .string("127.0.0.1:\(ports[1])"), "public_key": .string(publicKey),
                             "key_file": .string(key),

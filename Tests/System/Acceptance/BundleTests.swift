@@ -106,7 +106,7 @@ extension Acceptance {
                         (api["token_file"], api["read_token_file"]) = (.string(one), .string(other))
                         document["api"] = api
                         document["nodeos"] = [
-                            "http": .string("http://127.0.0.1:\(ports[0])"),
+                            "http": .string("http://127.0.0.1:\(ports[0])"), "p2p": ["node": "127.0.0.1:1"],
                             "signer": [
                                 "public_key": "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV",
                                 "key_file": .string(keyFile), "listen": .string("127.0.0.1:\(ports[1])"),

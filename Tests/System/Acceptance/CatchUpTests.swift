@@ -124,6 +124,31 @@ extension Acceptance {
             }
         }
 
+        @Test(arguments: [true, false])
+        func aRestoredPeerIsNoticedAfterAllPeersWereKilled(wasLeader: Bool) async throws {
+            try await withCluster { cluster in
+                try await cluster.start()
+                var chain: Chain = try Chain()
+                try await cluster.commit(try chain.next(5))
+                let restored: Peer = wasLeader ? try await cluster.leader() : try await follower(cluster)
+                let backup: URL = restored.dataDirectory.appendingPathExtension("backup")
+                try await cluster.allReach(try #require(chain.head).number)
+                try FileManager.default.copyItem(at: restored.dataDirectory, to: backup)
+                // A leader reports its writes once a second, and the followers store that with their next block.
+                let end: ContinuousClock.Instant = .now + .seconds(2)
+                while .now < end { try await cluster.commit(try chain.next(1)) }
+                for peer in cluster.peers { try await peer.kill() }
+                try FileManager.default.removeItem(at: restored.dataDirectory)
+                try FileManager.default.moveItem(at: backup, to: restored.dataDirectory)
+
+                for peer in cluster.peers { try await peer.startAndServe() }
+                try await restored.says("has lost writes")
+                try await cluster.commit(try chain.next(3))
+                try await cluster.allVote()
+                #expect(cluster.others(than: restored).allSatisfy { !$0.log.contains("has lost writes") })
+            }
+        }
+
         /// Checks that `peer` counts toward the quorum, by committing while another peer is down.
         private func expectVoter(_ peer: Peer, in cluster: Cluster, _ chain: inout Chain) async throws {
             let other = try #require(cluster.others(than: peer).last)

@@ -29,7 +29,7 @@ extension Acceptance {
                                 try await follower.get("/v1/prodha/history").document()["entries"]?.array ?? []
                             let last = entries.last { $0["event"]?.string == "transfer" }
                             return last?["peer"]?.int == follower.id && last?["result"]?.string == "done"
-                                && last?["act.from"]?.string == "127.0.0.1"
+                                && last?["act.from"]?.string == "127.0.0.1 (uid \(geteuid()))"
                         }
                         try await load.advances()
                     }

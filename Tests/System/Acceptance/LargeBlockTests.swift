@@ -17,7 +17,7 @@ struct LargeLog: Sendable, CustomTestStringConvertible {
 
     /// The peers are started with one program, and `log` and `bundle` are those of another.
     func checkCommands(of program: String, against peerProgram: String) async throws {
-        var settings = GroupSettings.calm
+        var settings = Release.settings
         settings.keys.merge(["region": "east"]) { $1 }
         try await withCluster(settings) { cluster in
             for peer in cluster.peers { try await peer.start(program: peerProgram) }

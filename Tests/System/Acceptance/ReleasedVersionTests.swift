@@ -31,9 +31,16 @@ struct Release: CustomTestStringConvertible {
     var ids: [Int] { Self.entries(of: data).compactMap { Int($0.lastPathComponent.dropFirst()) } }
     var testDescription: String { data.pathComponents.suffix(2).joined(separator: "/") }
 
+    /// The oldest program does not know the key.
+    static var settings: GroupSettings {
+        var settings = GroupSettings.calm
+        settings.keys["external_producer_control"] = .null
+        return settings
+    }
+
     /// A group with this data, and spare machines that it does not list.
     func withGroup(spares: Int = 0, _ test: (Cluster, _ members: [Peer]) async throws -> Void) async throws {
-        var settings = GroupSettings.calm
+        var settings = Self.settings
         settings.keys.merge(["region": "east", "snapshot_distance": 40]) { $1 }
         settings.ids = Array(1...ids.count + spares)
         settings.quorum = ids.count / 2 + 1
@@ -156,7 +163,7 @@ extension Acceptance {
         @Test(arguments: Release.programs) func aReleasedPeerAcceptsASnapshotFromThisVersion(_ release: Release)
             async throws
         {
-            var settings = GroupSettings.calm
+            var settings = Release.settings
             settings.active = false
             settings.keys["snapshot_distance"] = 40
             try await withCluster(settings) { cluster in

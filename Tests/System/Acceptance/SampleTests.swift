@@ -12,7 +12,7 @@ extension Acceptance {
     @Suite struct SampleTests {
         private let root = Repository.root
         private static let installed = "/etc/prodha/"
-        /// The introductory samples have neither TLS nor tokens, and each says so.
+        /// The introductory samples have no TLS, and each says so.
         private static let plain: Set<String> = ["group.json", "group.yaml", "three-sites.yaml"]
         /// The only sample that guards a producer; the others say that they do not.
         private static let guarding = "nodeos.yaml"
@@ -29,7 +29,7 @@ extension Acceptance {
                     for id in 1...3 {
                         let findings = try await findings(["--self", "\(id)", name], in: folder)
                         var expected: Set<String> = name == Self.guarding ? [] : ["warning nodeos"]
-                        if Self.plain.contains(name) { expected.formUnion(["warning enable_ssl", "warning api"]) }
+                        if Self.plain.contains(name) { expected.insert("warning enable_ssl") }
                         #expect(Set(findings) == expected, "\(name) for peer \(id)")
                     }
                 }

@@ -111,8 +111,8 @@ extension Acceptance {
                     key == "token_file"
                     ? "\"api\": {\"token_file\": \"secret\"}"
                     : """
-                    "nodeos": {"http": "http://127.0.0.1:1", "signer": {"key_file": "secret", "public_key":
-                        "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV"}}
+                    "nodeos": {"http": "http://127.0.0.1:1", "p2p": {"node": "127.0.0.1:4"},
+                        "signer": {"key_file": "secret", "public_key": "EOS6MRyAjQq8ud7hVNYcfnVPJqcVpscN5So8BhtHuGYqET5GDW5CV"}}
                     """
                 try """
                 {"self": 1, "is_active_raft_cluster": true, "leader_election_quorum_size": 2, "region": "east",

@@ -143,6 +143,23 @@ extension Acceptance {
             }
         }
 
+        @Test(arguments: [false, true]) func statusFailsUntilAProducerHasCalled(commits: Bool) async throws {
+            try await withCluster(GroupSettings(keys: ["external_producer_control": .null])) { cluster in
+                try await cluster.start()
+                let leader = try await cluster.leader()
+                func status() async throws -> Finished {
+                    try await Program.run(["status", "--config", leader.configurationFile.path], in: leader.directory)
+                }
+                try await eventually("every peer is unguarded") {
+                    let result = try await status()
+                    return result.ending == .exit(2) && result.output.ranges(of: " unguarded\n").count == 3
+                }
+                var chain = try Chain()
+                if commits { try await cluster.commit(try chain.next(1)) } else { _ = try await leader.canProduce() }
+                try await eventually("the group is healthy") { try await status().ending == .exit(0) }
+            }
+        }
+
         @Test func aQuorumOfFourOfFiveIsEnforced() async throws {
             try await withCluster(GroupSettings(ids: [1, 2, 3, 4, 5], quorum: 4)) { cluster in
                 var chain = try Chain()

@@ -14,12 +14,14 @@ BLOCK = re.compile(r'^<!-- output: ([\w-]+) -->\n```\w+\n(.*?)^```$', re.M | re.
 ANSWER = re.compile(r'^\w+/\d+ [^>\n]*> (.+)', re.M)
 # The pages leave it out, because the commit of a recording need not stay in the history.
 COMMIT = r'((?<=\d\+)|(?<=\(commit ))([0-9a-f]{7}\b|unknown|\.\.\.)'
-# What differs from run to run, and is removed in this order: commits, versions of nodeos, ids, times, numbers, plurals, what
+# The machines of a run have nodeos's sockets in their own folders.
+SOCKETS = r'(?<=unix:)/\S+(?=/\w+-\d+/api\.sock)'
+# What differs from run to run, and is removed in this order: commits, sockets, versions of nodeos, ids, times, numbers, plurals, what
 # depends on the leader or on the layout of the history, and the titles of the columns that give way to longer values.
 VARYING = [
     # The estimate of a switch is the gap that the last drill has measured.
     r'No time slot should(?= go)|About \d+ time slots? will(?= go)',
-    COMMIT, r'\bv\d+\.\d+\.\d+\S*', r'\b[0-9a-f]{16,}\b|\b[0-9a-f]{8}(?= prodhademo)', r'\b\d[\d.]* (ms|s|min|h|d)\b',
+    COMMIT, SOCKETS, r'\bv\d+\.\d+\.\d+\S*', r'\b[0-9a-f]{16,}\b|\b[0-9a-f]{8}(?= prodhademo)', r'\b\d[\d.]* (ms|s|min|h|d)\b',
     r'\d+([.,:]\d+)*', r'(?<!\S)[-?](?!\S)', r'((?<=slot)|(?<=block)|(?<=transaction))s\b',
     r' by way of( peer)?|\b(result|who|reason):|;',
     r'\b(lease|commit|links|uptime)\b(?=( (commit|lag|head|links|version|uptime|nodeos|age|release))* state\b)',
@@ -53,6 +55,7 @@ def first_missing(shown, printed):
 def excerpt(text, keep, cut):
     """The lines that match `keep` and are in no match of `cut`, with `...` in the place of the others."""
     text = re.sub(COMMIT, '...', BY_CHANCE.sub('', text))
+    text = re.sub(SOCKETS, '/run/prodha-nodeos', text)
     for pattern in cut:
         text = re.sub(pattern, '...\n', text, flags=re.M)
     lines = []

@@ -28,7 +28,7 @@ extension NodeosGuard {
     /// leader.
     package func beginChainRead(of scope: ChainRead.Scope = .state, _ facts: Facts) -> ChainRead? {
         let isAtRest = isKnownPaused && (!facts.isLeader || facts.state.region.activity != .active)
-        let isBetweenBlocks = scope == .blocks && facts.isLeader && hasSignatureGate && !mayHaveOpenBlock
+        let isBetweenBlocks = scope == .blocks && facts.isLeader && !mayHaveOpenBlock
         return isAtRest || isBetweenBlocks ? ChainRead(scope: scope, signatures: signatureCount) : nil
     }
 
@@ -42,7 +42,7 @@ extension NodeosGuard {
     ///   - info: read anew, because the status may be older than nodeos's last block.
     ///   - unappliedProducer: of `info.unapplied`; nil if it is not known.
     package func mayShowChain(of info: NodeosInfo, unappliedProducer: Name?, _ facts: Facts) -> Bool {
-        guard facts.state.chainID ?? info.chainID == info.chainID else { return false }
+        guard facts.state.chainID ?? info.chainID == info.chainID, isOnBranchOfActiveRegion(facts) else { return false }
         guard mayShow(info.head, madeBy: info.headProducer, at: info.headTime, facts) else { return false }
         guard let unapplied = info.unapplied else { return true }
         return mayShow(unapplied, madeBy: unappliedProducer, at: nil, facts)

@@ -9,21 +9,15 @@ import Antelope
 /// its head. If the height sufficed, clients would see two blocks 101.
 enum ShownBlocks {
     /// The first row that fits decides.
-    static func mayShow(_ block: Provenance, on branch: NodeosBranch, hasP2PGate: Bool) -> Bool {
+    static func mayShow(_ block: Provenance, on branch: NodeosBranch) -> Bool {
         switch (block.signOfOtherRegion, branch) {
         case _ where block.record == .committed || block.isForeign || block.isInPublicChain: true
         case (nil, _): false
         case (.emptyLog, _): true
-        // After a rebase or a `rejoin`, orphaned blocks can lie above the head. Only a p2p gate can show that nodeos
-        // has left them, so a superseded region without one would never show a block again.
-        case (.tooHigh, .suspect(.superseded)) where !hasP2PGate: true
         // Rule "after a loss": after a recorded loss or a rebase, the API shows a head that could be orphaned only once
         // nodeos has had a block from outside. Say a standby's log ended at 55, and an operator has rebased it onto 50.
         // The orphaned block 55 is still the head of peer 2's nodeos. It is now too high to be that peer's own, so the
         // API would show it as another region's.
-        //
-        // Without `nodeos.p2p`, a sole producer's region never learns of a block from outside. It then shows no such
-        // head after a rebase. After a loss it shows a head that is two or more above its log: see the row above.
         case (_, .suspect(.rebased)), (_, .suspect(.superseded)): false
         case (.tooHigh, _), (.tooLate, _): true
         }
@@ -34,6 +28,6 @@ extension NodeosGuard {
     /// - Parameter producer: nil if it is not known.
     package func mayShow(_ id: BlockID, madeBy producer: Name?, at slot: BlockTimestamp?, _ facts: Facts) -> Bool {
         let block = provenance(ofReported: id, madeBy: producer, at: slot, facts)
-        return ShownBlocks.mayShow(block, on: branch(facts), hasP2PGate: hasP2PGate)
+        return ShownBlocks.mayShow(block, on: branch(facts))
     }
 }

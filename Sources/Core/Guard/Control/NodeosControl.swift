@@ -157,7 +157,6 @@ public struct NodeosControl: Sendable {
     var confirmWaiting: UInt64?
     var confirmDue: Instant
 
-    let hasSignatureGate: Bool
     /// The gate has signed since nodeos's head last grew.
     var hasSignedSinceHead = false
 
@@ -165,8 +164,7 @@ public struct NodeosControl: Sendable {
     var unhealthy = HeldSince()
     var actions: [Action] = []
 
-    package init(producers: GuardedProducers = .all, hasSignatureGate: Bool = false, at now: Instant) {
-        self.hasSignatureGate = hasSignatureGate
+    package init(producers: GuardedProducers = .all, at now: Instant) {
         self.producers = producers
         nextWake = now
         headAskedAt = now

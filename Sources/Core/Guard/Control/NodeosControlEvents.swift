@@ -218,7 +218,7 @@ extension NodeosControl {
         let hasGrown = info.map { $0.head.blockNumber < new.head.blockNumber } ?? false
         // Another producer's time stamp says nothing about this nodeos's clock. Nor does that of a block which it has only
         // fetched: after a forced switch, a resumed nodeos may still catch up on the other region's blocks of 19 s ago.
-        let mayHaveMadeHead = production == .resumed && (hasSignedSinceHead || !hasSignatureGate)
+        let mayHaveMadeHead = production == .resumed && hasSignedSinceHead
         if hasGrown { hasSignedSinceHead = false }
         clock.observe(
             head: isGuarded ? new.headTime : nil, isNewBlock: mayHaveMadeHead && hasGrown && isGuarded,

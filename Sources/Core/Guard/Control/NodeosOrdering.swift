@@ -67,7 +67,7 @@ extension NodeosGuard {
         case .call(let id, let request): actions.append(.call(.control(id), request))
         case .load(let height): actions.append(.load(height: height))
         case .confirmed(let question, let head):
-            signer?.answered(question, head: head, committed: facts.state.head?.block.id, at: facts.now)
+            signer.answered(question, head: head, committed: facts.state.head?.block.id, at: facts.now)
         case .propose(let block): proposeFetched(block, facts)
         case .foundPaused: tell(.foundPaused)
         case .trialResumed: productionTest.nodeosWasResumed(at: facts.now)

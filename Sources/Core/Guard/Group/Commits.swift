@@ -11,9 +11,9 @@ import Vocabulary
 extension NodeosGuard {
     // MARK: - Proposals
 
-    /// The gate has signed this packed block, which is not committed yet. True for any block if there is no such gate.
+    /// The gate has signed this packed block, which is not committed yet.
     package func hasPassedSignatureGate(_ bytes: [UInt8]) -> Bool {
-        !hasSignatureGate || (try? FeedBlock(bytes))?.signature.map(isOutstanding) == true
+        (try? FeedBlock(bytes))?.signature.map(isOutstanding) == true
     }
 
     /// The p2p gate has held this block back. Blocks that were signed before this process started, or elsewhere, are left
@@ -21,14 +21,14 @@ extension NodeosGuard {
     mutating func proposeHeld(_ bytes: [UInt8], _ facts: Facts) {
         guard facts.isLeader, hasPassedSignatureGate(bytes), let block = try? FeedBlock(bytes) else { return }
         guard let whole = try? SignedBlock(parsing: bytes) else { return tell(.unreadableBlock(height: block.number)) }
-        // Only a block that was signed here shows the control that it need not read that block over HTTP.
-        if hasSignatureGate { driveControl(.proposed(block.id), facts) }
+        // So the control need not read that block over HTTP.
+        driveControl(.proposed(block.id), facts)
         propose(BlockRef(whole.header), bytes, facts)
     }
 
     /// `NodeosControl` has found nodeos's own block on top of the group's head.
     mutating func proposeFetched(_ block: FeedBlock, _ facts: Facts) {
-        if let signature = block.signature { signer?.sawInBlock(signature) }
+        if let signature = block.signature { signer.sawInBlock(signature) }
         // The block came as JSON. It must be identical to the one that nodeos has.
         guard let header = try? SignedBlock(checking: block.bytes).header else {
             return tell(.unreadableBlock(height: block.number))
@@ -64,7 +64,7 @@ extension NodeosGuard {
         case .passedOver(let id): committedIDs.insert(id)
         case .restored: restored(facts)
         case .notice(.transferEnded(_, let outcome)): transferEnded(outcome, facts)
-        case .applied, .notice, .write, .send, .load, .answer, .ping, .closeLink: break
+        case .applied, .notice, .write, .send, .load, .answer, .ping, .closeLink, .droppedBlocks: break
         }
     }
 
@@ -93,13 +93,13 @@ extension NodeosGuard {
         committedIDs.insert(block.id)
         votes.sawBlock(votes: facts.latestVotes, now: facts.now)
         actions.append(.release(block, bytes, isFirstSender: facts.isLeader))
-        if hasSignatureGate, let signature = (try? FeedBlock(bytes))?.signature {
+        if let signature = (try? FeedBlock(bytes))?.signature {
             if isOutstanding(signature) {
                 productionTest.madeBlock(of: block.producer, at: facts.now, wallClock: facts.wallClock)
                 mayHaveLastSignedBlock = false
                 tell(.ownBlockCommitted)
             }
-            signer?.committed(signature, at: facts.now)
+            signer.committed(signature, at: facts.now)
         }
         // The votes that waited for the block follow it.
         advanceProofs(facts)
@@ -114,7 +114,7 @@ extension NodeosGuard {
         elsewhere.logJumped(to: facts.state.head?.block.number ?? 0)
         noteHeadOfState(facts)
         guard let head = facts.state.head, let signature = (try? FeedBlock(head.bytes))?.signature else { return }
-        signer?.committed(signature, at: facts.now)
+        signer.committed(signature, at: facts.now)
     }
 
     /// Records the committed ids that the state shows without the log.
@@ -140,7 +140,7 @@ extension Action {
     package var concernsGuard: Bool {
         switch self {
         case .applied, .released, .passedOver, .restored, .notice: true
-        case .write, .send, .load, .answer, .ping, .closeLink: false
+        case .write, .send, .load, .answer, .ping, .closeLink, .droppedBlocks: false
         }
     }
 }

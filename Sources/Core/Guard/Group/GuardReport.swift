@@ -186,7 +186,14 @@ extension Replica {
         if report?.start.hasBeenPresent == true { hearOfPresence(of: peer, at: now) }
         leadingRecords[peer] = report?.record
         nodeosFitness[peer] = report?.nodeos?.fitness
+        noteBlocks(of: report?.nodeos, at: peer)
         peersThatMayChangeChain.remove(peer)
         if report?.mayChangeChain == true { peersThatMayChangeChain.insert(peer) }
+    }
+
+    /// Tells `LogRetention` of a peer's nodeos, which may be this peer's own. The height of one that does not answer, or is
+    /// far from the group's head, proves nothing: it may be of another chain or branch.
+    package mutating func noteBlocks(of nodeos: GuardReport.Nodeos?, at peer: PeerID) {
+        retention.irreversibleHeights[peer] = nodeos.flatMap { $0.fitness >= .degraded ? $0.irreversible : nil }
     }
 }

@@ -103,12 +103,10 @@ package struct LinksPastGate {
 extension NodeosGuard {
     /// How long after the start of one call for `NodeosEvent.connections` the next is due; nil if none is needed.
     package var connectionsInterval: Duration? {
-        hasP2PGate && status.isReachable ? linksPastGate.listingInterval(mayProduce: orders.mayProduce) : nil
+        status.isReachable ? linksPastGate.listingInterval(mayProduce: orders.mayProduce) : nil
     }
 
     mutating func nodeosListed(_ connections: [NodeosConnection]?, _ facts: Facts) {
-        // Without a gate, nodeos has no other links than its own.
-        guard hasP2PGate else { return }
         let stayed = linksPastGate.stay
         let (toClose, new) = linksPastGate.saw(connections)
         if !toClose.isEmpty { actions.append(.disconnect(toClose)) }

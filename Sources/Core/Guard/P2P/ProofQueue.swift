@@ -69,7 +69,7 @@ package struct ProofQueue {
 extension NodeosGuard {
     /// Takes blocks that nodeos has sent over one link.
     mutating func submit(outgoing blocks: [NodeosHeader], _ ticket: ProofQueue.Ticket, _ facts: Facts) {
-        for block in blocks { if let signature = block.signature { signer?.sawInBlock(signature) } }
+        for block in blocks { if let signature = block.signature { signer.sawInBlock(signature) } }
         enqueue(ProofQueue.Run(ticket: ticket, since: facts.now, blocks: OutgoingRun(blocks)), facts)
     }
 

@@ -44,6 +44,15 @@ package struct BranchComparison {
     fileprivate var inquiry: Inquiry?
     fileprivate var backOff = RetryPause(first: .seconds(1), longest: .seconds(16))
     fileprivate var nextTry: Instant?
+
+    /// nodeos has a block that this region has made itself. Both branches may have the earlier ones.
+    fileprivate func hasMatched(_ region: RegionReport) -> Bool {
+        authority?.activatedEpoch == region.activatedEpoch
+            && lastMatch?.blockNumber ?? 0 > region.inherited?.blockNumber ?? 0
+    }
+
+    /// It may come back with other data.
+    mutating func nodeosEnded() { (lastMatch, inquiry) = (nil, inquiry?.isBisecting == true ? inquiry : nil) }
 }
 
 extension NodeosGuard {
@@ -53,6 +62,23 @@ extension NodeosGuard {
             status.irreversible?.blockNumber ?? 0 >= end.blockNumber
         else { return nil }
         return comparison.authority?.region
+    }
+
+    /// Rule "compared before read": a sole producer's standby serves no chain read from a nodeos that has not been found on the
+    /// branch of the region that was activated last. A block's arrival from outside does not show that. Say west is forced from block
+    /// 20, while north's nodeos have followed east up to 160. Those blocks came from outside, and north's log knows of no loss, so
+    /// north would confirm payments that the chain lacks.
+    func isOnBranchOfActiveRegion(_ facts: Facts) -> Bool {
+        guard facts.state.region.activity != .active, !isAmongOthers else { return true }
+        let regions: RegionWatch = facts.replica.regions
+        guard let latest = regions.activated(after: facts.state) else {
+            return regions.others.allSatisfy { regions.heard[$0] != nil }
+        }
+        guard !isOrphaned(facts) else { return false }
+        // After a planned switch from this region, its own last block serves, so that reads need not wait for a report.
+        let isContinued: Bool = facts.state.region.superseded == nil && latest.inherited == facts.state.head?.block.id
+        return comparison.hasMatched(latest)
+            || blocksUpToHead.contains { $0 == latest.head || isContinued && $0 == latest.inherited }
     }
 
     /// Call this once a second.
@@ -75,7 +101,7 @@ extension NodeosGuard {
         else { return }
         let isAtRest = exchange(&comparison.lastIrreversible, with: irreversible) == irreversible
         guard !blocksUpToHead.contains(head) else {
-            (comparison.orphanedEnd, comparison.inquiry) = (nil, nil)
+            (comparison.orphanedEnd, comparison.inquiry, comparison.lastMatch) = (nil, nil, head)
             return
         }
         let isDue = comparison.nextTry.map { facts.now >= $0 } ?? true
@@ -83,13 +109,16 @@ extension NodeosGuard {
             if isDue { begin(open, at: facts.now) }
             return
         }
-        // A nodeos that catches up will come to that head, so the region need not be asked.
+        // A nodeos that catches up will come to that head, so the region is asked only for the match that chain reads wait for.
+        let inherited = latest.inherited?.blockNumber ?? 0
+        let awaitsMatch: Bool =
+            irreversible.blockNumber > inherited && comparison.orphanedEnd == nil && !comparison.hasMatched(latest)
         let isLower = irreversible.blockNumber < head.blockNumber
         let known = isLower ? irreversible : head
-        guard !isLower || isAtRest, irreversible != comparison.orphanedEnd, known != comparison.lastMatch, isDue
+        guard !isLower || isAtRest || awaitsMatch, irreversible != comparison.orphanedEnd,
+            known != comparison.lastMatch, isDue
         else { return }
         // A region that has taken a switch back has inherited its own blocks, so the fork can be lower.
-        let inherited = latest.inherited?.blockNumber ?? 0
         let question = BranchComparison.Question(
             region: latest.name, activatedEpoch: latest.activatedEpoch, height: known.blockNumber)
         begin(

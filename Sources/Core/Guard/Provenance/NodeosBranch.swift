@@ -29,8 +29,6 @@ package enum NodeosBranch: Hashable, Sendable {
         case rivalFromTest
         /// nodeos has another block than the log at one height.
         case diverged
-        /// Nothing keeps nodeos from building on an uncommitted block.
-        case noSignatureGate
         /// After a forced switch, a rebase or `survive`, nodeos may hold orphaned blocks. The log may lack the heights
         /// at which a divergence would show, and nodeos would only seem to be behind. A superseded region compares
         /// nothing.
@@ -46,7 +44,6 @@ extension NodeosGuard {
         if hasOrphanedBlocks, !publicBlocks.hasFollowedOthers { return .suspect(wasRebased ? .rebased : .superseded) }
         if productionTest.mayHaveRival { return .suspect(.rivalFromTest) }
         if status.isDiverged { return .suspect(.diverged) }
-        if !hasSignatureGate { return .suspect(.noSignatureGate) }
         let hasChanged = region.activatedEpoch.isSet && region.mayHaveOrphanedBlocks
         let needsComparison = hasChanged && (!isAmongOthers || !facts.replica.regions.others.isEmpty)
         let isCompared = status.condition == .well && region.superseded == nil

@@ -134,7 +134,7 @@ extension NodeosGuard {
         // has come from outside. Say the clock of peer 1's nodeos is a minute ahead. It signs 61, and the region
         // becomes standby before the commit. The block's time is long after the signature, so the API would show it as
         // another region's.
-        guard let slot, hasSignatureGate, !mayHaveLastSignedBlock || isAtOtherPeer(id) else { return nil }
+        guard let slot, !mayHaveLastSignedBlock || isAtOtherPeer(id) else { return nil }
         return isLongAfterLastSignature(slot) ? .tooLate : nil
     }
 

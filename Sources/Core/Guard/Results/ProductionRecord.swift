@@ -84,8 +84,6 @@ package struct ProductionRecord {
 
     mutating func failedTest(in term: Term) { failure = Setback(shortfall: .failedTest, term: term, isTestable: true) }
 
-    mutating func forgetFailedTest() { if failure?.shortfall == .failedTest { failure = nil } }
-
     mutating func passedTest() { if failure?.isTestable == true { failure = nil } }
 
     /// nodeos is no longer told to produce.
@@ -102,7 +100,7 @@ package struct ProductionRecord {
 
     mutating func blockWasCommitted(isOwn: Bool) {
         (emptySlots, lastRequest) = (nil, .noRequest)
-        if isOwn { forgetFailedTest() }
+        if isOwn, failure?.shortfall == .failedTest { failure = nil }
         guard failure?.shortfall == .emptySlots else { return }
         if isOwn { failure = nil } else { failure?.stillApplies = false }
     }

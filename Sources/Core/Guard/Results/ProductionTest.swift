@@ -15,8 +15,6 @@ package struct ProductionTest {
 
     /// Why no test can be made.
     package enum Hindrance: Hashable, Sendable {
-        case turnedOff
-        case noGates
         /// If nodeos had the private key itself, such a link would publish a second block for the slot.
         case linksPastGate
         case linksUnknown
@@ -57,14 +55,19 @@ package struct ProductionTest {
     private var attempt: Attempt?
     /// Each further test would make another rival block, so there is none until nodeos has restarted.
     private(set) var hasOwnKey = false
-    /// Such a block can outlast a restart in nodeos's data.
-    private var hasMadeRival = false
-    /// An attempt has ended without a request. So nodeos may have signed by itself unseen, or may do so when a late `resume`
-    /// arrives. Only a request for a later block of the chain disproves that.
-    private var isUnexplained = false
+    /// An attempt has ended without a request. So nodeos may have signed by itself, also unseen, or may do so when a late `resume`
+    /// arrives. Such a block outlasts a restart in nodeos's data. Only a request for a later block of the chain disproves that.
+    private var isUnexplained: Bool
+    var mark: TestMark
+    /// A test would have begun if the mark had been stored.
+    var awaitsMark: Bool = false
+
+    init(isMarked: Bool = false) { (isUnexplained, mark) = (isMarked, .stored(isSet: isMarked)) }
 
     /// nodeos may have a block of the producer that has not passed the signature gate.
-    var mayHaveRival: Bool { hasMadeRival || isUnexplained }
+    var mayHaveRival: Bool { hasOwnKey || isUnexplained }
+
+    var needsMark: Bool { awaitsMark || attempt != nil || mayHaveRival }
 
     /// - Parameter slot: nil if it is not known.
     func mayBeRival(in slot: BlockTimestamp?) -> Bool {
@@ -107,6 +110,7 @@ package struct ProductionTest {
         for producer: Name, in slot: BlockTimestamp, resumeDue: Instant, above irreversible: BlockID? = nil
     ) {
         attempt = Attempt(producer: producer, slot: slot, resumeDue: resumeDue, irreversible: irreversible)
+        awaitsMark = false
     }
 
     mutating func nodeosWasResumed(at now: Instant) {
@@ -125,7 +129,7 @@ package struct ProductionTest {
 
     /// nodeos has a block of this slot that is neither committed nor from outside.
     mutating func sawUnprovedBlock(in slot: BlockTimestamp) {
-        if couldAttemptMakeBlock(in: slot) { (hasOwnKey, hasMadeRival) = (true, true) }
+        if couldAttemptMakeBlock(in: slot) { hasOwnKey = true }
     }
 
     /// - Returns: nil if the attempt has decided nothing.
@@ -150,7 +154,7 @@ package struct ProductionTest {
     // MARK: - Other evidence
 
     mutating func madeBlock(of producer: Name, at now: Instant, wallClock: Int64) {
-        (lastBlock, isUnexplained) = (wallClock, false)
+        (lastBlock, isUnexplained, awaitsMark) = (wallClock, false, false)
         prove(producer, at: now)
     }
 
@@ -169,15 +173,10 @@ package struct ProductionTest {
         authorities = new
     }
 
-    mutating func forgetResults() {
-        if couldAttemptMakeBlock(in: nil) { isUnexplained = true }
-        (results, misses, attempt) = ([:], [:], nil)
-        calm.held.reset()
-    }
-
     /// It may come back with another configuration.
     mutating func nodeosEnded() {
-        forgetResults()
-        hasOwnKey = false
+        isUnexplained = mayBeRival(in: nil)
+        (results, misses, attempt, hasOwnKey) = ([:], [:], nil, false)
+        calm.held.reset()
     }
 }

@@ -42,7 +42,6 @@ extension NodeosGuard {
 
     package func hindranceToTest(_ facts: Facts) -> ProductionTest.Hindrance? {
         if let hindrance = productionTest.outerHindrance { return hindrance }
-        guard hasSignatureGate else { return .noGates }
         guard isScheduled != false else { return .notScheduled }
         let isWell = isSettled(facts) && isHealthy(facts) && unexpectedProducers(facts).isEmpty
         return isWell ? nil : .groupUnsettled
@@ -52,6 +51,7 @@ extension NodeosGuard {
         record.nodeosEnded()
         productionTest.nodeosEnded()
         publicBlocks.nodeosEnded()
+        comparison.nodeosEnded()
         linksPastGate.nodeosMayHaveRestarted()
         if lastTurnSearch == .done { lastTurnSearch = .due }
     }
@@ -60,15 +60,6 @@ extension NodeosGuard {
     mutating func nodeosGreeted(as id: String) {
         if nodeID ?? id != id { nodeosEnded() }
         nodeID = id
-    }
-
-    mutating func hinderTests(_ hindrance: ProductionTest.Hindrance?) {
-        if hindrance == .turnedOff, productionTest.outerHindrance != .turnedOff {
-            // An operator who distrusts a failed test must be able to get rid of it. A rival block leaves no doubt.
-            if !productionTest.hasOwnKey { record.forgetFailedTest() }
-            productionTest.forgetResults()
-        }
-        productionTest.outerHindrance = hindrance
     }
 
     /// Every member is there with a healthy nodeos, and nothing is being changed.
@@ -107,12 +98,20 @@ extension NodeosGuard {
         let wait = slot.unixMilliseconds - facts.wallClock
         guard Self.timeBeforeTestSlot.contains(wait), isTester(in: slot, facts), watchCalm(facts)
         else { return }
+        productionTest.awaitsMark = true
+        guard productionTest.mark == .stored(isSet: true) else { return }
         let due = facts.now + .milliseconds(wait)
         productionTest.begin(for: producer, in: slot, resumeDue: due, above: status.irreversible)
         beginDeferral(facts)
         // Only Spring knows votes.
         let isSpring = facts.latestVotes.ofOthers != nil || facts.latestVotes.ofGroup != nil
         driveControl(.beginTrial(ProductionTrial(requestDue: due + Self.latestRequest, takesBlocks: isSpring)), facts)
+    }
+
+    /// Call this after each event.
+    mutating func storeTestMarkIfChanged(at now: Instant) {
+        let isSet: Bool = productionTest.needsMark
+        if productionTest.mark.beginStoring(isSet: isSet, at: now) { actions.append(.storeTestMark(isSet: isSet)) }
     }
 
     private func isTester(in slot: BlockTimestamp, _ facts: Facts) -> Bool {

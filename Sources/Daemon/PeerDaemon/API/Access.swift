@@ -18,20 +18,32 @@ struct Access {
         /// Has a certificate from the authority in `api.tls.client_ca_file`.
         case certificate(subject: String)
         /// Connected through the unix socket, whose file mode controls access.
-        case user(UInt32?)
+        case user(LocalAccount?)
+        /// Is root or this peer's own user, on loopback. That counts only where no credentials are configured.
+        case account(LocalAccount)
+        /// Has the certificate of a peer in `regions`.
+        case peer
         /// Was authenticated by the peer that forwarded the request.
         case vouched
+
+        var hasCredentials: Bool {
+            switch self {
+            case .nobody, .account, .peer: false
+            case .reader, .operator, .certificate, .user, .vouched: true
+            }
+        }
 
         /// How the caller authenticated, for the history.
         var proof: String? {
             switch self {
             // A voucher includes this in its `from`.
-            case .nobody, .vouched: nil
+            case .nobody, .vouched, .peer: nil
             case .reader(let name), .operator(let name): name.isEmpty ? "token" : "token of \(name)"
             // The distinguishing part of a subject is at its end.
             case .certificate(let subject): "certificate \(subject.suffix(80))"
             case .user(nil): "unix socket"
-            case .user(let id?): "unix socket, uid \(id)"
+            case .user(let account?): "unix socket, \(account)"
+            case .account(let account): "\(account)"
             }
         }
     }
@@ -42,6 +54,8 @@ struct Access {
         case tokenMissing
         /// The request has an unknown token.
         case tokenWrong
+        /// No credentials are configured, and the caller is neither root nor this peer's own user.
+        case wrongAccount
         /// The caller is known but lacks the permission.
         case forbidden
     }
@@ -50,7 +64,7 @@ struct Access {
     struct Voucher {
         var permission: Permission
         var from: String
-        /// The forwarding peer has no access control, so its caller proved nothing.
+        /// The caller showed no credentials to the forwarding peer.
         var isAnonymous = false
     }
 
@@ -59,8 +73,10 @@ struct Access {
     /// Operators can authenticate by a client certificate or by the unix socket.
     var hasOtherAuthentication = false
 
-    /// Everybody who can reach the API may make every request.
-    var isOpen: Bool { operators == nil && readers == nil && !hasOtherAuthentication }
+    var servesRemoteClients = false
+
+    /// Otherwise the API is on loopback, and the caller's account decides.
+    var hasCredentials: Bool { operators != nil || readers != nil || hasOtherAuthentication }
 
     static func load(_ configuration: Configuration) throws -> Access {
         let operators = try configuration.tokenFile.map { try TokenList(file: $0) }
@@ -72,19 +88,27 @@ struct Access {
         }
         return Access(
             operators: operators, readers: readers,
-            hasOtherAuthentication: configuration.apiTLS?.clientCAFile != nil || configuration.apiUnixSocket != nil)
+            hasOtherAuthentication: configuration.apiTLS?.clientCAFile != nil || configuration.apiUnixSocket != nil,
+            servesRemoteClients: configuration.servesRemoteClients)
     }
 
     func verdict(_ need: Permission, _ request: Request) -> Verdict {
         if case .nothing = need { return .permitted(.nobody) }
         if let voucher = request.voucher as? Voucher {
-            // A peer without access control must not be a way around this one's.
-            if voucher.isAnonymous, !isOpen, need != .reading { return .tokenMissing }
+            // A peer without credentials must not be a way around this one's.
+            if voucher.isAnonymous, hasCredentials, need.covers(.inspecting) { return .tokenMissing }
             return voucher.permission.covers(need) ? .permitted(.vouched) : .forbidden
         }
-        if request.origin == .unixSocket { return .permitted(.user(request.clientUser)) }
-        if let subject = request.clientSubject { return .permitted(.certificate(subject: subject)) }
-        if isOpen { return .permitted(.nobody) }
+        let certified: Caller? = request.certified as? Caller
+        if need == .chain, servesRemoteClients || request.origin.isLocal || certified == .peer {
+            return .permitted(.nobody)
+        }
+        if request.origin == .unixSocket { return .permitted(.user(request.clientAccount)) }
+        if let certified, certified != .peer { return .permitted(certified) }
+        if !hasCredentials, request.origin.isLocal {
+            if let account = request.clientAccount, account.isPrivileged { return .permitted(.account(account)) }
+            return need == .reading ? .permitted(.nobody) : .wrongAccount
+        }
         let authorization = request.headers["authorization"]
         guard let header = authorization.first else {
             // Local callers may read without a token.
@@ -96,16 +120,28 @@ struct Access {
         return .permitted(caller)
     }
 
-    /// Whether the caller has proved who it is, so that its request need not wait among unauthenticated ones. Without
-    /// access control nobody can, and every request counts that would otherwise need a proof.
+    /// Whether the caller has proved who it is, so that its request need not wait among unauthenticated ones.
     func isTrusted(_ request: Request) -> Bool {
-        if isOpen, Self.guardedPaths.contains(ForwardedPath(request.path)?.path ?? request.path) { return true }
-        if let voucher = request.voucher as? Voucher { return !voucher.isAnonymous }
-        guard case .permitted(let caller) = verdict(.inspecting, request) else { return false }
-        return caller != .nobody
+        let isAnonymous: Bool
+        if let voucher = request.voucher as? Voucher {
+            guard voucher.permission.covers(.inspecting) else { return false }
+            isAnonymous = voucher.isAnonymous
+        } else {
+            guard case .permitted(let caller) = verdict(.inspecting, request) else { return false }
+            isAnonymous = !caller.hasCredentials
+        }
+        // A proxy may run as root, so an account does not speak for what any client may ask.
+        return !isAnonymous
+            || !hasCredentials && Self.guardedPaths.contains(ForwardedPath(request.path)?.path ?? request.path)
     }
 
-    static let guardedPaths = Set(Endpoints.all.filter { $0.permission != .nothing }.map(\.path))
+    private static let guardedPaths = Set(Endpoints.all.filter { $0.permission.covers(.reading) }.map(\.path))
+
+    /// Whether the request will be refused for its token, which is slow on purpose.
+    /// - Parameter path: the one that this peer serves; nil if it forwards the request.
+    func delaysRefusal(of request: Request, at path: String?) -> Bool {
+        verdict(path.map(Self.guardedPaths.contains) ?? true ? .reading : .chain, request) == .tokenWrong
+    }
 
     /// The caller's highest permission, for forwarding its request. It is at least `reading`.
     func permission(of request: Request) -> (Permission, Caller) {

@@ -5,12 +5,15 @@ import HTTP
 import Logging
 import NIOCore
 import NIOHTTP1
+import Networking
 import Vocabulary
 
 /// What the API has seen since the process started.
 final class APITraffic {
     var requests: UInt64 = 0
     var wrongTokens = WrongTokens()
+    /// Somebody has called `can_produce` or `commit_block` since this peer started.
+    var hasProducerCalled: Bool = false
 }
 
 /// Turns away the callers that may not make a request, before any handler sees it.
@@ -18,6 +21,15 @@ struct Admission {
     let group: any Group
     let live: LiveSettings
     let traffic: APITraffic
+
+    private static let chainIsClosed: String =
+        "this peer serves the chain to other machines only with a token, or with api.remote_clients: true in its file; "
+        + "nothing was done"
+    private static let wrongAccount: ErrorKind = ErrorKind(
+        name: ErrorKind.unauthorized.name, status: ErrorKind.unauthorized.status,
+        what:
+            "This peer has no api.token_file, so only \(LocalAccount.privilegedText) may make this call. Use sudo; nothing was done."
+    )
 
     private func answer(_ response: Response) -> EventLoopFuture<Response> {
         group.eventLoop.makeSucceededFuture(response)
@@ -42,7 +54,9 @@ struct Admission {
                 case .permitted where need == .operating && request.method == .HEAD:
                     throw Rejection(.forbidden, "a HEAD request must not change anything; nothing was done")
                 case .permitted(let caller): return try handler(request, caller)
+                case .tokenMissing where need == .chain: throw Rejection(.unauthorized, Self.chainIsClosed)
                 case .tokenMissing: throw Rejection(.unauthorized)
+                case .wrongAccount: throw Rejection(Self.wrongAccount)
                 case .forbidden: throw Rejection(.forbidden)
                 case .tokenWrong: return refuseToken(request)
                 }

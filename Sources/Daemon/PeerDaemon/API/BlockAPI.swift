@@ -17,6 +17,7 @@ struct BlockAPI: APISection {
     let attachment: NodeosAttachment?
     let beacon: RegionBeacon?
     let head: CommittedHead
+    let traffic: APITraffic
     var losses: LossKeeper?
 
     private static let longestBlockWaitMS: UInt64 = 60_000
@@ -32,6 +33,7 @@ struct BlockAPI: APISection {
 
     private func commitBlock(_ request: Request) throws -> Answer<CommitBlockDocument> {
         let (block, bytes) = try parseBlock(request)
+        traffic.hasProducerCalled = true
         let isNew = block.number > group.replica.state.head?.block.number ?? 0
         if isNew, group.isLeader, let attachment, !attachment.nodeosGuard.hasPassedSignatureGate(bytes) {
             throw rejection(CommitBlockReason.notSignedHere.error)

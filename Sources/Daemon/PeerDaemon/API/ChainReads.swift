@@ -215,7 +215,8 @@ extension NodeosAttachment {
 
     /// nodeos's present head. Fails if its chain may not be shown.
     private func shownHead() -> EventLoopFuture<BlockID> {
-        let refusal = PlainError("its head is neither committed nor public")
+        let refusal = PlainError(
+            "its head is neither committed nor public, or not known to be on the active region's branch")
         return client.call(.info).assumeIsolated().flatMap { [self] answer in
             guard case .info(let info) = answer else { return group.eventLoop.makeFailedFuture(refusal) }
             return producer(of: info.unapplied).assumeIsolated().flatMapThrowing { [self] in

@@ -75,7 +75,7 @@ struct Forwarding {
         // Try the peer itself first, and then reach it through the other peers of its region.
         let prefix = Endpoints.prefix(forwardingTo: peer.id, in: region.name)
         let routes = [(peer.api, "")] + region.peers.filter { $0.id != peer.id }.map { ($0.api, prefix) }
-        // The other region sees this peer as the caller, and may trust it more than the real one.
+        // The other region sees this peer as the caller, and may trust its account or certificate more than the real one.
         return admission.guarded(need) {
             // Some changes are made by GET.
             beacon.forward(
@@ -84,7 +84,9 @@ struct Forwarding {
     }
 
     private func serve(_ request: Request) -> EventLoopFuture<Response> {
-        if ChainReads.isRead(request.path) { return readChain(request) }
+        if let read = ChainReads.endpoint(at: request.path) {
+            return admission.guarded(read.permission, readChain).handle(request)
+        }
         return needsOtherPeer(request) ? forwardTransaction(request) : router.handle(request)
     }
 
@@ -111,7 +113,7 @@ struct Forwarding {
             accept: request.headers.first(name: "accept"), permission: permission,
             from:
                 "\(request.originText)\(caller.proof.map { " (\($0))" } ?? "") by way of peer \(group.id)")
-        if caller == .nobody { call.anonymous = true }
+        if !caller.hasCredentials { call.anonymous = true }
         let bytes = PeerCall.request(call.packed(with: request.body.readableBytesView)).encoded()
         return links.call(bytes, to: peer, timeout: timeout).assumeIsolated().flatMap { reply in
             guard PeerCall.answer(to: reply) == nil, call.path == Endpoints.status.path else {
@@ -149,7 +151,8 @@ struct Forwarding {
                 isAnonymous: call.anonymous ?? false)
             request.isTrusted = admission.live.access.isTrusted(request)
             let handler = RemoteHandler(on: group.eventLoop, handler: serve)
-            return lanes.pass(request, to: handler, from: group.eventLoop).flatMapErrorThrowing { error in
+            return lanes.pass(request, admission.live.access, to: handler, from: group.eventLoop).flatMapErrorThrowing {
+                error in
                 guard let refusal = error as? HTTPRefusal else { throw error }
                 return NodeAPI.refusalDocument(refusal)
             }.map(Self.packed)

@@ -77,7 +77,7 @@ struct NodeAPI {
                 eventLoop: loop, limits: Self.limits, logger: logger, errorDocument: Self.refusalDocument,
                 failureDocument: Self.failureDocument, security: security()
             ) { request in
-                let response = lanes.pass(request, to: handler, from: loop)
+                let response = lanes.pass(request, access.withLockedValue { $0 }, to: handler, from: loop)
                 response.assumeIsolated().whenFailure { error in
                     guard error as? HTTPRefusal == .tooManyRequests, warnings.isDue(Clock.now()) else { return }
                     logger.warning(

@@ -63,24 +63,24 @@ struct RequestLanes: Sendable {
 
     /// The request's lane, and its topic in it. A flood of one route does not hold up another route of the same client,
     /// which may be a proxy.
-    func place(of request: Request) -> (kind: Kind, topic: String) {
+    func place(of request: Request, _ access: Access) -> (kind: Kind, topic: String) {
         let target = ForwardedPath(request.path)
         let path = target?.path ?? request.path
         let topic = Self.paths.contains(path) ? path : ""
         if request.isTrusted { return (.trusted, topic) }
-        // Its token is wrong. The refusal is slow on purpose, and must not occupy a lane that has few places.
-        if request.voucher == nil, request.headers.contains(name: "authorization"), Access.guardedPaths.contains(path) {
-            return (.other, topic)
-        }
+        let isOwn = target.map { $0.region == region && $0.id == id } ?? true
+        // A slow refusal must not occupy a lane that has few places.
+        if access.delaysRefusal(of: request, at: isOwn ? path : nil) { return (.other, topic) }
         if ChainReads.isRead(path) { return (request.voucher == nil ? .relayed : .passedOn, topic) }
         guard Self.pathsOfStore.contains(path) else { return (.other, topic) }
-        let isOwn = target.map { $0.region == region && $0.id == id } ?? true
         return (isOwn ? .stored : .relayed, topic)
     }
 
     /// Fails with `HTTPRefusal.tooManyRequests`.
-    func pass(_ request: Request, to handler: RemoteHandler, from loop: any EventLoop) -> EventLoopFuture<Response> {
-        let (kind, topic) = place(of: request)
+    func pass(_ request: Request, _ access: Access, to handler: RemoteHandler, from loop: any EventLoop)
+        -> EventLoopFuture<Response>
+    {
+        let (kind, topic) = place(of: request, access)
         let sender = Sender(request.origin, topic: topic)
         let lane =
             switch kind {

@@ -18,6 +18,7 @@ struct StatusAPI: APISection {
     let live: LiveSettings
     let membership: Membership
     let reports: PeerReports
+    let traffic: APITraffic
     let snapshot: () -> PeerSnapshot
 
     var routes: [ServedEndpoint] {
@@ -72,6 +73,7 @@ struct StatusAPI: APISection {
     }
 
     private func canProduceDocument() -> CanProduceDocument {
+        traffic.hasProducerCalled = true
         let now = Clock.now()
         return CanProduceDocument(group.replica, obstacle: group.visibleObstacle(with: attachment, at: now), at: now)
     }

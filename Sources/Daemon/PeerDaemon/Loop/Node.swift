@@ -118,6 +118,12 @@ final class Node: Group {
     /// A fact for the replica's next step. It causes no step by itself.
     func keep(_ report: GuardReport?, of peer: PeerID) { replicaBox.replica.keep(report, of: peer, at: Clock.now()) }
 
+    /// The same for what this peer knows of its own machine.
+    func keep(own nodeos: GuardReport.Nodeos?, isDiskNearlyFull: Bool) {
+        replicaBox.replica.noteBlocks(of: nodeos, at: id)
+        replicaBox.replica.retention.isDiskNearlyFull = isDiskNearlyFull
+    }
+
     private func carryOut(_ actions: [Action]) {
         for action in actions {
             counters.count(action)
@@ -131,6 +137,7 @@ final class Node: Group {
             case .released(let head): observer?.released(head)
             case .passedOver: break
             case .restored: observer?.restored()
+            case .droppedBlocks(let heights, let obstacle): announce(.of(dropped: heights, because: obstacle, at: id))
             case .notice(let notice): observer?.noticed(notice)
             case .ping(let peer): links?.ping(peer)
             case .closeLink(let peer, .silent):

@@ -75,7 +75,9 @@ final class Membership {
         let listener = p2p?.groupListen ?? p2p?.listeners.first { $0.traffic == .all }?.address
         let own = MemberNews(
             isClearedByFiles: group.replica.isClearedByFiles, gatePort: listener?.port,
-            linked: Set(group.others.filter(group.isLinked)))
+            linked: Set(group.others.filter(group.isLinked)),
+            hosts: live.configuration.tls == nil
+                ? Dictionary(peers.map { (PeerID($0.id), $0.address.host) }) { $1 } : [:])
         for peer in own.linked { group.links?.send(report: own.encoded(), to: peer) }
         news = news.filter { own.linked.contains($0.key) }
         holdBackLearners()
@@ -92,6 +94,7 @@ final class Membership {
 
     func heard(_ new: MemberNews, from peer: PeerID) {
         news[peer] = new
+        group.links?.reportedHosts.merge(new.hosts) { $1 }
         gates.note(gatePort: new.gatePort, of: peer)
         guard new.isClearedByFiles else { return }
         group.perform { replica, _ in

@@ -24,8 +24,8 @@ struct AttachmentSettings {
 
     var ofGuard: NodeosGuard.Settings {
         NodeosGuard.Settings(
-            producers: producers, signingKeys: signer?.keys.map(\.publicKey),
-            finalizer: finalizer.map { .init(key: $0.finalizerKey, delay: $0.delay) }, hasP2PGate: p2p != nil,
+            producers: producers, signingKeys: signer?.keys.map(\.publicKey) ?? [],
+            finalizer: finalizer.map { .init(key: $0.finalizerKey, delay: $0.delay) },
             nodeosDialsGate: p2p?.localListen != nil)
     }
 

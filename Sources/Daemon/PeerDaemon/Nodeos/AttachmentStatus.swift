@@ -37,7 +37,7 @@ extension NodeosAttachment {
         let (status, facts) = (status, facts)
         // If there are several problems, the last one below is reported.
         var document = StatusDocument.Nodeos(
-            http: "\(settings.http.scheme.rawValue)://\(settings.http.endpoint)", reachable: status.isReachable,
+            http: settings.http.description, reachable: status.isReachable,
             condition: status.condition.name, production: status.production.rawValue)
         document.chainID = status.chainID.map { "\($0)" }
         document.head = status.head.map { head in
@@ -74,7 +74,7 @@ extension NodeosAttachment {
             document.problem =
                 "nodeos's clock is \(abs(clockOffset) / 1000) s \(direction) this machine's: set it, or restart nodeos"
         }
-        switch nodeosGuard.signer?.trouble {
+        switch nodeosGuard.signer.trouble {
         case .wrongKey:
             document.problem =
                 "nodeos asks for signatures of a key that nodeos.signer does not have: compare that with "

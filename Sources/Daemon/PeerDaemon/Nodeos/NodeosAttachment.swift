@@ -3,6 +3,7 @@
 import Antelope
 import Configuration
 import Gate
+import Glibc
 import Guard
 import HTTP
 import Leadership
@@ -37,6 +38,8 @@ final class NodeosAttachment {
 
     private let feed: BlockFeedSession
     private let lock: NodeosLock
+    private let marks: MarkerFiles
+    private var socketAccess: SocketAccess?
     private let actions = EventQueue<[NodeosGuard.Action]>()
     private lazy var timer = WakeTimer(on: group.eventLoop) { [weak self] in self?.timerFired() }
     private var drainWaiters: [(purpose: Drain.Purpose, promise: EventLoopPromise<Void>)] = []
@@ -48,9 +51,11 @@ final class NodeosAttachment {
         self.group = group
         self.halt = halt
         var ofGuard: NodeosGuard.Settings = settings.ofGuard
-        ofGuard.outsideNodes = try MarkerFiles(directory: group.settings.atStart.dataDirectory).outsideNodes()
+        marks = MarkerFiles(directory: group.settings.atStart.dataDirectory)
+        (ofGuard.outsideNodes, ofGuard.hasTestMark) = (try marks.outsideNodes(), marks.hasTestMark)
         nodeosGuard = NodeosGuard(ofGuard, group.guardFacts(latestVotes: LatestVotes()))
         lock = try NodeosLock(settings.http)
+        socketAccess = SocketAccess(settings.http, request: getenv(SocketAccess.variable).map { String(cString: $0) })
         http = HTTPClient(eventLoop: group.eventLoop)
         feed = BlockFeedSession(
             eventLoop: group.eventLoop, node: settings.p2pAddress, key: settings.p2pKey,
@@ -64,7 +69,7 @@ final class NodeosAttachment {
                 eventLoop: group.eventLoop, signers: signer.keys.map { KeySigner($0, client: http) },
                 keepsQueueOrder: { [weak self] in self?.observer?.queue?.feed.allowsNewBlock ?? true },
                 report: { [weak self] in self?.handle(.signing($0)) })
-            signing = SigningServer(signer, port: port, group: group)
+            signing = SigningServer(signer, port: port, ofNodeos: settings.p2pAddress, group: group)
         }
         if let settings = settings.p2p {
             p2p = P2PGateHandle(
@@ -113,6 +118,7 @@ final class NodeosAttachment {
 
     /// Call this once a second.
     func passOnNodeID() {
+        signing?.nodeos.noteOwner()
         if let id = p2p?.localNode { handle(.p2p(.greeted(as: id))) }
     }
 
@@ -128,6 +134,7 @@ final class NodeosAttachment {
     private func timerFired() {
         handle(.tick)
         guard !nodeosGuard.hasStopped else { return }
+        if !status.isReachable { socketAccess?.requestIfDenied(at: Clock.now()) }
         expectNextBlock()
         listConnectionsIfDue()
         poller.pollIfDue(status, node: p2p?.localNode, at: Clock.now()) { [weak self] in
@@ -164,6 +171,7 @@ final class NodeosAttachment {
             }
         case .activateFinalizerKey(let transaction, let term):
             report(activateFinalizerKey(transaction)) { .finalizerActionEnded(.init($0), sentIn: term) }
+        case .storeTestMark(let isSet): storeTestMark(isSet: isSet)
         case .disconnect(let addresses): poller.disconnect(addresses) { [weak self] in self?.listConnectionsIfDue() }
         case .sign(let request): signing?.port.sign(request)
         case .respond(let request, let response):
@@ -224,10 +232,18 @@ final class NodeosAttachment {
     }
 
     private func remember(outsideNodes names: [String]) {
-        let marks: MarkerFiles = MarkerFiles(directory: group.settings.atStart.dataDirectory)
-        Workers.forLosses(on: group.eventLoop) { try marks.remember(outsideNodes: names) }.whenFailure {
+        Workers.forLosses(on: group.eventLoop) { [marks] in try marks.remember(outsideNodes: names) }.whenFailure {
             [logger = group.logger] error in
             logger.error("\(error). After a restart, this peer may not know all outside nodes that it must wait for")
+        }
+    }
+
+    private func storeTestMark(isSet: Bool) {
+        report(Workers.forLosses(on: group.eventLoop) { [marks] in try marks.storeTestMark(isSet: isSet) }) {
+            [logger = group.logger] result in
+            guard case .failure(let error) = result else { return .testMarkStored(hasSucceeded: true) }
+            logger.error("\(error). Until that works, nodeos gets no production test")
+            return .testMarkStored(hasSucceeded: false)
         }
     }
 

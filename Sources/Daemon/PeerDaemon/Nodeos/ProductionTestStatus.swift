@@ -9,12 +9,10 @@ import Vocabulary
 
 extension NodeosAttachment {
     /// Call this once a second.
-    func reviewProductionTests(areOn: Bool, probe: NodeosProbe?) {
+    func reviewProductionTests(probe: NodeosProbe?) {
         var hindrance: ProductionTest.Hindrance? {
-            guard areOn else { return .turnedOff }
-            guard let p2p else { return .noGates }
             let links = nodeosGuard.linksPastGate
-            guard p2p.linkEvidence.reachesNodeos, links.isCurrent else { return .groupUnsettled }
+            guard p2p?.linkEvidence.reachesNodeos == true, links.isCurrent else { return .groupUnsettled }
             guard links.areListed else { return .linksUnknown }
             return links.exist ? .linksPastGate : nil
         }
@@ -31,8 +29,6 @@ extension NodeosAttachment {
         }
         document.hindrance = nodeosGuard.hindranceToTest(facts).map {
             switch $0 {
-            case .turnedOff: .turnedOff
-            case .noGates: .noGates
             case .linksPastGate: .linksPastGate
             case .linksUnknown: .linksUnknown
             case .notScheduled: .notScheduled

@@ -14,26 +14,9 @@ import Vocabulary
 // The HTTP server through which nodeos reaches the signature gate. It has a thread of its own, so that a local program
 // that floods the port does not hold up the node's loop, and a flood of the API does not hold up a signature.
 
-/// Who may ask the signature gate. A request that is turned away here changes nothing in the gate.
-struct SigningAccess {
-    enum Refusal: String {
-        /// A web page could use up the permit.
-        case notNodeos = "not_nodeos"
-        case wrongSecret = "wrong_secret"
-    }
-
-    let names: HostNames
-    /// Without it, every local process is admitted.
-    let secret: SigningSecret?
-
-    func refusal(of request: Request) -> Refusal? {
-        guard !request.isFromAPage, names.foreignName(in: request) == nil else { return .notNodeos }
-        return secret?.admits(path: request.path) == false ? .wrongSecret : nil
-    }
-}
-
 final class SigningServer {
     let port: SigningPort
+    let nodeos: NodeosAccount
     private(set) var signingTime = Histogram(bounds: [
         0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.05, 0.25,
     ])
@@ -41,17 +24,20 @@ final class SigningServer {
     private let group: any Group
     private var server: ServerHandle?
 
-    init(_ settings: SignerSettings, port: SigningPort, group: any Group) {
+    /// - Parameter listener: nodeos's p2p address, which unlike that of its HTTP API is never a unix socket.
+    init(_ settings: SignerSettings, port: SigningPort, ofNodeos listener: HostPort, group: any Group) {
+        nodeos = NodeosAccount { LocalAccount.listening(at: listener) }
         (self.settings, self.port, self.group) = (settings, port, group)
     }
 
     /// Fails if the port is not available.
     /// - Parameter onAbandonedRequest: nodeos has stopped waiting for a request.
     func start(onAbandonedRequest: @escaping () -> Void) -> EventLoopFuture<Void> {
-        let access = SigningAccess(names: HostNames([settings.listen.host]), secret: settings.secret)
+        let place: HostPort = settings.listen
+        let access = SigningAccess(names: HostNames([place.host]), secret: settings.secret, nodeos: nodeos)
         let server = makeServer(access: access, onAbandonedRequest: onAbandonedRequest)
         self.server = server
-        return server.start(host: settings.listen.host, port: settings.listen.port)
+        return server.start(host: place.host, port: place.port, isReserved: true)
     }
 
     func stop() -> EventLoopFuture<Void> {
@@ -84,7 +70,11 @@ final class SigningServer {
             server.isTrusted = { access.refusal(of: $0) == nil }
             // After a stall, a request and its end arrive together. The queue's order depends on hearing of it.
             server.longestAbandonedRequest = 4096
-            server.onAbandonedRequest = { if $0.isTrusted { ofNodeos.reportAbandonedRequest() } }
+            server.onAbandonedRequest = { request in
+                // A socket that was closed before it was accepted has no account, and may have been nodeos's.
+                let mayBeOfNodeos: Bool = access.secret == nil && request.clientAccount == nil
+                if request.isTrusted || mayBeOfNodeos { ofNodeos.reportAbandonedRequest() }
+            }
             return server
         }
     }
@@ -102,12 +92,10 @@ final class SigningServer {
                 return router.handle(request)
             }
             port.countRefusal(refusal.rawValue)
-            if refusal == .wrongSecret, let suppressed = warnings.pass(refusal.rawValue, at: .now) {
-                group.logger.warning(
-                    """
-                    refused a signing request without the right secret: if it came from nodeos, compare the end of the URL in \
-                    its signature-provider with nodeos.signer.secret_file\(suppressed > 0 ? " (and \(suppressed) more like it)" : "")
-                    """)
+            if let text = access.explanation(of: refusal, request),
+                let suppressed = warnings.pass(refusal.rawValue, at: .now)
+            {
+                group.logger.warning("\(text)\(suppressed > 0 ? " (and \(suppressed) more like it)" : "")")
             }
             var answer = Response.text(.forbidden, "this gate signs for its nodeos only")
             answer.closesConnection = true

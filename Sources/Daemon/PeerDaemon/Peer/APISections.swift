@@ -8,9 +8,11 @@ extension RunningPeer {
         let sections: [any APISection] = [
             StatusAPI(
                 group: node, attachment: attachment, live: live, membership: membership, reports: reports,
-                snapshot: snapshot),
+                traffic: apiTraffic, snapshot: snapshot),
             LogAPI(group: node),
-            BlockAPI(group: node, attachment: attachment, beacon: regions.beacon, head: head, losses: losses),
+            BlockAPI(
+                group: node, attachment: attachment, beacon: regions.beacon, head: head, traffic: apiTraffic,
+                losses: losses),
             TransactionAPI(
                 group: node, transactions: transactions, relay: regions.beacon.map { RegionRelay(node, beacon: $0) }),
             OperatorAPI(group: node, transfers: transfers, membership: membership, leaders: leaders, slots: slots),

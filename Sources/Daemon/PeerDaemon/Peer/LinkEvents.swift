@@ -59,9 +59,9 @@ extension RunningPeer: PeerLinksOwner {
             start: report.start)
         node.keep(ofGuard, of: peer)
         for departure in report.departures { leaders.add(departure) }
-        node.perform { replica, _ in
+        node.perform { replica, now in
             replica.hear(report.edit, from: peer)
-            return []
+            return replica.step(.reported(report.watermark, by: peer), at: now)
         }
         for heard in report.regions {
             regions.hear(heard.report, from: heard.sourcePeer, age: .milliseconds(heard.ageMS))

@@ -10,7 +10,7 @@ import ReplicatedState
 import Slots
 import Storage
 
-/// Scans the stored log once after the start, to recover the ids of committed blocks and the missed slots.
+/// Scans the recent part of the log once after the start, to recover the ids of committed blocks and the missed slots.
 struct LogScan {
     let group: any Group
     let attachment: NodeosAttachment?
@@ -18,7 +18,7 @@ struct LogScan {
 
     func start() {
         var missed = slots.ledgerOfThePast()
-        var next = group.replica.raft.baseIndex + 1
+        var next = group.replica.firstRecentIndex
         group.scanLog(LogCursor.range(next, group.replica.state.index), .header) { page in
             let entries = page.map(\.entry)
             attachment?.handle(.group(.logScanned(entries)))

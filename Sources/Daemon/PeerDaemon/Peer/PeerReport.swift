@@ -7,6 +7,7 @@ import Keys
 import NIOCore
 import Raft
 import ReplicatedState
+import Transport
 import Vocabulary
 
 /// What each peer reports to the others once a second, outside the Raft protocol.
@@ -29,8 +30,10 @@ struct PeerReport {
     var mayChangeChain = false
     /// It follows `announcedHeight`.
     var confirmedActivation: Epoch?
-    /// It follows `confirmedActivation`, unless it is empty.
+    /// It follows `confirmedActivation`, unless it is empty and nothing follows it.
     var start: GuardReport.Start = GuardReport.Start()
+    /// It follows `start`. Versions up to 0.6.0 report none.
+    var watermark: Watermark = .none
 
     private static let (stallingBit, deferringBit, askingBit): (UInt8, UInt8, UInt8) = (1, 2, 4)
     /// The two bits from here on have the fitness of a nodeos that is not healthy.
@@ -83,7 +86,7 @@ struct PeerReport {
             (mayChangeChain, Self.changeOfChainBit), (record.failsCheck, Self.failedCheckBit),
         ]
         let bits = flags.reduce(fitness << Self.fitnessShift) { $1.0 ? $0 | $1.1 : $0 }
-        let hasStart: Bool = start != GuardReport.Start()
+        let hasStart: Bool = start != GuardReport.Start() || watermark != .none
         // No activation has the epoch 0.
         let confirmedActivation: Epoch? = confirmedActivation ?? (hasStart ? .unset : nil)
         let hasRecord = record != LeadingRecord() || announcedHeight != nil || bits != 0 || confirmedActivation != nil
@@ -98,6 +101,9 @@ struct PeerReport {
             }
             if let confirmedActivation { out.writeInteger(confirmedActivation.number, endianness: .little) }
             if hasStart { start.write(to: &out) }
+            if watermark != .none {
+                out.writeMultipleIntegers(watermark.voterSince, watermark.writes, endianness: .little)
+            }
         }
         return Array(buffer: out)
     }
@@ -149,7 +155,13 @@ extension PeerReport {
         confirmedActivation = input.readInteger(endianness: .little, as: UInt64.self).flatMap {
             $0 == 0 ? nil : Epoch($0)
         }
-        start = GuardReport.Start(from: &input) ?? GuardReport.Start()
+        guard let start = GuardReport.Start(from: &input) else { return }
+        self.start = start
+        // It is stored, and the other peer would refuse each greeting that repeats a larger one.
+        guard let (voterSince, writes) = input.readMultipleIntegers(endianness: .little, as: (Term, UInt64).self),
+            max(voterSince, writes) <= WireFormat.maxCounter
+        else { return }
+        watermark = Watermark(voterSince: voterSince, writes: writes)
     }
 }
 

@@ -48,7 +48,7 @@ final class PeerReports {
             announcedHeight: ofGuard.announcedHeight, isStalling: ofGuard.isStalling,
             defersBlocks: ofGuard.defersBlocks, isAskingForHeads: ofGuard.isAskingForHeads,
             mayChangeChain: ofGuard.mayChangeChain, confirmedActivation: ofGuard.confirmedActivation,
-            start: ofGuard.start)
+            start: ofGuard.start, watermark: group.replica.reportedWatermark)
     }
 
     /// - Parameter peer: nil for all.

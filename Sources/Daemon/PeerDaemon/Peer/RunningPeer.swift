@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
+import Guard
 import Logging
 import NIOCore
 import Raft
@@ -119,6 +120,7 @@ final class RunningPeer {
     /// Reports to the other peers and checks the conditions that no event announces. Runs once a second.
     private func runPeriodicTasks() {
         node.readClocks()
+        node.keep(own: attachment?.report.nodeos, isDiskNearlyFull: readiness.isDiskNearlyFull)
         reports.sendReport()
         reports.pollStatuses()
         node.links?.flush()

@@ -15,7 +15,7 @@ struct Security: Sendable {
     /// For links between peers; nil: no TLS.
     var links: TLSIdentity?
     /// For the API; nil: no TLS.
-    var api: TLSIdentity?
+    var api: APIIdentity?
     /// For calls to other regions; nil: no TLS.
     var regions: ClientSecurity?
 
@@ -23,12 +23,9 @@ struct Security: Sendable {
     init(_ configuration: Configuration) throws {
         access = try Access.load(configuration)
         links = try configuration.tls.map { try TLSIdentity($0) }
-        // A client certificate is optional because a token is sufficient. But if there is one, it must be valid.
-        api = try configuration.apiTLS.map {
-            try TLSIdentity(
-                $0.certificateFile, key: $0.keyFile, authority: $0.clientCAFile, verification: .optionalVerification)
-        }
-        regions = try ClientSecurity.forRegions(of: configuration)
+        api = try configuration.apiTLS.map { try APIIdentity($0, of: configuration) }
+        regions = try ClientSecurity.forRegions(
+            of: configuration, showing: api?.tls.certificate.isForClients == true ? configuration.apiTLS : nil)
     }
 }
 
@@ -85,7 +82,7 @@ struct OwnCertificates {
     }
 
     init(_ security: Security) {
-        self.init([(.peers, security.links?.certificate), (.api, security.api?.certificate)])
+        self.init([(.peers, security.links?.certificate), (.api, security.api?.tls.certificate)])
     }
 
     func warnings(atUnixSeconds now: Int64) -> [(use: Use, text: String)] {

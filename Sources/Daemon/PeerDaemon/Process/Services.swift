@@ -9,7 +9,7 @@ import Keys
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
-import NIOSSL
+import Networking
 import ReplicatedState
 import Transport
 import Vocabulary
@@ -21,16 +21,18 @@ final class Services {
     private let links: PeerLinks
     /// The certificates for new connections.
     private var security: Security
-    /// That of `security.api`, for the API's loop.
-    private let apiContext: NIOLockedValueBox<NIOSSLContext>?
-    private lazy var server = peer.api.makeServer { [apiContext] in apiContext.map(Services.apiTLS) }
+    /// `security.api`, for the API's loop.
+    private let apiIdentity: NIOLockedValueBox<APIIdentity>?
+    private lazy var server = peer.api.makeServer { [apiIdentity] in
+        apiIdentity.map { current in { try current.withLockedValue { $0 }.prepare($0) } }
+    }
 
     private var node: Node { peer.node }
     private var live: LiveSettings { peer.live }
 
     init(_ node: Node, security: Security, nodeos: AttachmentSettings?, origin: FileProbe.Origin) throws {
         self.security = security
-        apiContext = security.api.map { NIOLockedValueBox($0.context) }
+        apiIdentity = security.api.map(NIOLockedValueBox.init)
         systemd = SystemdNotifier(environment: origin.environment)
         peer = try RunningPeer(node, security: security, nodeos: nodeos, origin: origin)
         links = PeerLinks(
@@ -39,32 +41,13 @@ final class Services {
             wallClock: Clock.unixMilliseconds)
     }
 
-    private static func apiTLS(_ current: NIOLockedValueBox<NIOSSLContext>) -> ChannelSecurity {
-        ChannelSecurity(
-            prepare: { channel in
-                let context = current.withLockedValue { $0 }
-                try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: context))
-            },
-            subjectOfClient: { channel in
-                let certificate = try? channel.pipeline.syncOperations.nioSSL_peerCertificate()
-                return certificate.map { CertificateNames($0).description }
-            })
-    }
-
     /// Applies the reloaded files. Existing connections continue.
     func renew(_ new: Security, _ configuration: Configuration) {
-        if new.access.isOpen, !live.access.isOpen {
-            // The API keeps its addresses, which may be reachable for everybody.
-            node.logger.error(
-                "the configuration no longer restricts access to the API. This needs a restart; until then the old restrictions apply"
-            )
-        } else {
-            live.sharedAccess.withLockedValue { $0 = new.access }
-        }
+        live.sharedAccess.withLockedValue { $0 = new.access }
         // Enabling or disabling TLS needs a restart, which `RunningPeer.reload` reports.
         if security.api != nil, let api = new.api {
             security.api = api
-            apiContext?.withLockedValue { $0 = api.context }
+            apiIdentity?.withLockedValue { $0 = api }
         }
         if security.links != nil, let tls = new.links {
             security.links = tls
@@ -99,7 +82,7 @@ final class Services {
     func start() -> EventLoopFuture<Void> {
         let address = live.configuration.apiListen
         peer.start(links: links)
-        return server.start(host: address.host, port: address.port).assumeIsolated()
+        return server.start(host: address.host, port: address.port, isReserved: security.api == nil).assumeIsolated()
             .flatMap(serveUnixSocket)
             .flatMap { self.links.start(self.security.links) }
             .flatMap { self.peer.attachment?.start() ?? self.done }
@@ -118,8 +101,23 @@ final class Services {
         let version = node.settings.versions.software
         node.logger.notice(
             "runs", metadata: ["api": "\(live.configuration.apiListen)", "version": "\(version)", "head": "\(head)"])
+        checkAccountsAreKnown()
         systemd.ready()
         feedWatchdog()
+    }
+
+    /// A sandbox may keep the peer from asking who owns a socket, even its own.
+    private func checkAccountsAreKnown() {
+        let file: Configuration = live.configuration
+        let isSignerWithoutSecret: Bool = file.nodeos.signer.map { $0.secretFile == nil } ?? false
+        guard !live.access.hasCredentials || file.tls == nil || isSignerWithoutSecret else { return }
+        guard LocalAccount.listening(at: file.apiListen) == nil else { return }
+        node.logger.error(
+            """
+            the system does not tell this peer who its local callers are, so it refuses those without credentials: permit \
+            AF_NETLINK in its sandbox and load the kernel module tcp_diag, or set api.token_file, \
+            nodeos.signer.secret_file and enable_ssl
+            """)
     }
 
     private func feedWatchdog() {

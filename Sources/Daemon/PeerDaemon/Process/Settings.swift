@@ -44,7 +44,7 @@ struct NodeSettings: Sendable {
         replica.checksReturn = true
         replica.listensToChain = configuration.nodeos.p2p != nil
         replica.otherRegions = configuration.otherRegions.map(\.name)
-        replica.returnGate = configuration.returnGate == .zero ? nil : configuration.returnGate
+        replica.returnGate = configuration.returnGate
         atStart = configuration
         var addresses: [PeerID: HostPort] = [:]
         for peer in configuration.peers {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Glibc
+import POSIX
 
 /// Reports the daemon's state to systemd with the protocol of sd_notify(3). Does nothing without systemd.
 struct SystemdNotifier {

@@ -29,8 +29,8 @@ public enum TLSFilesCheck {
                 return try [linkProblem(files, use, refusal), nameProblem(files, peerCount: peerCount)].compactMap {
                     $0
                 }
-            case .api(let files, let url, let authority):
-                return try [apiProblem(files, url, authority, refusal)].compactMap { $0 }
+            case .api(let files, let url, let authority, let callsRegions):
+                return try [apiProblem(files, url, authority, refusal, callsRegions: callsRegions)].compactMap { $0 }
             }
         } catch {
             let reason = if case TransportError.tlsFiles(let reason) = error { reason } else { "\(error)" }
@@ -50,7 +50,7 @@ public enum TLSFilesCheck {
     {
         let file = files.certificateFile
         let verifying = try TLSIdentity(files)
-        let trusting = try TLSIdentity(file, key: files.keyFile, authority: files.rootFile, verification: .none)
+        let trusting = try TLSIdentity(file, key: files.keyFile, authorities: [files.rootFile], verification: .none)
         func fails(client: TLSIdentity, server: TLSIdentity) throws -> Bool {
             try TrialHandshake.failure(
                 client: NIOSSLClientHandler(context: client.context, serverHostname: nil),
@@ -94,13 +94,18 @@ public enum TLSFilesCheck {
     // MARK: - The API
 
     private static func apiProblem(
-        _ files: APITLS, _ url: ServiceURL?, _ authority: String?, _ refusal: Diagnostic.Severity
+        _ files: APITLS, _ url: ServiceURL?, _ authority: String?, _ refusal: Diagnostic.Severity, callsRegions: Bool
     ) throws -> TLSProblem? {
         let file = files.certificateFile
-        let server = try TLSIdentity(file, key: files.keyFile, authority: files.clientCAFile, verification: .none)
+        let server = try TLSIdentity(
+            file, key: files.keyFile, authorities: [files.clientCAFile].compactMap(\.self), verification: .none)
         guard server.certificate.isForServers else {
             return TLSProblem(
                 .error, "\(file) is for clients only, and others dial this peer, which refuse it", bothUses)
+        }
+        if callsRegions, !server.certificate.isForClients {
+            return TLSProblem(
+                refusal, "\(file) is for servers only, so other regions give this peer no blocks", bothUses)
         }
         if let problem = try NIOSSLCertificate.fromPEMFile(file).first.flatMap({ dateProblem(refusal, $0, in: file) }) {
             return problem

@@ -39,14 +39,3 @@ extension UnixSocket {
         return withUnixAddress(path) { connect(descriptor, $0, $1) == 0 || errno != ECONNREFUSED }
     }
 }
-
-/// Calls `body` with the address of a unix socket. A name that begins with a zero byte is abstract: it has no file. A
-/// name that is too long is truncated.
-func withUnixAddress<Result>(_ name: String, _ body: (UnsafePointer<sockaddr>, socklen_t) -> Result) -> Result {
-    var address = sockaddr_un()
-    address.sun_family = sa_family_t(AF_UNIX)
-    let path = name.utf8.prefix(MemoryLayout.size(ofValue: address.sun_path))
-    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path) }
-    let size = socklen_t(MemoryLayout<sa_family_t>.size + path.count)
-    return withUnsafePointer(to: address) { $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { body($0, size) } }
-}

@@ -186,7 +186,7 @@ struct FileProbe: Sendable {
     private static func authorities(of configuration: Configuration) -> [StatusDocument.Certificate] {
         let uses: [(String, String?, String?)] = [
             ("peers", configuration.tls?.certificateFile, configuration.tls?.rootFile),
-            ("api", configuration.apiTLS?.certificateFile, configuration.apiTLS?.caFile),
+            ("api", configuration.apiTLS?.certificateFile, configuration.apiAuthorityFile),
         ]
         return uses.compactMap { use, file, roots in
             let all = [file, roots].flatMap(certificates)

@@ -81,8 +81,7 @@ final class Readiness {
                 showsVotes: attachment.p2p?.linkEvidence.showsVotes(of: probes.nodeos?.otherFinalizerKeys ?? [])
                     == true, at: now)
             attachment.passOnNodeID()
-            attachment.reviewProductionTests(
-                areOn: live.configuration.nodeos.testsProduction, probe: probes.nodeos)
+            attachment.reviewProductionTests(probe: probes.nodeos)
         }
         guard probedAt.map({ now - $0 > longestPause }) ?? true else { return }
         probe(now)
@@ -91,6 +90,11 @@ final class Readiness {
     /// While nodeos answers, each of its polls begins a round. Otherwise the nearest periodic call does.
     private var longestPause: Duration {
         NodeosPoller.interval + (attachment?.status.isReachable == true ? .seconds(1) : .milliseconds(-500))
+    }
+
+    /// The disk of the store has reached the mark of the check `disk_space`.
+    var isDiskNearlyFull: Bool {
+        probes.files.disk?.hasReached(live.configuration.nodeos.diskLimit.warning) ?? false
     }
 
     /// Runs all checks for all peers on the thread, so that no block waits for them. Call this at most once a round.

@@ -179,25 +179,28 @@ final class RegionBeacon {
 }
 
 extension ClientSecurity {
-    /// Trusts what `api.tls.ca_file` says, else what the system trusts. nil when no other region's API speaks TLS.
-    /// Fails with `TransportError.tlsFiles`.
-    static func forRegions(of configuration: Configuration) throws -> ClientSecurity? {
-        guard configuration.otherRegions.contains(where: { $0.peers.contains { $0.api.scheme == .https } }) else {
-            return nil
-        }
+    /// Trusts `Configuration.apiAuthorityFile`. nil when no other region's API speaks TLS. Fails with
+    /// `TransportError.tlsFiles`.
+    /// - Parameter identity: the certificate with which this peer may read the chain there.
+    static func forRegions(of configuration: Configuration, showing identity: APITLS?) throws -> ClientSecurity? {
+        guard configuration.otherRegions.contains(where: { $0.peers.contains { $0.api.scheme == .https } }),
+            let authority = configuration.apiAuthorityFile
+        else { return nil }
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.minimumTLSVersion = .tlsv12
         let dialer: TLSDialer
         do {
-            if let file = configuration.apiAuthorityFile {
-                tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(file))
+            tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authority))
+            if let identity {
+                tls.certificateChain = try NIOSSLCertificate.fromPEMFile(identity.certificateFile).map {
+                    .certificate($0)
+                }
+                tls.privateKey = .privateKey(try NIOSSLPrivateKey(file: identity.keyFile, format: .pem))
             }
             dialer = try TLSDialer(tls)
         } catch {
             throw TransportError.tlsFiles(
-                reason:
-                    "\(configuration.apiAuthorityFile ?? "the system's authorities") cannot be used for the APIs of "
-                    + "other regions (\(error))")
+                reason: "\(authority) cannot be used for the APIs of other regions (\(error))")
         }
         return ClientSecurity(
             prepare: { channel, url in
@@ -210,8 +213,4 @@ extension ClientSecurity {
                 }
             })
     }
-}
-
-extension Configuration {
-    var otherRegions: [Region] { regions.filter { $0.name != regionName } }
 }

@@ -51,6 +51,28 @@ struct Announcement {
         }
     }
 
+    static func of(dropped heights: ClosedRange<UInt32>, because obstacle: LogRetention.Obstacle, at id: PeerID)
+        -> Announcement
+    {
+        let reason: String =
+            switch obstacle {
+            case .limitReached: "the log has reached its limit"
+            case .diskNearlyFull: "its disk is nearly full"
+            }
+        return Self(
+            .nodeos,
+            """
+            peer \(id) has dropped blocks \(heights.lowerBound) to \(heights.upperBound) from its log, because \(reason). \
+            Fewer than two working nodeos report them as irreversible, so one disk may have the only copy: bring a second \
+            nodeos up to date, see prodha status
+            """,
+            [
+                "dropped_from": .integer(Int64(heights.lowerBound)),
+                "dropped_through": .integer(Int64(heights.upperBound)),
+            ],
+            level: .error)
+    }
+
     static func of(refused entry: Entry, because refusal: String) -> Announcement {
         Self(
             .commit, "entry \(entry.index), \(entry.kind.name), did not fit and changed nothing: \(refusal)",

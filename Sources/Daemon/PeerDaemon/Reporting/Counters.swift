@@ -15,12 +15,14 @@ struct Counters {
     var leasesAcquired: UInt64 = 0
     var snapshots: UInt64 = 0
     var snapshotsInstalled: UInt64 = 0
+    var forcedTrims: UInt64 = 0
     var commitTime = Histogram(bounds: [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1])
 
     mutating func count(_ action: Action) {
         switch action {
         case .write(.keep): snapshots += 1
         case .restored: snapshotsInstalled += 1
+        case .droppedBlocks: forcedTrims += 1
         case .applied(let entry, let outcome, _):
             entriesApplied += 1
             if case .refused = outcome { entriesRefused += 1 } else if entry.kind == .block { blocksCommitted += 1 }

@@ -163,7 +163,11 @@ extension Scrape {
                 "Snapshots of the Raft log that this peer has made. They are not those of nodeos.", \.snapshots),
             Metric(
                 "prodha_snapshots_installed_total",
-                "Snapshots of the Raft log that this peer has received from a leader.", \.snapshotsInstalled))
+                "Snapshots of the Raft log that this peer has received from a leader.", \.snapshotsInstalled),
+            Metric(
+                "prodha_raft_forced_trims_total",
+                "Times that the Raft log had to drop blocks which fewer than two nodeos were known to have.",
+                \.forcedTrims))
         all += group(
             \.peer, Metric("prodha_http_requests_total", "Requests that this peer's API has received.", \.requests))
         all += group(

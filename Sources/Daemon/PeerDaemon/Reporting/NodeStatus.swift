@@ -56,7 +56,8 @@ extension PeerSnapshot {
         var production = StatusDocument.Production(
             of: replica, obstacle: obstacle, nodeos: nodeos.map { ($0.status.isReachable, $0.holdsLastBlock) }, at: now)
         production.head?.committedAt = headAppliedAt.map { UTCInstant(unixMilliseconds: $0) }
-        production.control = nodeos != nil ? .nodeos : configuration.hasExternalControl ? .external : .nobody
+        let hasExternalControl: Bool = configuration.hasExternalControl || hasProducerCalled
+        production.control = nodeos != nil ? .nodeos : hasExternalControl ? .external : .nobody
         production.missedSlots = missedSlots?.countsByName ?? SlotLedger.noCounts
         production.turnEndsInMS = nodeos?.turnEndsIn.map { Milliseconds($0) }
         production.keptLosses = keptLosses.isEmpty ? nil : keptLosses

@@ -70,6 +70,7 @@ struct PeerSnapshot {
     let store: StoreThread.Timings
     let requests: UInt64
     let wrongTokens: UInt64
+    let hasProducerCalled: Bool
 
     var id: PeerID { settings.raft.id }
     /// The present members, with this peer.
@@ -96,7 +97,7 @@ extension RunningPeer {
             ),
             probes: readiness.probes, hosts: readiness.hosts.found,
             counters: node.counters, store: node.storeTimings, requests: apiTraffic.requests,
-            wrongTokens: apiTraffic.wrongTokens.count)
+            wrongTokens: apiTraffic.wrongTokens.count, hasProducerCalled: apiTraffic.hasProducerCalled)
     }
 
     private func snapshot(of attachment: NodeosAttachment) -> PeerSnapshot.Nodeos {

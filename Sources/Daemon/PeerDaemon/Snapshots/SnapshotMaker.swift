@@ -49,7 +49,7 @@ final class SnapshotMaker {
         let request = watched ?? "\(group.settings.atStart.dataDirectory)/snapshot-request"
         let command = ["prodha", "snapshot", "--config", file, "--self", "\(group.id.value)", "--requested", request]
         Workers.snapshotLoop.submit { [folder = store.folder] in
-            try Self.write(folder, to: request)
+            try writeRequest(folder, to: request)
             guard watched == nil else { return }
             let child = try spawn(
                 command, program: "/proc/self/exe", environment: [:], isolation: .session,
@@ -85,15 +85,5 @@ final class SnapshotMaker {
         creation?.problem = printable(problem, limit: 1000)
         creation?.running = false
         group.logger.warning("no snapshot was kept: \(printable(problem, limit: 1000))")
-    }
-
-    /// In place, because the file is a signal: the path unit acts when it is closed, and nobody needs it after a crash.
-    private static func write(_ text: String, to path: String) throws(SystemError) {
-        let descriptor = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o640)
-        guard descriptor >= 0 else { throw SystemError(number: errno) }
-        defer { close(descriptor) }
-        guard Glibc.write(descriptor, text, text.utf8.count) == text.utf8.count else {
-            throw SystemError(number: errno)
-        }
     }
 }

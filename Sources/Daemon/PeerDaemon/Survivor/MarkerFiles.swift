@@ -15,6 +15,8 @@ struct MarkerFiles {
     private static let joins = "joins"
     /// Has a line for each node of `OutsideNodes`.
     private static let outsideNodes: String = "outside-nodes"
+    /// Exists while `TestMark` is set.
+    private static let productionTest: String = "production-test"
     static let formerFolder = "former"
     private static let dataFiles = ["prodha.db", "prodha.db-wal", "prodha.db-journal", superseded]
 
@@ -39,6 +41,14 @@ struct MarkerFiles {
 
     func remember(outsideNodes names: [String]) throws {
         try write(Self.outsideNodes, names.map { "\($0)\n" }.joined())
+    }
+
+    var hasTestMark: Bool { exists(Self.productionTest) }
+
+    /// A removal is not synced, because a mark that comes back only lasts until the next test.
+    func storeTestMark(isSet: Bool) throws {
+        if isSet { return try write(Self.productionTest, "") }
+        try require(unlink(path(Self.productionTest)) == 0 || errno == ENOENT, Self.productionTest)
     }
 
     func markSuperseded(by group: GroupID) throws { try write(Self.superseded, "\(group)\n") }

@@ -184,8 +184,7 @@ final class QueueService {
         }
     }
 
-    /// Backs off after sessions without progress, because a quorum queue drops messages that were delivered too often
-    /// (`x-delivery-limit`, 20).
+    /// Backs off after sessions without progress, because each brings its messages nearer to the `DeliveryLimit`.
     private func pause(after session: Session?) -> Duration {
         let counters = queue.counters
         let isStalled =

@@ -19,8 +19,8 @@ public struct NodeosConfigCheck {
     /// - Parameter peer: the configuration of the prodha on that machine. Without it, ports and keys are not compared.
     public mutating func findings(file: String, beside peer: Configuration?) -> [Diagnostic] {
         do {
-            let mode = try? FileAccess.status(file).st_mode
-            return findings(in: try FileAccess.read(file), file: file, mode: mode, beside: peer)
+            return findings(
+                in: try FileAccess.read(file), file: file, isOpenToAll: FileAccess.isOpenToAll(file), beside: peer)
         } catch {
             return [error.diagnostic(for: file)]
         }
@@ -32,9 +32,9 @@ public struct NodeosConfigCheck {
         return check.findings(in: bytes, file: file, beside: peer)
     }
 
-    /// - Parameter mode: the permissions of the file, if it exists.
+    /// - Parameter isOpenToAll: every account can read the file.
     package mutating func findings(
-        in bytes: [UInt8], file: String, mode: UInt32? = nil, beside peer: Configuration?
+        in bytes: [UInt8], file: String, isOpenToAll: Bool = false, beside peer: Configuration?
     ) -> [Diagnostic] {
         let findings = Findings(file: file)
         guard let config = NodeosConfigReader.read(bytes, findings: findings) else { return findings.sorted }
@@ -51,7 +51,7 @@ public struct NodeosConfigCheck {
         if reportsExposure { rules.checkExposure() }
         rules.checkLinks()
         rules.checkSigning()
-        if let mode { rules.checkPrivacy(mode: mode) }
+        if isOpenToAll { rules.checkPrivacy() }
         rules.checkProduction()
         rules.checkFinalizers(&finalizerKeys)
         return findings.sorted

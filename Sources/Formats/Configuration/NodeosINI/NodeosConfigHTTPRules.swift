@@ -14,16 +14,25 @@ extension HostPort {
     }
 
     fileprivate var hasUnknownAddress: Bool { !isLoopback && !Host.isIPv4(host) && !Host.isIPv6(host) }
+}
 
-    /// Whether it is an address of a private network (RFC 1918, 6598 and 4193).
-    fileprivate var isOfAPrivateNetwork: Bool {
-        guard Host.isIPv4(host) else { return Host.isIPv6(host) && ["fc", "fd"].contains(host.prefix(2).lowercased()) }
-        let parts = host.split(separator: ".").compactMap { Int($0) }
-        return switch (parts[0], parts[1]) {
-        case (10, _), (172, 16...31), (192, 168), (100, 64...127): true
-        default: false
-        }
+extension NodeosHTTPServer {
+    /// Nil for a malformed address.
+    fileprivate var url: ServiceURL? {
+        isUnixSocket ? ServiceURL(unixSocket: address) : endpoint.map { ServiceURL(endpoint: $0) }
     }
+
+    /// Whether connections to `target` reach it. A relative path begins in nodeos's data directory, which is not known here.
+    fileprivate func serves(_ target: ServiceURL) -> Bool {
+        guard let path = target.unixSocket else { return endpoint?.serves(target.endpoint) ?? false }
+        guard isUnixSocket, !address.hasPrefix("/") else { return address == path }
+        return path.split(separator: "/").last == address.split(separator: "/").last
+    }
+}
+
+extension ServiceURL {
+    /// As `config.ini` writes it.
+    fileprivate var nodeosAddress: String { unixSocket ?? endpoint.description }
 }
 
 extension NodeosConfigRules {
@@ -49,6 +58,15 @@ extension NodeosConfigRules {
     }
 
     private func checkServer() {
+        if let url = peer?.nodeos.http, let path = url.unixSocket {
+            if let server = config.httpServer, let endpoint = server.endpoint {
+                checkCollision(of: endpoint, server.entry)
+            }
+            guard ![config.httpServer, config.httpSocket].contains(where: { $0?.serves(url) == true }) else { return }
+            return require(
+                NodeosHTTPServer.socketOption, path, near: [Self.option, "plugin"],
+                "nodeos does not serve HTTP at \(path), which is nodeos.http in prodha's file")
+        }
         let wanted = peer?.nodeos.http?.endpoint ?? Self.defaultServer
         guard let entry = config.last(Self.option) else {
             if !Self.defaultServer.serves(wanted) {
@@ -56,6 +74,12 @@ extension NodeosConfigRules {
                     Self.option, wanted.description, near: ["plugin"],
                     "nodeos serves HTTP at \(Self.defaultServer), and nodeos.http in prodha's file is \(wanted)")
             }
+            return
+        }
+        // Without prodha's file, a socket may be the one that it names.
+        if peer == nil, config.httpServer?.endpoint == nil,
+            (config.httpServer ?? config.httpSocket)?.isUnixSocket == true
+        {
             return
         }
         let problem: String
@@ -80,21 +104,23 @@ extension NodeosConfigRules {
                 "nodeos does not start with \(Self.categoryOption) unless \(Self.option) says so")
         }
         checkCategoryLines()
-        let served = config.httpCategories.compactMap { server in
-            server.endpoint.map { (category: server.category ?? "", address: server.address, endpoint: $0) }
+        let served: [NodeosHTTPServer] = config.httpCategories
+        // Without prodha's file, it is taken to ask at the address that has most of what it needs.
+        let needed: [NodeosHTTPServer] = served.filter { Self.neededCategories.contains($0.category ?? "") }
+        let fullest: ServiceURL? = needed.compactMap(\.url).max { one, other in
+            needed.count { $0.serves(one) } < needed.count { $0.serves(other) }
         }
-        let needed = served.first { Self.neededCategories.contains($0.category) }
-        let wanted = peer?.nodeos.http?.endpoint ?? needed?.endpoint ?? Self.defaultServer
-        let producer = peer?.nodeos.producerHTTP?.endpoint
+        let chain: ServiceURL = peer?.nodeos.http ?? fullest ?? ServiceURL(endpoint: Self.defaultServer)
+        let producer: ServiceURL? = peer?.nodeos.producerHTTP
         for category in Self.neededCategories {
-            let wanted = category.hasPrefix("producer") ? producer ?? wanted : wanted
-            guard !served.contains(where: { $0.category == category && $0.endpoint.serves(wanted) }) else { continue }
+            let wanted: ServiceURL = category.hasPrefix("producer") ? producer ?? chain : chain
+            guard !served.contains(where: { $0.category == category && $0.serves(wanted) }) else { continue }
             // nodeos takes one port with one spelling of its host only.
-            let spelling = served.first { $0.endpoint.serves(wanted) }?.address ?? wanted.description
+            let spelling: String = served.first { $0.serves(wanted) }?.address ?? wanted.nodeosAddress
             let manner = producer == nil ? "for everything at one address" : "where its file says"
             add(
                 Self.categoryOption, "\(category),\(spelling)", near: [Self.categoryOption, Self.option],
-                "prodha asks \(manner), and \(category) is not served at \(wanted)")
+                "prodha asks \(manner), and \(category) is not served at \(wanted.nodeosAddress)")
         }
     }
 
@@ -133,12 +159,8 @@ extension NodeosConfigRules {
             let plugins = server.category.map { NodeosHTTPServer.plugin(of: $0).map { [$0] } ?? [] } ?? loaded.sorted()
             let apis = plugins.compactMap { NodeosHTTPServer.controlPlugins[$0] }
             guard !apis.isEmpty else { continue }
-            // prodha itself may have to come over the network.
-            let isMeant =
-                server.endpoint?.isOfAPrivateNetwork == true
-                || (peer?.nodeos.producerHTTP ?? peer?.nodeos.http).map { !$0.endpoint.isLoopback } == true
             report(
-                server.entry, as: isMeant ? .warning : .error,
+                server.entry,
                 "nodeos serves its \(enumeration(apis)) at \(server.address.shortened), without any authentication: "
                     + "whoever reaches that address can control nodeos",
                 server.category == nil
@@ -149,7 +171,8 @@ extension NodeosConfigRules {
 
     /// nodeos answers only requests for its own IP address or for a name that `http-alias` has.
     private func checkHostName() {
-        guard let target = peer?.nodeos.http?.endpoint, !Host.isIPv4(target.host), !Host.isIPv6(target.host),
+        guard let target = peer?.nodeos.http?.endpoint, peer?.nodeos.http?.unixSocket == nil, !Host.isIPv4(target.host),
+            !Host.isIPv6(target.host),
             flag("http-validate-host", missing: true)
         else { return }
         let aliases = config["http-alias"].map { $0.value.split(separator: ":").first.map(String.init) ?? "" }

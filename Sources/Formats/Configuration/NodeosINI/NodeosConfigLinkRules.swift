@@ -54,10 +54,6 @@ extension NodeosConfigRules {
 
     func checkLinks() {
         checkAllowed()
-        guard peer == nil || gate != nil else {
-            if !config[Self.listenOption].isEmpty { _ = checkFeed() }
-            return
-        }
         checkOutgoing()
         checkLimit("max-clients", missing: Self.defaultClients, unlimited: "0") { $0 <= 0 }
         let ample = max(NodeosP2PAddress.ampleLinks, gate?.mostLinks ?? 0)
@@ -174,12 +170,9 @@ extension NodeosConfigRules {
         let endpoint = address.endpoint
         checkCollision(of: endpoint, entry)
         if !endpoint.isLoopback {
-            let message = "nodeos listens on \(endpoint), where others reach it past the gate"
-            if let feedAddress, !feedAddress.isLoopback {
-                report(entry, as: .warning, message, "let a firewall admit only the gate to port \(endpoint.port)")
-            } else {
-                report(entry, message, write: "127.0.0.1:\(endpoint.port)")
-            }
+            report(
+                entry, "nodeos listens on \(endpoint), where others reach it past the gate",
+                write: "127.0.0.1:\(endpoint.port)")
         } else if address.traffic == .transactions {
             report(
                 entry, "with ':trx' nodeos asks for no blocks, and the gate has no other link to it",

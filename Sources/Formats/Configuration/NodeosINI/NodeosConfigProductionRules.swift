@@ -43,7 +43,6 @@ extension NodeosConfigRules {
     // MARK: - Signatures
 
     func checkSigning() {
-        guard peer == nil || signer != nil else { return }
         let key = signer?.keys.first?.publicKey
         let providers = config[Self.option].map { ($0, NodeosSignatureProvider($0.value)) }
         var isReported = false
@@ -89,11 +88,11 @@ extension NodeosConfigRules {
     }
 
     /// The secret is of no use if others can read nodeos's copy.
-    func checkPrivacy(mode: UInt32) {
+    func checkPrivacy() {
         let entry = config[Self.option].first { $0.value.contains("\(SigningSecret.route)/") }
-        guard let entry, mode & 0o004 != 0 else { return }
+        guard let entry else { return }
         report(
-            entry, as: .warning, "every user of this machine can read the signature gate's secret in this file",
+            entry, "every user of this machine can read the signature gate's secret in this file",
             "give the file to nodeos's user, and \(findings.file.adviceToMakePrivate)")
     }
 

@@ -46,6 +46,12 @@ extension NodeosConfigFile {
         return NodeosHTTPServer(address: entry.value, entry: entry)
     }
 
+    /// The server of `unix-socket-path`, with an address as a category would have it.
+    package var httpSocket: NodeosHTTPServer? {
+        guard let entry = last(NodeosHTTPServer.socketOption), !entry.value.isEmpty else { return nil }
+        return NodeosHTTPServer(address: entry.value.hasPrefix("/") ? entry.value : "./\(entry.value)", entry: entry)
+    }
+
     /// The lines of `http-category-address`.
     package var httpCategories: [NodeosHTTPServer] {
         self[NodeosHTTPServer.categoryOption].map { entry in

@@ -22,9 +22,8 @@ extension ConfigurationRules {
                     "api.listen", "\(listen) is not loopback and the API has no token",
                     "give api.token_file, or api.tls.client_ca_file, \(loopback)")
             }
-        } else if !hasToken, configuration.apiUnixSocket == nil, findings.checksFiles {
-            findings.warn(
-                "api", "no token is configured: everyone on this machine may operate this peer through its API")
+            // Only other regions are a reason to listen there without meaning clients.
+            if !findings.has("api.remote_clients") { configuration.servesRemoteClients = !findings.has("regions") }
         }
         if let file = configuration.tokenFile, file == configuration.readTokenFile {
             findings.error(
@@ -32,14 +31,14 @@ extension ConfigurationRules {
                 "give readers a token of their own")
         }
         if let tls = configuration.apiTLS, findings.checksFiles, findings.isValid("api.tls") {
-            let setting = TLSSetting.api(tls, url: selfPeer?.api, authorityFile: configuration.apiAuthorityFile)
+            let setting = TLSSetting.api(
+                tls, url: selfPeer?.api, authorityFile: configuration.apiAuthorityFile,
+                callsRegions: !configuration.otherRegions.isEmpty && !configuration.servesRemoteClients)
             reportTLSProblems(of: setting, at: "api.tls.cert_file")
         }
         let modeKey = "api.unix_socket_mode"
         if findings.has(modeKey), !findings.has("api.unix_socket") {
             findings.warn(modeKey, "it is not used: there is no unix_socket", "give api.unix_socket")
-        } else if let mode = configuration.apiUnixSocket?.mode, mode & 0o002 != 0 {
-            findings.warn(modeKey, "everyone on this machine may operate this peer", "write \"0660\"")
         }
         // systemd makes the folders in /run only when the service starts.
         if findings.checksFiles, let path = configuration.apiUnixSocket?.path, !path.hasPrefix("/run/"),

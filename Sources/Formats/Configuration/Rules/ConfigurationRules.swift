@@ -45,11 +45,6 @@ struct ConfigurationRules {
         if findings.isValid("election_timeout_lower_bound_ms", "election_timeout_upper_bound_ms") {
             checkElectionTimer()
         }
-        if configuration.maxClockDrift == 0 {
-            findings.warn(
-                "max_clock_drift", "0 says that no clock ever runs faster than another",
-                "leave it out for 0.01, one percent")
-        }
     }
 
     private func checkLease() {
@@ -230,7 +225,9 @@ struct ConfigurationRules {
             let suggestion = "write \"enable_ssl\": true with \(names)"
             if configuration.requireTLS {
                 findings.error("require_tls", "require_tls is true, but enable_ssl is not\(unused)", suggestion)
-            } else if findings.checksFiles {
+            } else if findings.checksFiles, !given.isEmpty, !findings.has("enable_ssl") {
+                findings.errorUnlessTaurus("enable_ssl", "enable_ssl is not given\(unused)", suggestion)
+            } else if findings.checksFiles, !configuration.peers.allSatisfy(\.address.isLoopback) {
                 findings.warn("enable_ssl", "peers talk in plaintext\(unused)", suggestion)
             }
             return
@@ -241,7 +238,7 @@ struct ConfigurationRules {
                     findings.position(of: findings.has(key) ? key : "enable_ssl"), key,
                     "enable_ssl is true, but \(key) is not given", "write \"\(key)\": \"/etc/prodha/...pem\"")
             } else {
-                findings.checkFile(tls[keyPath: path], of: key, key == "server_key_file" ? .advised : .notNeeded)
+                findings.checkFile(tls[keyPath: path], of: key, key == "server_key_file" ? .notForAll : .notNeeded)
             }
         }
         let allowed = "allowed_ssl_subject_names"
@@ -280,6 +277,12 @@ struct ConfigurationRules {
             if region.name == ownName, findings.isValid(peers, "peers") { compare(region, peers) }
         }
         if !findings.hasErrors, names[ownName] == nil { addOwnRegion(owners) }
+        let usesTLS: Bool = configuration.otherRegions.flatMap(\.peers).contains { $0.api.scheme == .https }
+        if usesTLS, configuration.apiAuthorityFile == nil, findings.checksFiles {
+            findings.error(
+                "regions", "no authority is given for the certificates of the other regions",
+                "give api.tls.ca_file, or enable_ssl with root_cert_file")
+        }
     }
 
     /// This region's entry must have the same peers as `peers`.

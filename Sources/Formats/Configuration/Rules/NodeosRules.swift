@@ -35,6 +35,14 @@ extension ConfigurationRules {
                 "nodeos.p2p.node", "the p2p gate has no way to the local nodeos",
                 "give node, where nodeos listens, or local_listen, where nodeos connects")
         }
+        if let local = p2p.localListen, !local.isLoopback, findings.checksFiles,
+            findings.isValid("nodeos.p2p.local_listen")
+        {
+            findings.error(
+                "nodeos.p2p.local_listen",
+                "\(local) is not loopback: whoever reaches it would count as the local nodeos",
+                "write \("127.0.0.1:\(local.port)".quoted)")
+        }
         for (key, endpoint) in p2p.allListeners {
             listeners.append(("the p2p gate (\(key))", endpoint, "nodeos.p2p.\(key)"))
         }
@@ -61,14 +69,6 @@ extension ConfigurationRules {
                 "write \("127.0.0.1:\(signer.listen.port)".quoted)")
         }
         listeners.append(("the signature gate", signer.listen, key))
-        if findings.checksFiles, !findings.has("nodeos.signer.secret_file") {
-            findings.warn(
-                "nodeos.signer.secret_file",
-                "nodeos.signer.secret_file is not given, so every user of this machine can have any digest signed with the "
-                    + "producer's key",
-                "put a secret into a file (\(SigningSecret.advice)), name the file here, and append /SECRET to the URL of "
-                    + "nodeos's signature-provider")
-        }
         var seen: Set<PublicKey> = []
         for (index, entry) in ([signer.first] + signer.others).enumerated() {
             let path = index == 0 ? "nodeos.signer" : "nodeos.signer.keys[\(index - 1)]"
@@ -105,11 +105,10 @@ extension ConfigurationRules {
         }
     }
 
-    /// Warns if the file is valid but lets nodeos produce without the group's permission.
+    /// Reports a file that lets nodeos produce without the group's permission.
     private func checkControl(_ nodeos: NodeosSettings) {
-        if selfPeer?.isWitness == true { return }
         guard nodeos.http != nil else {
-            guard !configuration.hasExternalControl else { return }
+            guard !configuration.hasExternalControl, selfPeer?.isWitness != true else { return }
             findings.warn(
                 "nodeos",
                 "no nodeos is attached, so this group keeps none from producing: each that has the producer's key makes "
@@ -120,7 +119,7 @@ extension ConfigurationRules {
         }
         let missing = (nodeos.signer == nil ? ["nodeos.signer"] : []) + (nodeos.p2p == nil ? ["nodeos.p2p"] : [])
         if !missing.isEmpty {
-            findings.warn(
+            findings.error(
                 "nodeos",
                 "\(enumeration(missing)) \(missing.count == 1 ? "is" : "are") not given: nodeos can sign, or its blocks can "
                     + "get out, past this group", "give nodeos.signer and nodeos.p2p")

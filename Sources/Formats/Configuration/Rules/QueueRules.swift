@@ -91,7 +91,7 @@ extension ConfigurationRules {
                 "give the file of that authority, in PEM")
         }
         for case (let key, let file?) in files where findings.hasValid(key) {
-            findings.checkFile(file, of: key, key == "amqp.key_file" ? .advised : .notNeeded)
+            findings.checkFile(file, of: key, key == "amqp.key_file" ? .notForAll : .notNeeded)
         }
         if (tls.certificateFile == nil) != (tls.keyFile == nil) {
             findings.error(

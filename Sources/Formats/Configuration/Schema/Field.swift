@@ -95,6 +95,8 @@ struct Field {
                     isSame ? .warning : .error, member.keyPosition, field.path,
                     "duplicate key \(key.quoted), first given at \(earlier.keyPosition)"
                         + (isSame ? " with the same value" : ""), "keep one of them")
+            } else if let reason = KnownKeys.retired[field.path] {
+                findings.warn(member.keyPosition, field.path, "\(key) has no effect: \(reason)", "remove it")
             } else if !names.contains(key) {
                 let isNote = keys.isNote(member, beside: present)
                 findings.report(

@@ -35,6 +35,11 @@ struct KnownKeys: Sendable {
 
     static let root = KnownKeys(Configuration.keys.map(\.known))
 
+    /// Keys that a machine's file may still have, by path, each with what holds in its place. They are ignored with a warning.
+    static let retired: [String: String] = [
+        "nodeos.production_test": "a spare nodeos is always tested"
+    ]
+
     /// All objects with their paths, to recognize a known key in the wrong object.
     static let objects = [("", root)] + root.inner(below: "")
 

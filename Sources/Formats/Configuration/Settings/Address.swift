@@ -97,6 +97,22 @@ extension ServiceURL {
         self.init(scheme: scheme, endpoint: endpoint, path: path)
     }
 
+    /// Also reads `unix:/path`, which names a socket.
+    public init(parsingSocketOrURL text: String) throws(Malformed) {
+        let scheme: String = "unix:"
+        guard text.hasPrefix(scheme) else {
+            try self.init(parsing: text)
+            return
+        }
+        let path: String = String(text.dropFirst(scheme.count))
+        guard UnixSocket.isPath(path) else {
+            throw Malformed(
+                "\(text.quoted) is not a socket path",
+                "write an absolute path of at most \(UnixSocket.longestPath) bytes after unix:")
+        }
+        self.init(unixSocket: path)
+    }
+
     init(withoutPath text: String) throws(Malformed) {
         try self.init(parsing: text)
         guard path.isEmpty else {

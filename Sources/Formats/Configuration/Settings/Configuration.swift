@@ -47,6 +47,8 @@ public struct Configuration: FileObject, Hashable, Sendable {
     public var apiHostNames: [String] = []
     public var apiUnixSocket: UnixSocket?
     public var apiTLS: APITLS?
+    /// Whether the chain may be read, and transactions sent, over the network without credentials.
+    public var servesRemoteClients = false
     public var chainErrors = ChainErrorForm.prodha
     public var tokenFile: String?
     public var readTokenFile: String?
@@ -59,8 +61,9 @@ public struct Configuration: FileObject, Hashable, Sendable {
     public var amqp: QueueSettings?
 
     public var selfPeer: Peer? { peers.first { $0.id == selfID } }
-    /// The CA that tools trust for APIs. Nil selects the system's trust store.
-    public var apiAuthorityFile: String? { apiTLS?.caFile }
+    public var otherRegions: [Region] { regions.filter { $0.name != regionName } }
+    /// The CA that tools and peers trust for APIs. Nil selects the system's trust store, which no peer uses.
+    public var apiAuthorityFile: String? { apiTLS?.caFile ?? (otherRegions.isEmpty ? nil : tls?.rootFile) }
 
     public var directory: PeerDirectory {
         PeerDirectory(
@@ -85,7 +88,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
     /// Derives `nodeos.p2p.memberHosts` from `peers` and `regions`.
     package mutating func findMemberHosts() {
         let others = peers.filter { $0.id != selfID && !$0.isWitness }
-        let abroad = regions.filter { $0.name != regionName }.flatMap(\.peers)
+        let abroad = otherRegions.flatMap(\.peers)
         nodeos.p2p?.memberHosts = others.map(\.address.host) + abroad.map(\.api.host)
     }
 
@@ -153,7 +156,11 @@ public struct Configuration: FileObject, Hashable, Sendable {
             """),
         FileKey(
             "enable_ssl", \.usesTLS, .flag, is: .taurus,
-            "Mutual TLS between peers. Peers that differ in it do not connect, so change it on all peers together."),
+            """
+            Mutual TLS between peers. Without it, a peer is admitted only from an address of its own host, and on this \
+            machine only if it runs as root or as this peer's user. Peers that differ in it do not connect, so change \
+            it on all peers together.
+            """),
         FileKey(
             "server_cert_file", \.tls[\.certificateFile], .conditionalFile, is: [.taurus, .reloaded],
             requiredWith: "enable_ssl",
@@ -166,7 +173,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
         FileKey(
             "server_key_file", \.tls[\.keyFile], .conditionalFile, is: [.taurus, .reloaded],
             requiredWith: "enable_ssl",
-            "The private key of that certificate, in PEM. There is a warning if everyone can read it."),
+            "The private key of that certificate, in PEM. Not everyone on the machine may be able to read it."),
         FileKey(
             "root_cert_file", \.tls[\.rootFile], .conditionalFile, is: [.taurus, .reloaded],
             requiredWith: "enable_ssl", "The authorities of the peers' certificates, in PEM."),
@@ -210,11 +217,10 @@ public struct Configuration: FileObject, Hashable, Sendable {
             "regions", \.regions, .objects(by: { (region: Region) in region.name }),
             """
             All regions, so that peers and commands can find the peers of other regions. This region should be among \
-            them, with all its peers. Once a second, every peer asks the peers of the other regions for their state, \
-            without a token. Whoever can answer in their place can make an active region standby. Over https, their \
-            certificates must be for the hosts in `regions`, and from the authority in `api.tls.ca_file`. Without \
-            that key, any authority that the system trusts is accepted, so name your own. Use plain http between \
-            regions only in a network that you trust.
+            them, with all its peers. Once a second, every peer asks the peers of the other regions for their state. \
+            Whoever can answer in their place can make an active region standby. So their certificates must be for \
+            the hosts in `regions`, and from the authority in `api.tls.ca_file`. Use plain http only through a \
+            tunnel that admits nobody else.
             """),
         FileKey(
             "data_dir", \.dataDirectory, .text("path", like: "/var/lib/prodha/east-1"),
@@ -246,13 +252,13 @@ public struct Configuration: FileObject, Hashable, Sendable {
             "max_clock_drift", \.maxClockDrift, .fraction,
             """
             By how much the rates of two peers' clocks may differ; 0.01 is one percent. The wait for an earlier \
-            lease is extended by it. 0 gets a warning.
+            lease is extended by it.
             """),
         FileKey(
-            "return_gate_ms", \.returnGate, .milliseconds(0...largestNumber),
+            "return_gate_ms", \.returnGate, .milliseconds(1...largestNumber),
             """
-            An active region that has had no leader for longer than this asks the other regions before it produces; \
-            with 0, it never asks. A region that keeps its quorum never asks, whatever the age of its last block. \
+            An active region that has had no leader for longer than this asks the other regions before it produces. \
+            A region that keeps its quorum never asks, whatever the age of its last block. \
             Keep the value below the time in which an operator could force a switch.
             """),
         FileKey("nodeos", \.nodeos, .object, "The nodeos beside this peer, and the gates around it."),
@@ -272,6 +278,13 @@ public struct Configuration: FileObject, Hashable, Sendable {
             `api.tls.client_ca_file`.
             """),
         FileKey(
+            "remote_clients", \.servesRemoteClients, .flag, is: .reloaded,
+            defaultText: "false, or true if a file without `regions` has `api.listen` on the network",
+            """
+            Whoever reaches the API may read the chain and submit transactions. With false, a caller on another \
+            machine needs a token or a certificate.
+            """),
+        FileKey(
             "host_names", \.apiHostNames, .list(of: .hostName),
             """
             Names that clients call this API by, besides addresses, `localhost` and the hosts of this peer's entry \
@@ -285,7 +298,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
             """),
         FileKey(
             "unix_socket_mode", \.apiUnixSocket[\.mode], .socketMode, defaultText: "0600",
-            "The permissions of the socket, in octal. The owner must be able to write."),
+            "The permissions of the socket, in octal. The owner must be able to write, and others must not."),
         FileKey(
             "token_file", \.tokenFile, .file(.required), is: .reloaded,
             """
@@ -293,8 +306,8 @@ public struct Configuration: FileObject, Hashable, Sendable {
             prodha runs as another user. Each of up to 64 lines has a token of 16 to 512 letters, digits and \
             `-._~+/=`, and may have the name of its owner before it, which the history then shows. Empty lines and \
             those that begin with `#` are ignored. With a token, an authority for clients or a socket, every call \
-            that changes something needs one of them, also on loopback. With none of them, everyone on the machine \
-            is an operator, and `prodha run` warns of that.
+            that changes something needs one of them, also on loopback. With none of them, root and the peer's \
+            own user are the operators.
             """),
         FileKey(
             "read_token_file", \.readTokenFile, .file(.ofGroup), is: .reloaded,
@@ -353,15 +366,22 @@ public struct APITLS: FileObject, Hashable, Sendable {
     static let keys: [FileKey<APITLS>] = [
         FileKey(
             "cert_file", \.certificateFile, .file(), is: .reloaded, required: "give cert_file and key_file",
-            "The certificate of the API, in PEM."),
+            """
+            The certificate of the API, in PEM. The peer also shows it to other regions, so with `regions` and \
+            `extendedKeyUsage` it needs `clientAuth`.
+            """),
         FileKey(
-            "key_file", \.keyFile, .file(.advised), is: .reloaded, required: "give cert_file and key_file",
+            "key_file", \.keyFile, .file(.notForAll), is: .reloaded, required: "give cert_file and key_file",
             "The private key of that certificate, in PEM."),
         FileKey(
             "client_ca_file", \.clientCAFile, .file(), is: .reloaded,
-            "Clients with a certificate of this authority are operators."),
+            """
+            Clients with a certificate of this authority are operators. With `regions`, the file must have the \
+            authority that has signed their certificates, even if that is an intermediate one.
+            """),
         FileKey(
-            "ca_file", \.caFile, .file(), is: .reloaded, defaultText: "what the system trusts",
+            "ca_file", \.caFile, .file(), is: .reloaded,
+            defaultText: "`root_cert_file` if there are other regions, else what the system trusts",
             "The authority that commands and other regions' peers trust for the APIs of this file."),
     ]
 }
@@ -392,16 +412,16 @@ extension Kind<UnixSocket> {
 }
 
 extension Kind<UInt32> {
-    /// The permissions of a socket, which its owner must be able to write to.
+    /// The permissions of a socket, which its owner must be able to write to. Everyone else who can is an operator.
     static let socketMode = Kind.text(
         like: "0660", show: { "0" + String($0, radix: 8) },
         parse: { text throws(Malformed) in
-            if let mode = UInt32(text, radix: 8), text.utf8.count <= 4, mode & ~0o777 == 0, mode & 0o200 != 0 {
+            if let mode = UInt32(text, radix: 8), text.utf8.count <= 4, mode & ~0o775 == 0, mode & 0o200 != 0 {
                 return mode
             }
             throw Malformed(
                 "\(text.quoted) is not a valid socket mode",
-                "write the permissions in octal, like \"0660\"; the owner must be able to write")
+                "write the permissions in octal, like \"0660\"; the owner must be able to write, and others must not")
         })
 }
 

@@ -93,7 +93,6 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
     public var diskThreshold: Int?
     public var diskReserveGibibytes: Int?
     public var keptSnapshotsDirectory: String?
-    public var testsProduction = true
     public var p2p: P2P?
     public var signer: Signer?
     public var finalizer: Finalizer?
@@ -104,11 +103,11 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
         FileKey(
             "http", \.http, .nodeosURL,
             """
-            The HTTP API of the local nodeos, with chain_api and producer_api. Each gate, `nodeos.finalizer` and \
-            `amqp` need it.
+            The HTTP API of the local nodeos, with chain_api and producer_api: `http://HOST:PORT`, or `unix:/PATH` \
+            for a socket. Each gate, `nodeos.finalizer` and `amqp` need it.
             """),
         FileKey(
-            "producer_http", \.producerHTTP, .url, defaultText: "that of `nodeos.http`",
+            "producer_http", \.producerHTTP, .nodeosURL, defaultText: "that of `nodeos.http`",
             "Where the producer API of nodeos is, if `http-category-address` gives it an address of its own."),
         FileKey(
             "producers", \.producers, .producers, defaultText: "all",
@@ -135,14 +134,12 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
             defaultText: "the folder `snapshots` in `data_dir`",
             "Where the peer keeps snapshots of nodeos. It must belong to the peer's user."),
         FileKey(
-            "production_test", \.testsProduction, .flag, is: .reloaded,
-            "Whether a spare nodeos has to show, once a day and after each start, that it would produce."),
-        FileKey(
             "p2p", \.p2p, .object,
-            "The p2p gate, which stands between nodeos and all other nodes."),
+            "The p2p gate, which stands between nodeos and all other nodes. It is required with `nodeos.http`."),
         FileKey(
             "signer", \.signer, .object,
-            "The signature gate, which signs the blocks of nodeos while this peer may produce."),
+            "The signature gate, which signs the blocks of nodeos while this peer may produce. It is required with `nodeos.http`."
+        ),
         FileKey(
             "finalizer", \.finalizer, .object,
             """
@@ -197,8 +194,8 @@ extension NodeosSettings.Signer: FileObject {
         FileKey(
             "secret_file", \.secretFile, .file(),
             """
-            The file with the secret that nodeos must send. Without it, every user of this machine gets signatures. \
-            The file has one line of 32 to 128 letters, digits, `-` and `_`, and a mode as for `api.token_file`. The \
+            The file with the secret that nodeos must send. Without it, the gate signs only for root, the peer's \
+            own user and the user of nodeos. The file has one line of 32 to 128 letters, digits, `-` and `_`, and a mode as for `api.token_file`. The \
             URL in nodeos's `signature-provider` then ends in `/v1/wallet/sign_digest/SECRET`.
             """),
         FileKey(
@@ -251,10 +248,7 @@ private let copyFinalizerKey = "copy it from signature-provider in nodeos's conf
 
 extension Kind<ServiceURL> {
     static let nodeosURL = Kind.text("URL", like: "http://127.0.0.1:8888") { text throws(Malformed) in
-        guard text.hasPrefix("unix:") else { return try ServiceURL(withoutPath: text) }
-        throw Malformed(
-            "prodha reaches nodeos by TCP only", "give nodeos an http-server-address on loopback, and write it here"
-        )
+        try text.hasPrefix("unix:") ? ServiceURL(parsingSocketOrURL: text) : ServiceURL(withoutPath: text)
     }
 }
 

@@ -28,8 +28,8 @@ public struct Peer: FileObject, Hashable, Sendable {
             "listening_port", \.listeningPort, .port, is: .taurus, defaultText: "the port of its address",
             from: \.address.port,
             """
-            Where the peer listens for other peers, on all addresses of its machine. It differs from the port of \
-            `address` behind a port translation. 0 selects the default.
+            Where the peer listens for other peers: on all addresses of its machine, or on loopback if all peers \
+            are there. It differs from the port of `address` behind a port translation. 0 selects the default.
             """),
         FileKey(
             "api", \.api, .peerAPI, is: .reloaded,

@@ -18,6 +18,7 @@ final class AddressRace {
     private let eventLoop: any EventLoop
     private let deadline: NIODeadline
     private let delay: TimeAmount
+    private let sources: [SocketAddress]
     private var untried: ArraySlice<SocketAddress>
     private var unfinished: Int
     private var channels: [any Channel] = []
@@ -26,19 +27,25 @@ final class AddressRace {
     /// Nil once the race is decided.
     private var outcome: EventLoopPromise<Winner>?
 
-    private init(_ addresses: [SocketAddress], within limit: TimeAmount, outcome: EventLoopPromise<Winner>) {
+    private init(
+        _ addresses: [SocketAddress], from sources: [SocketAddress], within limit: TimeAmount,
+        outcome: EventLoopPromise<Winner>
+    ) {
         precondition(!addresses.isEmpty, "a name has at least one address")
-        (self.outcome, eventLoop) = (outcome, outcome.futureResult.eventLoop)
+        (self.outcome, self.sources, eventLoop) = (outcome, sources, outcome.futureResult.eventLoop)
         (untried, unfinished, deadline) = (addresses[...], addresses.count, eventLoop.now + limit)
         // Under a short limit, such as a signature's, the last address must still have half of the time.
         delay = min(Self.longestDelay, .nanoseconds(limit.nanoseconds / Int64(2 * addresses.count)))
     }
 
-    static func run(_ addresses: [SocketAddress], within limit: TimeAmount, on eventLoop: any EventLoop)
+    static func run(
+        _ addresses: [SocketAddress], from sources: [SocketAddress] = [], within limit: TimeAmount,
+        on eventLoop: any EventLoop
+    )
         -> EventLoopFuture<Winner>
     {
         let outcome = eventLoop.makePromise(of: Winner.self)
-        AddressRace(addresses, within: limit, outcome: outcome).tryNextAddress()
+        AddressRace(addresses, from: sources, within: limit, outcome: outcome).tryNextAddress()
         return outcome.futureResult
     }
 
@@ -47,7 +54,12 @@ final class AddressRace {
         guard let address = untried.popFirst() else { return }
         nextAttempt = eventLoop.assumeIsolated().scheduleTask(in: delay) { self.tryNextAddress() }
         let race = NIOLoopBound(self, eventLoop: eventLoop)
-        ClientBootstrap(group: eventLoop)
+        var bootstrap: ClientBootstrap = ClientBootstrap(group: eventLoop)
+        if !address.isLoopback, var source = sources.first(where: { $0.protocol == address.protocol }) {
+            source.port = 0
+            bootstrap = bootstrap.bind(to: source)
+        }
+        bootstrap
             // What a server sends first must stay in the socket.
             .channelOption(.autoRead, value: false)
             .connectTimeout(max(deadline - eventLoop.now, .milliseconds(1)))

@@ -25,12 +25,13 @@ extension ClientBootstrap {
     }
 
     /// The same, with the addresses of an earlier look-up. The channel initializer runs at most once.
+    /// - Parameter sources: addresses of this machine. It connects from the first one of the right family, if there is one.
     public func connect(
-        to place: HostPort, at addresses: [SocketAddress], within limit: TimeAmount, on eventLoop: any EventLoop,
-        names: NameResolver = .shared
+        to place: HostPort, at addresses: [SocketAddress], from sources: [SocketAddress] = [], within limit: TimeAmount,
+        on eventLoop: any EventLoop, names: NameResolver = .shared
     ) -> EventLoopFuture<any Channel> {
-        guard addresses.count > 1 else { return connectTimeout(limit).connect(to: addresses[0]) }
-        return AddressRace.run(names.order.sorted(addresses, of: place), within: limit, on: eventLoop)
+        guard addresses.count > 1 || !sources.isEmpty else { return connectTimeout(limit).connect(to: addresses[0]) }
+        return AddressRace.run(names.order.sorted(addresses, of: place), from: sources, within: limit, on: eventLoop)
             .assumeIsolated().flatMap { winner in
                 names.order.noteAccepted(winner.address, of: place)
                 return self.withConnectedSocket(winner.socket)

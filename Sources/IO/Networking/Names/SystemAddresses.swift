@@ -37,6 +37,9 @@ extension NameResolver.Failure {
 }
 
 extension SocketAddress {
+    /// The addresses of this machine's interfaces. Empty if the system does not tell.
+    public static var ofInterfaces: [SocketAddress] { ((try? System.enumerateDevices()) ?? []).compactMap(\.address) }
+
     /// Whether this machine has the IP address.
     public var isOfThisMachine: Bool {
         let descriptor = socket(self.protocol.rawValue, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)

@@ -13,17 +13,11 @@ public enum ClientOrigin: Hashable, Sendable {
     case unknown
 
     public init(_ address: SocketAddress?) {
-        let bytes = address?.ipBytes ?? []
+        let bytes = address?.plainBytes ?? []
         switch address {
-        case .v4: self = Self.of(v4: bytes)
-        case .v6:
-            if bytes.starts(with: Self.mappedPrefix) {
-                self = Self.of(v4: Array(bytes[Self.mappedPrefix.count...]))
-            } else if bytes.dropLast().allSatisfy({ $0 == 0 }), bytes.last == 1 {
-                self = .loopback
-            } else {
-                self = .network(Array(bytes[..<8]))
-            }
+        case .v4, .v6:
+            let isLoopback: Bool = bytes.count == 4 ? bytes[0] == 127 : bytes.drop { $0 == 0 } == [1]
+            self = isLoopback ? .loopback : .network(Array(bytes.prefix(8)))
         case .unixDomainSocket: self = .unixSocket
         case nil: self = .unknown
         }
@@ -31,11 +25,6 @@ public enum ClientOrigin: Hashable, Sendable {
 
     /// The client is on this machine.
     public var isLocal: Bool { self == .unixSocket || self == .loopback }
-
-    private static func of(v4 bytes: [UInt8]) -> ClientOrigin { bytes.first == 127 ? .loopback : .network(bytes) }
-
-    /// An IPv4 address that arrived on an IPv6 socket.
-    private static let mappedPrefix: [UInt8] = Array(repeating: 0, count: 10) + [0xff, 0xff]
 }
 
 extension [ClientOrigin] {

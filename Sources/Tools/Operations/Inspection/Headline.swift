@@ -93,9 +93,6 @@ extension RegionView {
             }
         }
         if up == 0 { causes += missing(peers.filter { stoppedLocalPeer == nil || $0.id != localPeer?.id }, detail) }
-        if !uncontrolled.isEmpty, detail == .sentences {
-            causes.append("no nodeos is attached to \(peerNames(uncontrolled))")
-        }
         return causes.uniqued()
     }
 

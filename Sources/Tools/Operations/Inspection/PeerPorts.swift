@@ -92,7 +92,7 @@ struct PeerPorts: Hashable, Sendable {
     }
 
     /// Nil if something else than this peer answers.
-    private func status(of peer: Peer, as identity: TLSIdentity?, timeoutMS: Int64, on eventLoop: any EventLoop)
+    fileprivate func status(of peer: Peer, as identity: TLSIdentity?, timeoutMS: Int64, on eventLoop: any EventLoop)
         -> EventLoopFuture<PeerAnswer?>
     {
         let start = NIODeadline.now()
@@ -236,5 +236,18 @@ extension [Peer] {
         return EventLoopFuture.whenAllComplete(lookUps, on: eventLoop).map { results in
             zip(self, results).filter { (try? $1.get().contains(where: \.isOfThisMachine)) == true }.map(\.0)
         }
+    }
+}
+
+extension Configuration {
+    /// Of those in this region that answer at their own ports, for a machine whose peer does not run. It blocks.
+    package func statusesOfOtherPeers(timeoutMS: Int64 = 3000) -> [StatusDocument] {
+        guard let ports = PeerPorts(directory, self, environment: [:]) else { return [] }
+        let identity: TLSIdentity? = tls.flatMap { try? TLSIdentity($0) }
+        let eventLoop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
+        return peers.filter { $0.id != selfID }.map {
+            ports.status(of: $0, as: identity, timeoutMS: timeoutMS, on: eventLoop)
+        }
+        .compactMap { try? $0.wait()?.status }
     }
 }

@@ -74,21 +74,11 @@ extension RegionView {
 
     func wasRemoved(_ id: Int) -> Bool { changedMembers?.members.contains { $0.id == id } == false }
 
-    /// The peers whose block producer is controlled neither by prodha nor by another program.
-    var uncontrolled: [Int] {
-        answers.filter { $0.status.production.control == .nobody && $0.status.peer.witness != true }.map(\.id)
-    }
-
     /// Hints for the operator. They do not affect the verdict.
     public var notices: [String] {
         // A note without an alert is for `doctor` alone.
         let notes = findings.rootCauses.filter { $0.severity == .note && $0.check.alert != nil }
         var notices = outdatedFileNotices + notes.merged.map(\.sentence)
-        if !uncontrolled.isEmpty {
-            notices.append(
-                "no nodeos is attached to \(peerNames(uncontrolled)), so any with the producer's key makes blocks of its "
-                    + "own: give nodeos in the files, or external_producer_control if another program asks can_produce")
-        }
         // A member without an API address was not discovered after a change; the file may simply be wrong.
         let origins = peers.map(\.report.target).filter { $0.api != nil }.map(\.origin)
         if origins.contains(.file), origins.contains(.derived) {

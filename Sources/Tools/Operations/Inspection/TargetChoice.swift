@@ -129,16 +129,8 @@ public struct TargetChoice: Hashable, Sendable {
     }
 
     static func url(_ text: String, from origin: String) throws(CommandError) -> ServiceURL {
-        let scheme = "unix:"
-        if text.hasPrefix(scheme) {
-            let path = String(text.dropFirst(scheme.count))
-            guard UnixSocket.isPath(path) else {
-                throw Self.usage("\(origin): \(printable(text)) is not a socket path; write unix:/run/prodha/1.sock")
-            }
-            return ServiceURL(unixSocket: path)
-        }
         do {
-            return try ServiceURL(parsing: text)
+            return try ServiceURL(parsingSocketOrURL: text)
         } catch {
             throw Self.usage("\(origin): \(error)")
         }

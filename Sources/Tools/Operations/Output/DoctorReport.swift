@@ -231,6 +231,9 @@ extension RegionView {
             if let own = causes.first(where: { $0.peer == peer.id }) { return own.label }
             return rootCause(of: obstacle).peer.map { "needs peer \($0)" } ?? obstacle.label
         }
+        if results(of: peer).findings.contains(where: { $0.check == .producerGuarded }) {
+            return Check.producerGuarded.label
+        }
         return isReady(peer) == nil ? "-" : peer.isWitness == true ? "witness" : "ready"
     }
 }

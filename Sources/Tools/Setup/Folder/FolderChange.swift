@@ -68,7 +68,9 @@ public struct FolderChange {
     var plan: GroupPlan {
         let regions = archives.map(\.machine).grouped(by: \.region).map { GroupPlan.Region(name: $0, machines: $1) }
         var plan = GroupPlan(regions: regions, name: folder.groupName)
-        plan.hasReaderToken = admitsRemoteClients || archives.contains { $0.configuration.readTokenFile != nil }
+        plan.servesRemoteClients = admitsRemoteClients || archives.contains(where: \.configuration.servesRemoteClients)
+        plan.hasReaderToken =
+            admitsRemoteClients || regions.count > 1 || archives.contains { $0.configuration.readTokenFile != nil }
         plan.hadOtherRegions = archives.contains { !$0.configuration.regions.isEmpty }
         (plan.queue, plan.chainErrors) = (queue, archives.first?.configuration.chainErrors ?? .prodha)
         return plan
@@ -76,9 +78,8 @@ public struct FolderChange {
 
     private var installation: InstallationSteps {
         let services = archives.filter(\.hasNodeos).map { ($0.machine.name, service(of: $0.machine)) }
-        let files = archives.compactMap { archive in archive.nodeosText.map { (archive.machine.name, $0) } }
         return InstallationSteps(
-            plan: plan, services: Dictionary(services) { $1 }, nodeosFiles: Dictionary(files) { $1 })
+            plan: plan, services: Dictionary(services) { $1 })
     }
 
     private func service(of machine: GroupPlan.Machine) -> NodeosService {
@@ -145,7 +146,6 @@ public struct FolderChange {
         }
         removed.removeAll { $0.machine.region == wanted[0].region && present.isEmpty }
         for machine in wanted { named.append(try add(machine)) }
-        admitsRemoteClients = true
         summary = named.map { "made \(folder.path)/\($0.name).tar" }
         let start = [firewallStep] + installation(on: named) + updates(of: plan.machines.filter { !named.contains($0) })
         proposePolicy()

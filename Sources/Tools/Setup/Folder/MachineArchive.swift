@@ -62,6 +62,10 @@ struct MachineArchive {
     }
 
     var nodeosText: String? { text(of: Self.nodeosFile) }
+    /// What nodeos's `config.ini` has after an installation: that text, or the same after `--start` has moved the votes.
+    var installedTexts: [String] {
+        nodeosText.map { [$0, NodeosFolders.naming(NodeosFolders.votes(of: machine, group: groupName), in: $0)] } ?? []
+    }
     var hasNodeos: Bool { nodeosText != nil }
     var finalizer: NodeosSignatureProvider? {
         nodeosText.flatMap { NodeosConfigFile.options(in: $0).finalizerProviders.first }
@@ -90,10 +94,10 @@ struct MachineArchive {
     }
 
     mutating func replaceFinalizerKeys(with key: FinalizerKeyPair, _ service: NodeosService) {
-        let folder = FinalizersFolder.new(for: machine, group: groupName, file: nodeosText ?? "", service)
+        let folder = NodeosFolders.votes(forNewKeyOf: machine, group: groupName, file: nodeosText ?? "", service)
         edit(Self.nodeosFile) { text in
             var ini = EditedINI(Self.linesWithoutFinalizerKeys(of: text).map(String.init).joinedLines, file: "")
-            if let folder { ini.set(FinalizersFolder.option, folder) }
+            if let folder { ini.set(NodeosFolders.votesOption, folder) }
             ini.add("signature-provider", key.provider)
             return ini.text
         }
@@ -159,10 +163,13 @@ struct MachineArchive {
         return copy
     }
 
-    /// Replaces this machine's host where it is the whole host of an address.
+    /// Replaces this machine's socket, and its host where that is the whole host of an address.
     private func moved(_ line: Substring, to new: GroupPlan.Machine) -> String {
         let hosts = [machine, new].map { String("\($0.address)".dropLast("\($0.address.port)".count)) }
-        return [" ", "=", ",", "\"", "/"].reduce(String(line)) { $0.replacing($1 + hosts[0], with: $1 + hosts[1]) }
+        let sockets: [String] = [machine, new].map { NodeosFolders.socket(of: $0, group: groupName) }
+        return [" ", "=", ",", "\"", "/"].reduce(String(line).replacing(sockets[0], with: sockets[1])) {
+            $0.replacing($1 + hosts[0], with: $1 + hosts[1])
+        }
     }
 
     /// Writes `group.yaml` anew. It keeps its section `nodeos`, and `amqp` unless the plan has one.

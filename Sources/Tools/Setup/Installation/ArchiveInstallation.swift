@@ -9,9 +9,22 @@ import Vocabulary
 /// Unpacks a machine's archive. It replaces no file, so the files of two groups or machines never mix, and it can be
 /// repeated, also after an interruption.
 public enum ArchiveInstallation {
+    /// What the operator says about the machine's nodeos, beyond the archive.
+    public struct Choices {
+        public var user: String?
+        /// Its finalizer key has never voted, although the chain counts it.
+        public var hasUnusedKey: Bool
+        var countedKeys: (Configuration) -> [String] = VoteRecord.countedKeys
+
+        public init(user: String? = nil, hasUnusedKey: Bool = false) {
+            (self.user, self.hasUnusedKey) = (user, hasUnusedKey)
+        }
+    }
+
     /// - Parameter precedesCopy: `nodeos.ini` may be copied over nodeos's `config.ini` next.
     public static func run(
-        _ path: String, in root: String = UsualFile.folder, isDryRun: Bool = false, precedesCopy: Bool = true
+        _ path: String, _ choices: Choices = Choices(), in root: String = UsualFile.folder, isDryRun: Bool = false,
+        precedesCopy: Bool = true
     ) throws(CommandError) -> SetupReport {
         let archive = try MachineArchive(reading: path)
         let folder = archive.folder(in: root)
@@ -41,7 +54,25 @@ public enum ArchiveInstallation {
                 "nothing was installed, because \(file) was edited after its installation from this archive, and is the copy that "
                     + "counts; do not copy nodeos.ini over it, or remove it if you want the archive's")
         }
+        let service: NodeosService = try service(of: archive, user: choices.user, in: folder)
+        if precedesCopy { try requireVisibleSocket(of: archive, service) }
         let due = entries.filter { !isInPlace($0) }
+        if precedesCopy, !choices.hasUnusedKey,
+            let record = VoteRecord(of: archive, service, below: system(of: root) ?? root),
+            record.isMissing
+        {
+            // The other peers answer only to the machine's certificate, which the next archive has, too.
+            for entry in due where !isDryRun && (entry.name == "\(folder)/" || entry.name.hasPrefix("\(folder)/tls/")) {
+                try put(entry)
+            }
+            if let key = record.key(among: choices.countedKeys(archive.configuration)) {
+                throw .badConfiguration(
+                    "\(path) was not installed: the chain counts its finalizer key, \(key.prefix(24))..., and this machine lacks "
+                        + "that key's record of votes, safety.dat, so it could vote for two branches. Make a new archive with "
+                        + shell("prodha setup --new-finalizer-key \(archive.machine.name)")
+                        + "; or, if the key has never voted, give --accept \(SetupConsent.unusedKey.rawValue)")
+            }
+        }
         for entry in due where !isDryRun { try put(entry) }
         let name = archive.machine.name
         var report = SetupReport(
@@ -51,8 +82,16 @@ public enum ArchiveInstallation {
                     ? "\(folder) has the files of \(name) already" : "installed the files of \(name) in \(folder)"
             ])
         guard archive.hasNodeos else { return report }
-        let service = archive.service?.nodeos ?? NodeosService()
-        // It does not count as a change, after which an operator's automation restarts nodeos.
+        // None of this counts as a change, after which an operator's automation restarts nodeos.
+        if !isDryRun, let file = service.configFile { ConfigBackups.restrict(of: file) }
+        if !isDryRun, let system = system(of: root) {
+            try NodeosFolders.make(for: archive, service, below: system, keepsOwner: choices.user == nil)
+        }
+        if service.account == nil, let socket = archive.configuration.nodeos.http?.unixSocket {
+            let text: String =
+                "the user of nodeos is not known, so it may not be able to make \(socket); repeat this with --nodeos-user"
+            report.notes.append(SetupNote(.warning, at: SourcePlace(file: path), text))
+        }
         if !isDryRun, let entry = exemption(of: service, in: "\(root.parentFolder)/needrestart/conf.d") {
             try put(entry)
         }
@@ -67,6 +106,41 @@ public enum ArchiveInstallation {
             report.notes.append(SetupNote(.warning, at: SourcePlace(file: path), text))
         }
         return report
+    }
+
+    /// With the user that the operator names, or else the script, the unit or the running nodeos.
+    static func service(of archive: MachineArchive, user: String?, in folder: String) throws(CommandError)
+        -> NodeosService
+    {
+        var service: NodeosService = archive.service?.nodeos ?? NodeosService()
+        guard archive.hasNodeos else { return service }
+        if let user {
+            service.user = user
+            guard service.account != nil else {
+                throw .usage("there is no user \(user); give --nodeos-user the user of nodeos")
+            }
+            return service
+        }
+        guard let file = service.configFile else { return service }
+        return service.informed(by: try StartRecord.current(in: folder, configFile: file))
+    }
+
+    /// Setup may not have known that nodeos runs in a container, which would keep the socket to itself.
+    private static func requireVisibleSocket(of archive: MachineArchive, _ service: NodeosService) throws(CommandError)
+    {
+        guard !service.isInContainer, let socket = archive.configuration.nodeos.http?.unixSocket,
+            let container = service.configFile.flatMap({ try? NodeosProcess.all(reading: $0) })?.first?.container,
+            container.mounts.pathOnMachine(socket) != socket
+        else { return }
+        throw .badConfiguration(
+            "nothing was installed, because nodeos runs in a container, and the peer could not reach its socket, \(socket); "
+                + "mount \(NodeosFolders.sockets) at the same path, restart the container, and repeat this")
+    }
+
+    /// What precedes the machine's other paths. Nil unless `root` is its usual folder, and this user may write beside it.
+    static func system(of root: String) -> String? {
+        guard root.hasSuffix(UsualFile.folder), access(root.parentFolder, W_OK) == 0 else { return nil }
+        return String(root.dropLast(UsualFile.folder.count))
     }
 
     static func requireWritable(_ root: String) throws(CommandError) {
@@ -97,13 +171,13 @@ public enum ArchiveInstallation {
             let file = (archive.service?.nodeos ?? NodeosService()).configFile,
             let text = try? InputFile(reading: file).text, let url = ProviderLines(text).url(ofGate: gate)
         else { return nil }
-        return text != given && url == ProviderLines(given).url(ofGate: gate) ? file : nil
+        return !archive.installedTexts.contains(text) && url == ProviderLines(given).url(ofGate: gate) ? file : nil
     }
 
     /// Keeps needrestart from restarting nodeos's unit. The package's own file knows a unit only by a nodeos among its
     /// processes, which a unit that starts a container lacks. needrestart restarts no user's unit.
     private static func exemption(of service: NodeosService, in folder: String) -> Tar.Entry? {
-        guard case .unit(let name?, nil) = service.manager, access(folder, W_OK) == 0,
+        guard let name = service.systemUnit, access(folder, W_OK) == 0,
             name.allSatisfy({ $0.isLetter || $0.isNumber || ":-_.@".contains($0) })
         else { return nil }
         let lines = [

@@ -49,6 +49,10 @@ public struct GroupFile {
         if self["amqp"] == nil, let queue = new["amqp"] { self["amqp"] = queue }
         let given = new[inside: "api"]
         var own = self[inside: "api"]
+        if own["remote_clients"] == nil, let key = given["remote_clients"] {
+            own["remote_clients"] = key
+            self[inside: "api"] = own
+        }
         guard gainsRegions || own["read_token_file"] == nil && given["read_token_file"] != nil else { return }
         // An operator who has opened the API with the peer's certificate needs its authority to ask other regions.
         if own["tls"] != nil, own[inside: "tls"]["ca_file"] == nil,

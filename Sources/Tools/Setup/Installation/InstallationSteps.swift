@@ -36,8 +36,6 @@ struct InstallationSteps {
     let plan: GroupPlan
     /// By the name of each machine that has a nodeos.
     let services: [String: NodeosService]
-    /// The text of `nodeos.ini`, by the same names.
-    var nodeosFiles: [String: String] = [:]
 
     var preface: SetupStep {
         var lines = [
@@ -58,9 +56,12 @@ struct InstallationSteps {
         for machine: GroupPlan.Machine, heading: String? = nil, wait: ShellCommand = "", then last: [ShellCommand] = []
     ) -> SetupStep {
         let service = services[machine.name]
-        var commands = (service?.precondition ?? []) + ["prodha setup --install \(machine.name).tar"]
+        // Such an archive has no record that would name the user.
+        let user: ShellCommand =
+            service.flatMap { $0.isAssumed || $0.configFile == nil ? " --nodeos-user \($0.owner)" : nil } ?? ""
+        var commands = (service?.precondition ?? []) + ["prodha setup --install \(machine.name).tar\(user)"]
         if let service {
-            commands += service.install("\(plan.folder)/nodeos.ini", text: nodeosFiles[machine.name])
+            commands += service.install("\(plan.folder)/nodeos.ini")
             commands += service.restart(after: wait)
         }
         commands.append("systemctl enable --now \(plan.unit(of: machine))")

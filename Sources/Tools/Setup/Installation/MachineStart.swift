@@ -14,13 +14,17 @@ public struct MachineStart {
     private let path: String
     private let archive: MachineArchive
     private let restartCommand: String?
+    private let choices: ArchiveInstallation.Choices
     private let root: String
     /// Nil without a nodeos.
     var nodeos: NodeosRestart?
 
     /// - Parameter restartCommand: restarts nodeos in place of the commands that its script or unit showed.
-    public init(_ path: String, restartCommand: String? = nil, in root: String = UsualFile.folder) throws(CommandError)
-    {
+    public init(
+        _ path: String, _ choices: ArchiveInstallation.Choices = .init(), restartCommand: String? = nil,
+        in root: String = UsualFile.folder
+    ) throws(CommandError) {
+        self.choices = choices
         let archive = try MachineArchive(reading: path)
         (self.path, self.archive, self.restartCommand, self.root) = (path, archive, restartCommand, root)
         // A plain nodeos that a script has brought back is left to produce as it did before.
@@ -39,6 +43,8 @@ public struct MachineStart {
         var commands: NodeosCommands
         /// Empty if an earlier run has restarted nodeos, which may have spent an hour on reading its state since.
         var preparation: [ShellCommand]
+        /// With the user that must read the new file.
+        var service: NodeosService
     }
 
     public func run(isDryRun: Bool = false) throws(CommandError) -> SetupReport {
@@ -47,7 +53,9 @@ public struct MachineStart {
         // The unit is enabled last. From then on nodeos may produce for the group, and must not be restarted here.
         let isFinished = isBehindItsGate ? try MachineShell.succeeds("systemctl is-enabled --quiet \(unit)") : false
         let change = isFinished ? nil : try plannedChange()
-        var report = try ArchiveInstallation.run(path, in: root, isDryRun: isDryRun, precedesCopy: !isFinished)
+        var choices: ArchiveInstallation.Choices = choices
+        if let change { choices.user = change.service.user }
+        var report = try ArchiveInstallation.run(path, choices, in: root, isDryRun: isDryRun, precedesCopy: !isFinished)
         if isFinished, !isDryRun { try recordRestartCommand(&report, started: []) }
         if isFinished, try MachineShell.succeeds("systemctl is-active --quiet \(unit)") {
             report.summary.append("\(unit) runs already")
@@ -78,7 +86,7 @@ public struct MachineStart {
             }
             Invocation.current.stopsOnInterrupt()
             do throws(CommandError) {
-                if change.preparation.isEmpty { try nodeos.resume() } else { try nodeos.start(with: change.commands) }
+                if change.preparation.isEmpty { try nodeos.resume() } else { try restart(nodeos, change, &report) }
             } catch {
                 throw .commandFailed("\(error), and repeat this command. \(unit) was not started")
             }
@@ -91,19 +99,42 @@ public struct MachineStart {
 
     /// Refuses what can be refused before anything has changed. Nil without a nodeos.
     private func plannedChange() throws(CommandError) -> Change? {
-        guard let recorded = archive.service?.nodeos, let file = recorded.configFile else { return nil }
+        guard let file = archive.service?.nodeos.configFile else { return nil }
         let folder = archive.folder(in: root)
         let record = try StartRecord.current(in: folder, configFile: file)
-        var service = recorded.informed(by: record)
+        var service: NodeosService = try ArchiveInstallation.service(of: archive, user: choices.user, in: folder)
         let commands = try NodeosCommands(service, stop: nil, restart: restartCommand ?? record.restart)
         try MachineShell.run(commands.precondition)
-        if hasInstalledFile { return Change(commands: commands, preparation: []) }
+        if hasInstalledFile { return Change(commands: commands, preparation: [], service: service) }
         try commands.requireSafety()
         if service.isInContainer, service.user == nil, service.dataFolder == nil {
             service.user = try Self.reader(of: file)
         }
-        let install = service.install("\(folder)/\(MachineArchive.nodeosFile)", text: archive.nodeosText)
-        return Change(commands: commands, preparation: install + (restartCommand == nil ? service.reload : []))
+        let install = service.install("\(folder)/\(MachineArchive.nodeosFile)")
+        return Change(
+            commands: commands, preparation: install + (restartCommand == nil ? service.reload : []), service: service)
+    }
+
+    /// While nodeos is stopped, its record of votes leaves the data directory.
+    private func restart(_ nodeos: NodeosRestart, _ change: Change, _ report: inout SetupReport) throws(CommandError) {
+        let record: VoteRecord? = ArchiveInstallation.system(of: root).flatMap {
+            VoteRecord(of: archive, change.service, below: $0)
+        }
+        guard let record, record.isToBeMoved, let file = change.service.configFile else {
+            return try nodeos.start(with: change.commands)
+        }
+        let isStopped: Bool = !change.commands.startAlsoStops
+        if isStopped { try nodeos.stop(with: change.commands) }
+        do throws(CommandError) {
+            guard isStopped else { throw .usage("--restart leaves no time between the stop and the start") }
+            report.summary.append(try record.move(configFile: file))
+        } catch {
+            // nodeos still finds its record, and the chain may be waiting for it.
+            let text: String =
+                "safety.dat is lost if you delete nodeos's data directory, because it was not moved: \(error)"
+            report.notes.append(SetupNote(.warning, at: SourcePlace(file: file), text))
+        }
+        try nodeos.start(with: change.commands, isStopped: isStopped)
     }
 
     /// The user of a stopped container, whose image alone knows it. Only its owner may read the new file.
@@ -147,7 +178,7 @@ public struct MachineStart {
     /// Whether the running nodeos has read the archive's file, and has no option that leads past the gates.
     private var hasInstalledFile: Bool {
         guard let file = archive.service?.nodeos.configFile,
-            (try? NodeosConfigFile.text(of: file)) == archive.nodeosText,
+            (try? NodeosConfigFile.text(of: file)).map(archive.installedTexts.contains) == true,
             let now = nodeos?.look(), now.bypass == nil
         else { return false }
         return !now.processes.isEmpty && now.processes.allSatisfy { NodeosProcess(id: $0).isNewer(than: file) }

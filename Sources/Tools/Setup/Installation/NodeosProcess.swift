@@ -137,6 +137,10 @@ public struct NodeosProcess {
 
     /// The nodeos that serves this address. Nil if its process cannot be seen.
     static func serving(_ url: ServiceURL) -> Self? {
+        // nodeos binds a socket by its last name only, so /proc/net/unix does not tell two of them apart.
+        if let path = url.unixSocket {
+            return listener(onUnixSocket: path).map(Self.init).flatMap { $0.commandLine == nil ? nil : $0 }
+        }
         func rows(_ table: String) -> [[Substring]] {
             read("/proc/self/net/\(table)").split(separator: "\n").map { $0.split(separator: " ") }
         }
@@ -145,8 +149,7 @@ public struct NodeosProcess {
         let host = bytes.reversed().map { padded($0, 2, radix: 16) }.joined().uppercased()
         // 0A is a listening socket, and a zero address is that of all interfaces.
         let inodes =
-            url.unixSocket.map { path in rows("unix").filter { $0.count > 7 && $0[7] == path }.map { $0[6] } }
-            ?? (rows("tcp") + rows("tcp6")).filter {
+            (rows("tcp") + rows("tcp6")).filter {
                 $0.count > 9 && $0[3] == "0A" && $0[1].hasSuffix(port)
                     && (bytes.count != 4 || $0[1].hasSuffix(host + port) || $0[1].hasSuffix("00000000" + port))
             }.map { $0[9] }
@@ -160,6 +163,15 @@ public struct NodeosProcess {
         guard words[0].lastPathPart.hasPrefix("nodeos") else { return nil }
         let arguments = words.dropFirst().map { ScriptWord(text: $0, place: SourcePlace(file: words[0])) }
         return try? NodeosCommandLine(forms: [arguments])
+    }
+
+    /// Those of its file as that is now, and of its command line. Nil if it is no nodeos.
+    var allOptions: EffectiveOptions? {
+        guard let line = commandLine, let file = configFile.flatMap({ try? NodeosConfigFile.text(of: $0) }) else {
+            return nil
+        }
+        return EffectiveOptions(
+            file: file, commandLine: line.options.map { NodeosOption(name: $0.name, value: $0.value) })
     }
 
     /// As a path that is right here even if the process has other mounts. Nil if it is no nodeos.

@@ -54,7 +54,7 @@ package struct NodeosRestart {
     var isGuarded = false
     var look: () -> Sighting
     var processes: () -> [NodeosProcess] = { [] }
-    /// Updates the `StartRecord`, before a stop and after a start.
+    /// Updates the `StartRecord` and closes the backups of the file, before a stop and after a start.
     var record: (_ hasStarted: Bool) throws(CommandError) -> Void = { _ in }
 
     package var runs: Bool { look().runs }
@@ -202,6 +202,7 @@ extension NodeosRestart {
                     arguments: options))
         }
         func record(hasStarted: Bool) throws(CommandError) {
+            ConfigBackups.restrict(of: configFile)
             guard let process = processes().first else { return }
             try StartRecord.update(in: folder, configFile: configFile) { record in
                 if hasStarted, process.isNewer(than: configFile) { record.reading = .init(process, file: configFile) }

@@ -55,9 +55,13 @@ package struct NodeosService: Hashable, Sendable, Codable {
     private var target: ShellCommand { configFile.map { "\($0)" } ?? #""${NODEOS_CONFIG:?}""# }
 
     /// The user of nodeos on this machine.
-    var account: Account? { if let user { Account(named: user) } else { ownFolder.flatMap(Account.init(owning:)) } }
+    var account: Account? {
+        guard let user else { return ownFolder.flatMap(Account.init(owning:)) }
+        // The user of a container need not exist here.
+        return Account(named: user) ?? UInt32(user).map(Account.init(user:))
+    }
 
-    private var owner: ShellCommand {
+    var owner: ShellCommand {
         if let user { return "\(user)" }
         guard let ownFolder else { return #""${NODEOS_USER:?}""# }
         // Only `su` needs a name, which the user of a container may not have.
@@ -73,12 +77,17 @@ package struct NodeosService: Hashable, Sendable, Codable {
     /// program such as Compose. Only a unit's `RootDirectory` or `RootImage` is known to stay.
     var mayReplaceContainer: Bool { (try? definition()).flatMap { StartScript($0).unit }?.hasOwnRoot != true }
 
-    /// Whether nodeos could use a new folder in /var/lib. A unit that starts a container has no user with a name.
+    /// Whether nodeos could use `NodeosFolders`. The installation can open only a named unit of the system for them.
+    var seesNewFolders: Bool { !isInContainer && (isConfined != true || systemUnit != nil) }
+
+    /// The same for a record of any version. A unit that starts a container has no user with a name.
     var canUseNewFolder: Bool {
-        guard !isInContainer, isConfined != true else { return false }
+        guard seesNewFolders else { return false }
         guard case .unit = manager else { return true }
         return user.map { UInt32($0) == nil } ?? false
     }
+
+    var systemUnit: String? { if case .unit(let name, nil) = manager { name } else { nil } }
 
     /// Stops nodeos so that its manager does not start it again. Empty if a signal does that.
     var halt: [ShellCommand] {
@@ -154,11 +163,12 @@ package struct NodeosService: Hashable, Sendable, Codable {
     /// Fails before anything has changed, if nodeos could not be started again.
     var precondition: [ShellCommand] { script.map { ["ls \($0.path) > /dev/null"] } ?? [] }
 
-    /// An unchanged file is left alone, and gets no further backup.
-    /// - Parameter text: that of the file.
-    func install(_ file: String, text: String?) -> [ShellCommand] {
-        let folder: ShellCommand? = text.flatMap(FinalizersFolder.named).map { "install -d -m 700 -o \(owner) \($0)" }
-        return [folder, "install -C --backup=numbered -m 600 -o \(owner) \(file) \(target)"].compactMap(\.self)
+    /// An unchanged file is left alone, and gets no further backup. A backup has the old file's keys, and its mode.
+    func install(_ file: String) -> [ShellCommand] {
+        [
+            "install -C --backup=numbered -m 600 -o \(owner) \(file) \(target)",
+            "find \(target)* -maxdepth 0 -type f -name '*~' -exec chmod 600 {} +",
+        ]
     }
 
     /// For the operator to run.

@@ -79,8 +79,8 @@ struct FinalizerKeys: Sendable {
         let machines = all.map(\.addresses.machine)
         for (index, key) in zip(due, keys) where old[index] == nil {
             let (text, service) = (all[index].text, all[index].service)
-            if let folder = FinalizersFolder.new(for: machines[index], group: group, file: text, service) {
-                all[index].ini.set(FinalizersFolder.option, folder)
+            if let folder = NodeosFolders.votes(forNewKeyOf: machines[index], group: group, file: text, service) {
+                all[index].ini.set(NodeosFolders.votesOption, folder)
             }
             all[index].ini.add("signature-provider", key.provider)
             all[index].ini.note(at: nil, "\(machines[index].address.host) gets a new finalizer key")

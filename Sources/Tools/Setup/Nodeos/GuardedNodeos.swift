@@ -35,10 +35,10 @@ struct GuardedNodeos: Sendable {
 
     var ini: EditedINI
     var addresses: MachineAddresses
-    var http = NodeosHTTPServer.usual
-    var producerHTTP: HostPort?
+    var http: ServiceURL = ServiceURL(endpoint: NodeosHTTPServer.usual)
+    var producerHTTP: ServiceURL?
     /// What its script or unit has shown.
-    var service: NodeosService?
+    let service: NodeosService?
     var links = GateLinks()
     /// `nodeos.finalizer`, if the leader is to activate its finalizer key.
     var activation: (finalizerKey: String, settings: FinalizerKeys.Activation)?
@@ -51,8 +51,11 @@ struct GuardedNodeos: Sendable {
 
     var text: String { ini.text }
 
-    init(_ ini: EditedINI, addresses: MachineAddresses, plan: GroupPlan, choices: GroupSetup.Choices) {
+    init(
+        _ ini: EditedINI, start: NodeosStart?, addresses: MachineAddresses, plan: GroupPlan, choices: GroupSetup.Choices
+    ) {
         self.ini = ini
+        service = start?.service
         self.addresses = addresses
         let server = ini.options.last(NodeosHTTPServer.option).map(NodeosConfigFile.address) ?? NodeosHTTPServer.usual
         formerHTTP = server.flatMap { address in
@@ -67,7 +70,9 @@ struct GuardedNodeos: Sendable {
         refuseUnreadableValues()
         noteUncommittedBlocks()
         self.ini.addComment(EditedINI.heading)
-        do { try guardHTTP(choices) } catch { self.ini.notes.append(error) }
+        let socket: String? =
+            start?.sharesSockets ?? true ? NodeosFolders.socket(of: addresses.machine, group: plan.name) : nil
+        do { try guardHTTP(socket: socket, choices) } catch { self.ini.notes.append(error) }
         do { try guardLinks(isNamed: plan.name != nil) } catch { self.ini.notes.append(error) }
         do { try guardProduction(choices) } catch { self.ini.notes.append(error) }
         do { try guardSigning(hasOwnCommandLine: choices.hasCommandLineForEach) } catch { self.ini.notes.append(error) }
@@ -287,8 +292,8 @@ struct GuardedNodeos: Sendable {
         func list(_ items: [some CustomStringConvertible]) -> String {
             "[\(items.map { quoted($0.description) }.joined(separator: ", "))]"
         }
-        var lines = ["  http: \(quoted("http://\(http)"))"]
-        if let producerHTTP { lines.append("  producer_http: \(quoted("http://\(producerHTTP)"))") }
+        var lines = ["  http: \(quoted(http.description))"]
+        if let producerHTTP { lines.append("  producer_http: \(quoted(producerHTTP.description))") }
         if let producers { lines.append("  producers: \(list(producers))") }
         lines += diskLines
         lines += ["  p2p:", "    node: \(quoted("\(links.node)"))"]

@@ -7,6 +7,7 @@ import Configuration
 /// The files of a nodeos that runs on this machine.
 package struct MachineNodeos {
     package let layout: NodeosLayout
+    let dataFolder: String
     /// Nil if it cannot be seen.
     private let process: NodeosProcess?
     /// Leads from this machine's paths to those of a container.
@@ -15,13 +16,11 @@ package struct MachineNodeos {
     /// Nil if its command line does not show its folders.
     init?(_ process: NodeosProcess) {
         let usual = process.home.map { "\($0)/.local/share/eosio/nodeos/data" }
-        guard let line = process.commandLine,
-            let file = process.configFile.flatMap({ try? NodeosConfigFile.text(of: $0) }),
-            let data = line.value(of: "data-dir", missing: usual)?.resolved(in: process.workingFolder)
+        guard let options = process.allOptions,
+            let data = process.commandLine?.value(of: "data-dir", missing: usual)?.resolved(in: process.workingFolder)
         else { return nil }
         let root = process.hasOwnRoot ? "/proc/\(process.id)/root" : ""
-        let options = EffectiveOptions(
-            file: file, commandLine: line.options.map { NodeosOption(name: $0.name, value: $0.value) })
+        dataFolder = root + data
         (self.process, self.root) = (process, root)
         layout = options.layout(data: data).below(root)
     }
@@ -33,6 +32,7 @@ package struct MachineNodeos {
             return
         }
         guard let data = settings.dataDirectories.first else { return nil }
+        dataFolder = data
         (layout, process, root) = (NodeosLayout(data: data, limit: settings.diskLimit), nil, "")
     }
 

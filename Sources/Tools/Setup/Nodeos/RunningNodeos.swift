@@ -63,7 +63,7 @@ public struct RunningNodeos: Hashable, Sendable {
 
     static func ask(at address: String, about own: [String]) throws(CommandError) -> RunningNodeos {
         let url: ServiceURL
-        do { url = try ServiceURL(parsing: address) } catch { throw .usage("--nodeos-url: \(error)") }
+        do { url = try ServiceURL(parsingSocketOrURL: address) } catch { throw .usage("--nodeos-url: \(error)") }
         do {
             let schedule = try send(.schedule, to: url)
             var running = RunningNodeos(producers: Set(schedule.producers.map { "\($0.name)" }))
@@ -96,7 +96,7 @@ public struct RunningNodeos: Hashable, Sendable {
 
     static func info(at address: String) throws(CommandError) -> NodeosInfo {
         let url: ServiceURL
-        do { url = try ServiceURL(parsing: address) } catch { throw .usage("\(error)") }
+        do { url = try ServiceURL(parsingSocketOrURL: address) } catch { throw .usage("\(error)") }
         return try info(at: url)
     }
 
@@ -123,6 +123,12 @@ public struct RunningNodeos: Hashable, Sendable {
     package static func irreversibleBlock(_ number: UInt32, at url: ServiceURL) -> BlockID? {
         guard let info = try? info(at: url), number <= info.irreversible.blockNumber else { return nil }
         return try? send(.blockInfo(at: number), to: url).id
+    }
+
+    /// Those of the active and the pending policy. Empty if nodeos does not answer.
+    static func countedFinalizerKeys(at url: ServiceURL) -> [String] {
+        guard let info = try? send(.finalizerInfo, to: url) else { return [] }
+        return (info.active + info.pending).compactMap { FinalizerKey(text: $0.publicKey)?.description }
     }
 
     /// What the state takes of its database. Nil without `db_size_api_plugin`.

@@ -2,7 +2,6 @@
 
 import CommandKit
 import Configuration
-import FoundationEssentials
 import Glibc
 import Keys
 import Vocabulary
@@ -44,11 +43,7 @@ struct MachineFiles {
 
     /// The archive's `nodeos.ini`, and the backups that `install` has made of nodeos's file.
     func copies(after change: KeyChange, couldProduce: ([PublicKey]) -> Bool) -> [InputFile] {
-        let place = nodeos.path?.parentFolder ?? folder
-        let backups = ((try? FileManager.default.contentsOfDirectory(atPath: place)) ?? []).filter {
-            $0.wholeMatch(of: /(.*)\.~\d+~/)?.1 == nodeos.name.lastPathPart[...]
-        }
-        let paths = ["\(folder)/\(MachineArchive.nodeosFile)"] + backups.sorted().map { "\(place)/\($0)" }
+        let paths = ["\(folder)/\(MachineArchive.nodeosFile)"] + ConfigBackups.all(of: nodeos.name)
         return paths.compactMap { try? InputFile(reading: $0) }.flatMap { file in
             let lines = ProviderLines(file.text)
             let text =

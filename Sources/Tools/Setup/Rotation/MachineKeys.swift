@@ -88,6 +88,7 @@ public struct MachineKeys {
         let chain = try peer.chain(about: producers)
         let copies = files.copies(after: .add(key)) { chain.accepts($0, forAnyOf: producers) }
         try NewFile.edit(copies, isSecret: true)
+        ConfigBackups.restrict(of: files.nodeos.name)
         let after = try peer.facts()
         let lacking = after.othersKeys.filter { !$0.value.contains(key.publicKey) }.keys.sorted()
         let next =
@@ -129,6 +130,7 @@ public struct MachineKeys {
         try KeyRetirement(producers: files.providers.producers, kept: kept, removed: removed)
             .wait(atMost: options.wait, ask: peer.chain)
         do throws(CommandError) {
+            ConfigBackups.restrict(of: files.nodeos.name)
             try files.peer.editWithoutRestart(edits)
             for file in files.keyFiles(of: removed) where unlink(file) != 0 && errno != ENOENT {
                 throw .cannotWrite(file, number: errno)

@@ -12,6 +12,8 @@ struct NodeosStart {
     private(set) var commandLine: NodeosCommandLine?
     private(set) var service = NodeosService()
     private(set) var notes: [SetupNote] = []
+    /// Whether nodeos can make a socket where the peer finds it. A container needs a mount, which its file must show.
+    private(set) var sharesSockets: Bool = true
 
     /// - Parameters:
     ///   - arguments: they take the place of those in the script.
@@ -24,6 +26,11 @@ struct NodeosStart {
             try takeScript(file, arguments: arguments, configFile: given)
         }
         if let moved = commandLine?.moved, !moved.isEmpty { service.movedOptions = NodeosCommandLine.list(moved) }
+        sharesSockets =
+            service.seesNewFolders
+            || ((file?.text ?? "") + "\n" + (arguments ?? "")).split(separator: "\n").contains {
+                $0.prefix { $0 != "#" }.contains(NodeosFolders.sockets)
+            }
     }
 
     /// Its command may be folded, a list, in the image or in another file, so it is never read.

@@ -48,6 +48,7 @@ final class Machine: Sendable {
     func configure(dialling others: [Machine], nodes: [Nodeos] = []) throws {
         let ports = others.map(\.gatePort) + nodes.map(\.p2p)
         try peer.edit { document in
+            document["external_producer_control"] = nil
             document["nodeos"] = [
                 "http": .string("http://127.0.0.1:\(nodeos.http)"),
                 "p2p": [

@@ -45,7 +45,7 @@ class Broker(Daemon):
         return f'amqp://{USER}@{self.host}:{self.port}'
 
     def setup_options(self) -> list[str]:
-        return ['--queue', self.address, '--queue-password', str(self.password_file)]
+        return ['--queue', self.address, '--queue-password', str(self.password_file), '--accept', 'plain-queue']
 
     def start(self, cluster: Sequence['Broker'] = ()) -> None:
         """`cluster` has all nodes, in the order of their starts. The last one declares the queues, so that each has a replica."""

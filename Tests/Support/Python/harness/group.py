@@ -58,6 +58,8 @@ class Group:
             if (section := file.pop('nodeos', None)) is not None and not peer.is_witness:
                 gates = [other.gate for other in self.peers if other is not peer and not other.is_witness]
                 file['nodeos'] = peer.guard_nodeos(gates) | section
+            elif section is None:
+                file.setdefault('external_producer_control', True)
             peer.file.write_text(json.dumps(file))
             peer.open_ports()
 

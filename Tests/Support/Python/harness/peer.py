@@ -49,14 +49,16 @@ class Peer(Daemon):
     def unpack(self, archive: Path) -> None:
         """Installs an archive of `prodha setup` as the README does, and adapts the paths that machines would share."""
         subprocess.run(['tar', '-xkf', archive, '-C', self.machine.etc], check=True)
-        text = self.file.read_text().replace('/var/lib/prodha', str(self.state))
+        sockets = ('/run/prodha-nodeos', str(self.machine.folder))
+        text = self.file.read_text().replace('/var/lib/prodha', str(self.state)).replace(*sockets)
         self.file.write_text(text if self.machine.space else text.replace(str(ETC), str(self.machine.etc)))
         if '\n  tls:\n' in text:
             self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
             self.tls.load_verify_locations(self.file.with_name('tls') / 'ca.pem')
         if (ini := self.file.with_name('nodeos.ini')).exists():
             # As bytes, so that nodeos gets the line ends that setup wrote.
-            self.nodeos.config = ini.read_bytes().decode()
+            self.nodeos.config = ini.read_bytes().decode().replace(*sockets)
+            ini.write_bytes(self.nodeos.config.encode())
         if self.instance:
             # The ports follow from the group's name.
             port = int(re.findall(r'address: "[^"]+:(\d+)', text)[0])

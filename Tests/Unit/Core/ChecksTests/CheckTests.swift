@@ -85,6 +85,7 @@ import Vocabulary
     ]
 
     private static let ofNodeos: [(check: String, text: String, group: Group)] = [
+        ("producer_guarded", "no producer has called", Group { $0.peers[0].production.control = .nobody }),
         ("nodeos_answers", "does not answer", Group { $0.peers[0].nodeos?.reachable = false }),
         ("nodeos_fits", "another chain", Group { $0.peers[0].nodeos?.condition = .wrongChain }),
         ("nodeos_fits", "other producers", Group { $0.chain.obstacle = .nodeosOtherProducers }),
@@ -112,7 +113,7 @@ import Vocabulary
         ),
         ("production_test", "did not wait", tested { $0.failure = .init(requests: .abandoned, key: "EOS7") }),
         ("spare_tested", "no production test yet", tested { _ in }),
-        ("spare_tested", "when it last led", tested { ($0.failedBefore, $0.hindrance) = (true, .turnedOff) }),
+        ("spare_tested", "when it last led", tested { ($0.failedBefore, $0.proved) = (true, true) }),
         ("spare_tested", "not in the schedule", tested { $0.hindrance = .notScheduled }),
         ("nodeos_obeys", "hangs", Group { $0.chain.steady = false }),
         ("p2p_links", "no p2p link", Group { $0.chain.linkedNodes = [] }),

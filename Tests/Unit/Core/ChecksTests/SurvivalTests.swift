@@ -109,7 +109,7 @@ import Vocabulary
         #expect(risk(group) == nil)
         group.peers[2].evidence?.chain?.productionTest?.proved = false
         #expect(risk(group)?.contains("prodha transfer 1") == true && expectsTest(group))
-        group.everywhere { $0.evidence?.chain?.productionTest?.hindrance = .turnedOff }
+        group.everywhere { $0.evidence?.chain?.productionTest?.hindrance = .linksUnknown }
         #expect(risk(group) != nil && !expectsTest(group))
         group.everywhere { $0.nodeos?.scheduled = false }
         #expect(risk(group) == nil)

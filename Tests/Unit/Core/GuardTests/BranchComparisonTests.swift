@@ -80,6 +80,48 @@ import Vocabulary
         #expect(compare(head: head, ofEast: false) <= 1 && verdict == nil)
     }
 
+    /// Whether the API would serve a read. The head itself may be shown, because it is too high to be this peer's.
+    private var isRead: Bool {
+        let status = peer.nodeosStatus
+        guard let head = status.head, let time = status.headTime else { return false }
+        let chain = peer.groupState.chainID ?? .zero
+        let info = NodeosInfo(chainID: chain, head: head, headTime: time, bestBlock: head, irreversible: head)
+        #expect(peer.value.mayShow(head, madeBy: nil, at: time, peer.facts))
+        return peer.value.mayShowChain(of: info, unappliedProducer: nil, peer.facts)
+    }
+
+    @Test(arguments: [false, true]) func aChainIsReadOnlyAfterItHasMatchedTheActiveRegions(ofEast: Bool) {
+        compare(head: 160, ofEast: ofEast)
+        #expect(!isRead, "no region is heard")
+        hear("west", epoch: 1_000_000, head: 900)
+        compare(head: 160, ofEast: ofEast, doesRegionAnswer: false)
+        #expect(!isRead)
+        compare(head: 160, ofEast: ofEast)
+        #expect(isRead == !ofEast)
+    }
+
+    @Test func aMatchOutlastsTheActiveRegionButNeitherItsSuccessorNorNodeos() {
+        for endsNodeos in [true, false] {
+            hear("west", epoch: 1_000_000, head: 900)
+            compare(head: 160, ofEast: false)
+            compare(head: 170, ofEast: false, doesRegionAnswer: false, doesRegionReport: false)
+            #expect(isRead)
+            if endsNodeos { peer.value.nodeosEnded() } else { hear("east", epoch: 2_000_000, head: 165) }
+            #expect(!isRead)
+        }
+    }
+
+    @Test func aPlannedSwitchFromThisRegionInterruptsNoRead() throws {
+        let last = try #require(peer.groupState.head?.block.id)
+        peer.nodeosStatus.head = last
+        peer.noteStatus()
+        let west = RegionReport(
+            name: "west", epoch: 9, activity: .active, activatedEpoch: 9, isCurrent: true,
+            head: Self.block(103, ofEast: false), inherited: last)
+        peer.facts.replica.regions.hear(west, from: PeerID(1), at: peer.facts.now)
+        #expect(peer.value.isOnBranchOfActiveRegion(peer.facts))
+    }
+
     @Test func theVerdictOutlastsTheActiveRegionAndEndsWithARestore() {
         hear("west", epoch: 1_000_000, head: 140)
         compare(head: 160, ofEast: true)

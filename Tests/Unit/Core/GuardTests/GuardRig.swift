@@ -64,9 +64,9 @@ final class GuardRig {
 
     func sign(_ digest: Checksum256, as signature: Signature) throws {
         let request = SigningRequest(number: 1, digest: digest, key: key, connection: 1)
-        value.signer?.confirmedPaused()
+        value.signer.confirmedPaused()
         for event in [SignatureGate.Event.requested(request), .signed(request, signature, keepsQueueOrder: true)] {
-            _ = value.signer?.step(event, .init(obstacle: nil, isCommitting: false, now: facts.now))
+            _ = value.signer.step(event, .init(obstacle: nil, isCommitting: false, now: facts.now))
         }
         try #require(value.outstandingDigest == digest)
     }

@@ -38,7 +38,7 @@ import Vocabulary
     private func isSigned() -> Bool {
         let request = SigningRequest(number: 1, digest: .zero, key: peer.key, connection: 1)
         var value = peer.value
-        value.signer?.confirmedPaused()
+        value.signer.confirmedPaused()
         return value.step(.signing(.requested(request)), peer.facts).contains {
             if case .sign = $0 { true } else { false }
         }
@@ -112,11 +112,5 @@ import Vocabulary
         (peer.facts.groupObstacle, peer.value.orders.mayProduce) = (.notLeader, false)
         #expect(list([dialled]) == [dialled.peer])
         #expect(list([]) == [] && peer.value.connectionsInterval == .seconds(3))
-    }
-
-    @Test func withoutAGateNodeosKeepsItsLinks() {
-        peer.value = NodeosGuard(
-            .init(producers: .all, signingKeys: nil, finalizer: nil, hasP2PGate: false), peer.facts)
-        #expect(list([dialled, accepted]) == [] && !peer.value.linksPastGate.exist)
     }
 }

@@ -14,7 +14,7 @@ import Vocabulary
     @Test func aPeerThatDoesNotLeadSignsNothing() throws {
         let peer = try GuardRig()
         peer.facts.groupObstacle = .noLeader
-        peer.value.signer?.confirmedPaused()
+        peer.value.signer.confirmedPaused()
         let request = SigningRequest(number: 1, digest: .zero, key: peer.key, connection: 1)
         let responses = peer.value.step(.signing(.requested(request)), peer.facts).compactMap {
             if case .respond(_, let response) = $0 { response } else { nil }
@@ -236,12 +236,12 @@ import Vocabulary
 
     @Test(arguments: [false, true]) func aPeerWhoseSignerWorksAgainOffersToLead(wasBrief: Bool) throws {
         let peer = try GuardRig()
-        peer.value.signer?.confirmedPaused()
+        peer.value.signer.confirmedPaused()
         for _ in 1...2 {
             peer.facts.now = peer.facts.now + .seconds(1)
             let request = SigningRequest(number: 1, digest: .zero, key: peer.key, connection: 1)
             for event in [SignatureGate.Event.requested(request), .failed(request, reason: "locked")] {
-                _ = peer.value.signer?.step(event, .init(obstacle: nil, isCommitting: false, now: peer.facts.now))
+                _ = peer.value.signer.step(event, .init(obstacle: nil, isCommitting: false, now: peer.facts.now))
             }
         }
         peer.value.record.madeNoBlock(in: 1, isProved: true)

@@ -72,7 +72,7 @@ import Testing
 
     @Test(arguments: [false, true]) func oldBlocksShowALateClockOnlyIfTheGateHasSignedThem(areSigned: Bool) {
         var (now, slot) = (Instant(nanoseconds: 0), UInt32(1000))
-        var control = NodeosControl(hasSignatureGate: true, at: now)
+        var control = NodeosControl(at: now)
         control.production = .resumed
         for number in UInt32(5)...9 {
             (now, slot) = (now + .milliseconds(500), slot + 1)

@@ -86,6 +86,37 @@ private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_
         #expect(test.result(for: [own]) == nil)
     }
 
+    @Test func theMarkStaysUntilNodeosHasAskedForASignature() throws {
+        let rig = try GuardRig()
+        func writes() -> [Bool] {
+            rig.value.step(.nodeos(.testMarkStored(hasSucceeded: true)), rig.facts).compactMap {
+                if case .storeTestMark(let isSet) = $0 { isSet } else { nil }
+            }
+        }
+        rig.value.productionTest.begin(for: own, in: BlockTimestamp(slot: 14), resumeDue: at(1))
+        #expect(writes() == [true])
+        rig.value.productionTest.sawUnprovedBlock(in: BlockTimestamp(slot: 14))
+        rig.value.nodeosEnded()
+        attempt(&rig.value.productionTest, nil)
+        #expect(writes() == [])
+        attempt(&rig.value.productionTest, Self.refusal)
+        #expect(writes() == [false])
+    }
+
+    @Test(arguments: [false, true]) func aPeerThatStartsWithTheMarkDoubtsItsNodeos(hasMark: Bool) throws {
+        let rig = try GuardRig()
+        var settings = NodeosGuard.Settings(producers: .all, signingKeys: [rig.key], finalizer: nil)
+        settings.hasTestMark = hasMark
+        #expect((NodeosGuard(settings, rig.facts).branch(rig.facts) == .suspect(.rivalFromTest)) == hasMark)
+    }
+
+    @Test func aMarkIsWrittenOneAtATimeAndAgainAfterAFailure() {
+        var mark = TestMark.stored(isSet: false)
+        #expect([true, false].map { mark.beginStoring(isSet: $0, at: at(0)) } == [true, false])
+        mark.storingEnded(hasSucceeded: false, at: at(1))
+        #expect([60, 61].map { mark.beginStoring(isSet: true, at: at($0)) } == [false, true])
+    }
+
     @Test func aRestartAndOtherKeysEndAPass() throws {
         func schedule(key: String) -> NodeosGuard.NodeosEvent {
             var schedule = ActiveSchedule(turns: ProducerSchedule([own]), keys: [own: [key]])
@@ -115,7 +146,7 @@ private func at(_ seconds: Int64) -> Instant { Instant(nanoseconds: seconds * 1_
     @Test func nothingIsSignedDuringATestEvenWithTheLease() throws {
         for isTesting in [false, true] {
             let rig = try GuardRig()
-            rig.value.signer?.confirmedPaused()
+            rig.value.signer.confirmedPaused()
             if isTesting { rig.value.control.trial = ProductionTrial(requestDue: at(1), takesBlocks: false) }
             let signs = rig.value.step(.signing(.requested(request)), rig.facts).contains {
                 if case .sign = $0 { true } else { false }

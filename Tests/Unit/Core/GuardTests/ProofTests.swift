@@ -317,15 +317,6 @@ import Vocabulary
         #expect(answer(blocks.last) == [.judged(ticket, [.pass, .pass, .pass])])
     }
 
-    @Test func withoutASignatureGateNodeosCannotProveItsOwnUncommittedBlocks() throws {
-        peer.value.producers = .only([Self.own])
-        peer.value.signer = nil
-        let block = signed(try header(on: head))
-        peer.nodeosStatus.irreversible = block.id
-        let ticket = peer.submit(outgoing: [block])
-        #expect(peer.advanceProofs() == [.failed(ticket, reason: leftBranch(101))])
-    }
-
     @Test func aSilentNodeosIsAskedAgainAndAtLastTheLinkEnds() throws {
         let ticket = peer.submit(outgoing: try chain(10...10))
         #expect(peer.advanceProofs() == [.ask(.headerAt(10))])
@@ -482,7 +473,7 @@ import Vocabulary
     @Test func aLeaderServesBlocksOnlyWhileItHasSignedNoFurtherOne() throws {
         peer.becomeLeader()
         #expect(peer.value.beginChainRead(of: .blocks, peer.facts) == nil, "an earlier process may have signed a block")
-        peer.value.signer?.confirmedPaused()
+        peer.value.signer.confirmedPaused()
         let read = try #require(peer.value.beginChainRead(of: .blocks, peer.facts))
         #expect(peer.value.mayAnswer(read, peer.facts) && peer.value.beginChainRead(of: .state, peer.facts) == nil)
         try peer.sign(try header(on: head).id.checksum, as: signature)

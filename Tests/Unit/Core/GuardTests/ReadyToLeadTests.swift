@@ -40,6 +40,16 @@ import Vocabulary
 
     private func report(_ name: String?) { _ = faulty.value.step(.request(.noteFailedCheck(name)), faulty.facts) }
 
+    @Test(arguments: [NodeosFitness.unusable, .faulty, .degraded, .healthy])
+    func onlyAWorkingNodeosCountsAsACopyOfItsBlocks(fitness: NodeosFitness) {
+        var report: GuardReport = GuardReport(withoutNodeos: leader, at: trio.now)
+        report.nodeos = GuardReport.Nodeos(fitness: fitness, chainID: .zero, irreversible: 70, recentBlocks: [])
+        trio.replicas[0].keep(report, of: one, at: trio.now)
+        #expect(leader.retention.irreversibleHeights[one] == ([.degraded, .healthy].contains(fitness) ? 70 : nil))
+        trio.replicas[0].keep(nil, of: one, at: trio.now)
+        #expect(leader.retention.irreversibleHeights[one] == nil)
+    }
+
     private func lasting(_ condition: NodeosStatus.Condition) {
         faulty.nodeosStatus.condition = condition
         faulty.value.control.unhealthy.observe(true, at: faulty.facts.now)

@@ -131,13 +131,14 @@ final class Stage {
     }
 
     func deliver(
-        _ tag: UInt64, _ sample: Sample, replyTo: String? = nil, blockQueue: String? = nil, redelivered: Bool = false
+        _ tag: UInt64, _ sample: Sample, replyTo: String? = nil, blockQueue: String? = nil, redelivered: Bool = false,
+        returns: Int64 = 0
     ) {
         step(
             .delivered(
                 .init(
                     tag: tag, body: sample.message, isRedelivered: redelivered, replyTo: replyTo,
-                    correlationID: replyTo.map { "c\(tag) of \($0)" }, blockQueue: blockQueue)))
+                    correlationID: replyTo.map { "c\(tag) of \($0)" }, blockQueue: blockQueue, returns: returns)))
     }
 }
 
@@ -148,10 +149,11 @@ extension QueueReply {
 extension OrderedQueue.ParsedDelivery {
     init(
         tag: UInt64, body: [UInt8]?, isRedelivered: Bool = false, replyTo: String? = nil,
-        correlationID: String? = nil, blockQueue: String? = nil
+        correlationID: String? = nil, blockQueue: String? = nil, returns: Int64 = 0
     ) {
         var delivery = OrderedQueue.Delivery(tag: tag, isRedelivered: isRedelivered)
         delivery.body = body
+        delivery.returns = returns
         delivery.replyTo = replyTo
         delivery.correlationID = correlationID
         delivery.blockQueue = blockQueue

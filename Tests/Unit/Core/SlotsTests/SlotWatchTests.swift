@@ -22,7 +22,7 @@ import Testing
         let (replica, now) = (try Replica.active(at: .other(100), producers: .several), Instant(nanoseconds: 0))
         let start = try #require(replica.state.head?.block.slot.slot)
         var nodeosGuard = NodeosGuard(
-            .init(producers: .only([own]), signingKeys: nil, finalizer: nil),
+            .init(producers: .only([own]), signingKeys: [], finalizer: nil),
             .init(replica, links: [], latestVotes: LatestVotes(), now: now, wallClock: 0))
         nodeosGuard.control.status = NodeosStatus(condition: .well)
         nodeosGuard.control.status.headTime = BlockTimestamp(slot: isBehind ? start - 13 : start)

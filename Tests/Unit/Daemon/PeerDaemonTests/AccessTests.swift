@@ -34,7 +34,8 @@ import Vocabulary
     @Test func onlyAProofLetsARequestPassUnauthenticatedOnes() throws {
         func isTrusted(_ access: Access, _ path: String, _ token: String? = nil) -> Bool {
             let headers = token.map { [("authorization", "Bearer \($0)")] } ?? []
-            return access.isTrusted(Request(method: .GET, path: path, headers: .init(headers), origin: .loopback))
+            return access.isTrusted(
+                Request(method: .GET, path: path, headers: .init(headers), origin: .loopback, clientAccount: root))
         }
         let (guarded, open) = (try access(Self.operatorToken, Self.readToken), try access(nil, nil))
         let tokens = [Self.operatorToken, Self.readToken, "wrong-0123456789-wrong", nil]
@@ -47,13 +48,14 @@ import Vocabulary
         user: UInt32? = nil
     ) -> [Access.Verdict] {
         var request = Request(method: .GET, path: "/", headers: .init(headers.map { ("authorization", $0) }))
-        request.clientSubject = subject
-        request.clientUser = user
+        request.certified = subject.map { Access.Caller.certificate(subject: $0) }
+        request.clientAccount = user.map(LocalAccount.init)
         request.origin = origin
         return [Permission.nothing, .reading, .operating].map { access.verdict($0, request) }
     }
 
     private let nobody = Access.Verdict.permitted(.nobody)
+    private let root = LocalAccount(id: 0)
     private let elsewhere = ClientOrigin.network([10, 0, 0, 1])
 
     /// Another peer forwards a call with its caller's permission. This peer's own credentials then do not apply.
@@ -88,8 +90,6 @@ import Vocabulary
             }
             // Two tokens in one request are ambiguous.
             #expect(verdicts(both, [asOperator, asReader], from: origin)[2] == .tokenWrong)
-            #expect(verdicts(Access(), from: origin) == [nobody, nobody, nobody])
-            #expect(verdicts(Access(), [asReader], from: origin) == [nobody, nobody, nobody])
         }
         #expect(verdicts(both, from: .loopback) == [nobody, nobody, .tokenMissing])
         #expect(verdicts(both, from: elsewhere) == [nobody, .tokenMissing, .tokenMissing])
@@ -101,11 +101,42 @@ import Vocabulary
         #expect(verdicts(readOnly)[2] == .tokenMissing)
     }
 
+    @Test func withoutCredentialsOnlyRootAndTheOwnUserChangeAnything() throws {
+        for user in [0, geteuid()] {
+            let account = Access.Verdict.permitted(.account(LocalAccount(id: user)))
+            #expect(verdicts(Access(), user: user) == [nobody, account, account])
+            #expect(verdicts(try access(Self.operatorToken, nil), user: user)[2] == .tokenMissing)
+        }
+        for user in [geteuid() + 1, nil] { #expect(verdicts(Access(), user: user) == [nobody, nobody, .wrongAccount]) }
+        // A reload has removed the tokens of an API that listens on the network.
+        #expect(verdicts(Access(), from: elsewhere) == [nobody, .tokenMissing, .tokenMissing])
+    }
+
+    @Test func anotherHostNeedsCredentialsForTheChainUnlessClientsAreWanted() throws {
+        var access = try access(Self.operatorToken, Self.readToken)
+        var request = Request(method: .GET, path: "/", origin: elsewhere)
+        #expect(access.verdict(.chain, request) == .tokenMissing)
+        #expect(access.verdict(.chain, Request(method: .GET, path: "/", origin: .loopback)) == nobody)
+        request.certified = Access.Caller.peer
+        #expect(
+            [.chain, .reading, .operating].map { access.verdict($0, request) } == [
+                nobody, .tokenMissing, .tokenMissing,
+            ])
+        #expect(!access.isTrusted(request))
+        // A peer passes its caller's token on.
+        request.headers = ["authorization": "Bearer \(Self.readToken)"]
+        #expect(access.verdict(.reading, request) == .permitted(.reader(name: "")))
+        request.certified = nil
+        #expect(access.verdict(.chain, request) == .permitted(.reader(name: "")))
+        access.servesRemoteClients = true
+        #expect(access.verdict(.chain, Request(method: .GET, path: "/", origin: elsewhere)) == nobody)
+    }
+
     @Test func aCertificateOrTheSocketIsAsGoodAsAToken() throws {
         for access in [try access(Self.operatorToken, Self.readToken), Access(hasOtherAuthentication: true)] {
             let alice = Access.Verdict.permitted(.certificate(subject: "/CN=alice"))
             #expect(verdicts(access, from: elsewhere, subject: "/CN=alice") == [nobody, alice, alice])
-            let user = Access.Verdict.permitted(.user(1000))
+            let user = Access.Verdict.permitted(.user(LocalAccount(id: 1000)))
             #expect(verdicts(access, from: .unixSocket, user: 1000) == [nobody, user, user])
             // Once any authentication is configured, anonymous callers are restricted.
             #expect(verdicts(access, from: .loopback) == [nobody, nobody, .tokenMissing])

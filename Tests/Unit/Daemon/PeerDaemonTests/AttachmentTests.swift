@@ -161,6 +161,14 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
 }
 
 @Suite struct NodeosLockTests {
+    @Test func eachSocketHasALockOfItsOwn() throws {
+        let folder = "/run/\(UInt64.random(in: 0 ... .max))"
+        let first = try NodeosLock(ServiceURL(unixSocket: "\(folder)/1.sock"))
+        _ = try NodeosLock(ServiceURL(unixSocket: "\(folder)/2.sock"))
+        #expect(throws: PlainError.self) { _ = try NodeosLock(ServiceURL(unixSocket: "\(folder)/1.sock")) }
+        _ = consume first
+    }
+
     @Test func oneProcessGuardsANodeos() throws {
         let port = 20_000 + Int(getpid()) % 20_000
         let url = ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: port))
@@ -192,7 +200,7 @@ private func id(_ number: UInt32, _ fill: UInt8 = 1) -> BlockID {
         let peers = (1...3).map { "{\"id\": \($0), \"address\": \"h\($0):9000\"}" }.joined(separator: ", ")
         let text = """
             {"leader_election_quorum_size": 2, "self": 1, "peers": [\(peers)], "nodeos": {"http": "http://127.0.0.1:8888",
-             "producers": ["bp1"], "signer": {"public_key": "\(key)", "key_file": "\(file.path)"}}}
+             "producers": ["bp1"], "p2p": {"node": "127.0.0.1:9876"}, "signer": {"public_key": "\(key)", "key_file": "\(file.path)"}}}
             """
         let loaded = ConfigurationLoader.load(bytes: Array(text.utf8), file: "c.json", environment: [:])
         return try AttachmentSettings(#require(loaded.configuration, "\(loaded.diagnostics)"))

@@ -75,22 +75,21 @@ import Testing
         func isShown(_ known: WritableKeyPath<Provenance, Bool>...) -> Bool {
             var block = Provenance(record)
             for fact in known { block[keyPath: fact] = true }
-            return ShownBlocks.mayShow(block, on: branch, hasP2PGate: true)
+            return ShownBlocks.mayShow(block, on: branch)
         }
         #expect(isShown(\.isForeign) && isShown(\.isInPublicChain))
         #expect(isShown(\.isTooHigh, \.isReceived) == (record == .committed))
     }
 
-    @Test(arguments: branches, [false, true])
-    func anotherRegionsBlockIsShownUnlessNodeosMayHaveOrphanedBlocks(branch: NodeosBranch, hasP2PGate: Bool) {
+    @Test(arguments: branches)
+    func anotherRegionsBlockIsShownUnlessNodeosMayHaveOrphanedBlocks(branch: NodeosBranch) {
         let shown = Provenance.SignOfOtherRegion.allCases.filter { sign in
             var block = Provenance(.aboveTheHead)
             block.signOfOtherRegion = sign
-            return ShownBlocks.mayShow(block, on: branch, hasP2PGate: hasP2PGate)
+            return ShownBlocks.mayShow(block, on: branch)
         }
         switch branch {
-        case .suspect(.rebased): #expect(shown == [.emptyLog])
-        case .suspect(.superseded): #expect(shown == (hasP2PGate ? [.emptyLog] : [.emptyLog, .tooHigh]))
+        case .suspect(.rebased), .suspect(.superseded): #expect(shown == [.emptyLog])
         default: #expect(shown == [.emptyLog, .tooHigh, .tooLate])
         }
     }

@@ -19,11 +19,10 @@ import Testing
         #expect(Set(Endpoints.all.map(\.path)).count == Endpoints.all.count)
     }
 
-    @Test func onlyHealthChecksAndWhatOtherRegionsReadNeedNoPermission() {
+    @Test func onlyHealthChecksAndTheStateOfTheRegionNeedNoPermission() {
         #expect(
             Endpoints.all.filter { $0.permission == .nothing }.map(\.path).sorted() == [
-                "/health/leader", "/health/live", "/health/ready", "/v1/prodha/region", "/v1/prodha/region/head",
-                "/v1/prodha/region/outline", "/v1/prodha/region/refusals",
+                "/health/leader", "/health/live", "/health/ready", "/v1/prodha/region",
             ])
     }
 }

@@ -48,7 +48,7 @@ final class FakeGroup: Group {
             {"self": 1, "leader_election_quorum_size": 2, "nodeos": {"http": "http://127.0.0.1:8888"},
              "peers": [{"id": 1, "address": "a:1"}, {"id": 2, "address": "b:1"}, {"id": 3, "address": "c:1"}]}
             """
-        let loaded = ConfigurationLoader.load(bytes: Array(text.utf8), file: "x.json", environment: [:])
+        let loaded = ConfigurationLoader.load(bytes: Array(text.utf8), file: "x.json", environment: [:], purpose: .tool)
         settings = NodeSettings(try #require(loaded.configuration, "\(loaded.diagnostics)"), versions: .current)
         events = EventStreams(eventLoop: loop, region: settings.region, peer: settings.raft.id, session: 1, hook: nil)
         self.log = log

@@ -60,7 +60,8 @@ import Vocabulary
         /// The body of the response, after any wait has timed out.
         func get(_ endpoint: any AnyEndpoint, _ query: String) throws -> String {
             let routes =
-                BlockAPI(group: group, attachment: nil, beacon: nil, head: CommittedHead()).routes
+                BlockAPI(group: group, attachment: nil, beacon: nil, head: CommittedHead(), traffic: APITraffic())
+                .routes
                 + LogAPI(group: group).routes
             let route = try #require(routes.first { $0.endpoint.path == endpoint.path })
             let request = Request(method: .GET, path: endpoint.path, query: try #require(Query(parsing: query)))

@@ -16,6 +16,8 @@ import Vocabulary
         let bytes = news.encoded()
         #expect(MemberNews(encoded: bytes + [7]) == news)
         for count in bytes.indices { #expect(MemberNews(encoded: Array(bytes.prefix(count))) == nil) }
+        let withHosts = MemberNews(hosts: [PeerID(1): "bp1.example.net", PeerID(4): "2001:db8::4"])
+        #expect(MemberNews(encoded: withHosts.encoded()) == withHosts)
         #expect(PeerReport(encoded: bytes) == nil && MemberNews(encoded: PeerReport().encoded()) == nil)
     }
 
@@ -49,6 +51,19 @@ import Vocabulary
         #expect(try marks.outsideNodes() == [])
         try marks.remember(outsideNodes: names)
         #expect(try Data(contentsOf: folder.appending(path: "outside-nodes")) == Data(contentsOf: fixture))
+    }
+
+    /// Every later release must read this form.
+    @Test func theStoredMarkOfAProductionTestOpens() throws {
+        #expect(MarkerFiles(directory: Repository.file("Tests/Support/StoredForms").path).hasTestMark)
+        let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        let marks = MarkerFiles(directory: folder.path)
+        for isSet in [false, true, false] {
+            try marks.storeTestMark(isSet: isSet)
+            #expect(marks.hasTestMark == isSet)
+        }
     }
 
     @Test func rejoiningSetsTheDataAsideOnce() throws {

@@ -62,6 +62,20 @@ import Vocabulary
         }
     }
 
+    @Test func theWatermarkIsDecodedCompletelyOrNotAtAll() {
+        var sent: PeerReport = PeerReport(chain: .init(acceptsOtherProducers: false))
+        let released: [UInt8] = sent.encoded()
+        sent.watermark = Watermark(voterSince: 3, writes: 70_000)
+        let bytes: [UInt8] = sent.encoded()
+        #expect(bytes.starts(with: released) && PeerReport(encoded: bytes)?.watermark == sent.watermark)
+        #expect(PeerReport(encoded: bytes)?.start == GuardReport.Start())
+        for count in released.count..<bytes.count {
+            #expect(PeerReport(encoded: Array(bytes.prefix(count)))?.watermark == Watermark.none)
+        }
+        sent.watermark.writes = .max
+        #expect(PeerReport(encoded: sent.encoded())?.watermark == Watermark.none)
+    }
+
     @Test func theRecordFollowsAllThatReleasedVersionsRead() {
         let clean = PeerReport(chain: .init(acceptsOtherProducers: true))
         var failed = clean

@@ -1,15 +1,67 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Glibc
 import HTTP
 import Keys
+import Logging
+import NIOConcurrencyHelpers
+import NIOCore
 import NIOHTTP1
+import NIOPosix
+import Networking
 import Testing
+import Vocabulary
 
 @testable import PeerDaemon
 
 @Suite struct SigningAccessTests {
-    private func refusal(_ path: String, secret: SigningSecret?) -> SigningAccess.Refusal? {
-        SigningAccess(names: HostNames(["127.0.0.1"]), secret: secret).refusal(of: Request(method: .POST, path: path))
+    private func refusal(
+        _ path: String, secret: SigningSecret?, of user: UInt32? = 0,
+        beside nodeos: NodeosAccount = NodeosAccount { nil }
+    ) -> SigningAccess.Refusal? {
+        SigningAccess(names: HostNames(["127.0.0.1"]), secret: secret, nodeos: nodeos)
+            .refusal(of: Request(method: .POST, path: path, clientAccount: user.map(LocalAccount.init)))
+    }
+
+    @Test func withoutASecretOnlyTheFirstAndPresentUserOfNodeosIsAdded() {
+        let (first, other) = (geteuid() + 1, geteuid() + 2)
+        let owner = NIOLockedValueBox<UInt32?>(first)
+        let nodeos = NodeosAccount { owner.withLockedValue { $0.map(LocalAccount.init) } }
+        func admitted() -> [UInt32?] {
+            [0, first, other, nil].filter { refusal(SigningSecret.route, secret: nil, of: $0, beside: nodeos) == nil }
+        }
+        #expect(admitted() == [0, first])
+        for (listener, expected) in [(nil, [0]), (other, [0]), (first, [0, first])] {
+            owner.withLockedValue { $0 = listener }
+            #expect(admitted() == expected)
+        }
+    }
+
+    @Test func aReservedPortRefusesConnectionsAndAdmitsOnlyAListenerThatMayShareIt() async throws {
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        func server() -> ServerHandle {
+            ServerHandle(on: loop, ownerLoop: loop) {
+                HTTPServer(eventLoop: loop, logger: Logger(label: "gate")) { _ in
+                    loop.makeSucceededFuture(.text(.ok, ""))
+                }
+            }
+        }
+        let bootstrap = ServerBootstrap(group: loop).serverChannelOption(
+            .socketOption(.init(rawValue: SO_REUSEPORT)), value: 1)
+        let peer = try await bootstrap.bind(to: SocketAddress(ipAddress: "127.0.0.1", port: 0)).get()
+        let address = try #require(peer.localAddress)
+        let sockets = try PortReservation.reserve([address])
+        defer { for socket in sockets { close(socket) } }
+        try await peer.close()
+        await #expect(throws: IOError.self) { try await ClientBootstrap(group: loop).connect(to: address).get() }
+        let port = try #require(address.port)
+        await #expect(throws: PlainError.self) { try await server().start(host: "127.0.0.1", port: port).get() }
+        let again = server()
+        try await again.start(host: "127.0.0.1", port: port, isReserved: true).get()
+        await #expect(throws: PlainError.self) {
+            try await server().start(host: "127.0.0.1", port: port, isReserved: true).get()
+        }
+        try await again.stop().get()
     }
 
     @Test func onlyTheWholeSecretIsAdmitted() {

@@ -66,7 +66,10 @@ import Testing
             [file(1), file(2, #""max_clock_drift": 0.02,"#)], .warning, in: "east-2.json", line: 4, "max_clock_drift",
             "0.02")
         expect(
-            [file(1), file(2, #""nodeos": {"http": "http://127.0.0.1:8888", "producers": ["bp"]},"#)], .error,
+            [
+                file(1),
+                file(2, #""nodeos": {\#(Samples.gates), "http": "http://127.0.0.1:8888", "producers": ["bp"]},"#),
+            ], .error,
             in: "east-2.json", line: 4, "nodeos", "producers is given")
         expect([file(1), file(1)], .warning, in: "east-1.json", line: 1, "self", "east/1")
     }

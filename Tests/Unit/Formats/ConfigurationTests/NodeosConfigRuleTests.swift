@@ -154,9 +154,9 @@ import Vocabulary
     @Test(
         arguments: [
             ("0.0.0.0:8888", .error), (":8888", .error), ("[::]:8888", .error), ("198.51.100.1:8888", .error),
-            ("bp.example.org:8888", .error), ("10.0.0.1:8888", .warning), ("127.0.0.1:8888", nil), ("[::1]:8888", nil),
+            ("bp.example.org:8888", .error), ("10.0.0.1:8888", .error), ("127.0.0.1:8888", nil), ("[::1]:8888", nil),
             ("0:8888", .error), (":::8888", .error), ("0.0.0.0:http-alt", .error), ("0.0.0.0: 8888", .error),
-            ("[fe80::1%eth0]:8888", .error), ("127.1:8888", nil), ("::1:8888", nil), ("0xa.1:8888", .warning),
+            ("[fe80::1%eth0]:8888", .error), ("127.1:8888", nil), ("::1:8888", nil), ("0xa.1:8888", .error),
         ] as [(String, Diagnostic.Severity?)])
     func aProducerOrNetAPIOnTheNetworkIsReported(_ address: String, _ severity: Diagnostic.Severity?) {
         func exposures(_ lines: String...) -> [Diagnostic.Severity] {
@@ -212,6 +212,26 @@ import Vocabulary
             ])
     }
 
+    @Test func aSocketMustBeServedWhereProdhaCallsIt() throws {
+        let peer = try Samples.guarding(http: "unix:/run/n/api.sock")
+        func categories(at path: String) -> String {
+            let own = NodeosHTTPServer.neededCategories.map { "\($0),\(path)" }
+            let lines = (["chain_ro,127.0.0.1:8888"] + own).map { "http-category-address = \($0)" }
+            return Samples.nodeos(3, "http-server-address = http-category-address", adding: lines)
+        }
+        func single(at path: String) -> String {
+            Samples.nodeos(3, "http-server-address =", adding: ["unix-socket-path = \(path)"])
+        }
+        for file in [categories, single] {
+            #expect(nodeosFindings(file("/run/n/api.sock"), peer) == [])
+            #expect(nodeosFindings(file("/run/n/api.sock")) == [])
+            #expect(nodeosFindings(file("./api.sock"), peer) == [])
+            let found = nodeosFindings(file("/run/other/api.sock"), peer)
+            #expect(!found.isEmpty && found.allSatisfy { $0.suggestion?.hasSuffix("/run/n/api.sock") == true })
+        }
+        expect(adding: "# nothing", found: ["3 error unix-socket-path; add: unix-socket-path = /run/n/api.sock"], peer)
+    }
+
     // MARK: - Links
 
     @Test func aPeerAddressThatBypassesTheGateIsAnError() throws {
@@ -230,29 +250,18 @@ import Vocabulary
                 "14 error p2p-bp-gossip-endpoint; remove this line",
             ])
         expect(adding: "p2p-peer-address = here", found: ["13 error p2p-peer-address; remove this line"])
-        // Without the gate nodeos has its own links.
-        expect(adding: "p2p-peer-address = seed.example.org:9876", found: [], try Samples.guarding(p2p: nil))
     }
 
-    /// prodha gives nodeos the blocks of the group over p2p, with the gate or without.
+    /// prodha gives nodeos the blocks of the group over p2p.
     @Test func nodeosMustListenForProdhasBlocks() throws {
         let write = "4 error p2p-listen-endpoint; write: p2p-listen-endpoint = 127.0.0.1:9876"
-        for p2p in [nil, #""local_listen": "127.0.0.1:9878", "peers": ["a.example:1"]"#] {
-            let peer = try Samples.guarding(p2p: p2p)
-            let dialled = p2p == nil ? [] : ["p2p-peer-address = 127.0.0.1:9878"]
-            func briefs(_ line: String) -> [String] {
-                nodeosFindings(Samples.nodeos(4, line, adding: dialled), peer).map(\.brief)
-            }
-            #expect(briefs("p2p-listen-endpoint =") == [write])
-            #expect(briefs("p2p-listen-endpoint = 127.0.0.1:9999") == [write])
-            #expect(briefs("p2p-listen-endpoint = 127.0.0.1:9876") == [])
+        let peer = try Samples.guarding(p2p: #""local_listen": "127.0.0.1:9878", "peers": ["a.example:1"]"#)
+        func briefs(_ line: String) -> [String] {
+            nodeosFindings(Samples.nodeos(4, line, adding: ["p2p-peer-address = 127.0.0.1:9878"]), peer).map(\.brief)
         }
-        let unguarded = try Samples.guarding(p2p: nil)
-        expect(4, nil, [], unguarded)
-        expect(4, "p2p-listen-endpoint = 0.0.0.0:9876", [], unguarded)
-        expect(
-            adding: "allowed-connection = none",
-            found: ["13 error allowed-connection; \(Self.admitProdha)"], unguarded)
+        #expect(briefs("p2p-listen-endpoint =") == [write])
+        #expect(briefs("p2p-listen-endpoint = 127.0.0.1:9999") == [write])
+        #expect(briefs("p2p-listen-endpoint = 127.0.0.1:9876") == [])
     }
 
     @Test func nodeosMayDialItsOwnGate() throws {
@@ -336,7 +345,7 @@ import Vocabulary
         let remote = try Samples.guarding(p2p: #""node": "10.0.0.7:9876""#)
         expect(
             4, "p2p-listen-endpoint = 0.0.0.0:9876",
-            ["4 warning p2p-listen-endpoint; let a firewall admit only the gate to port 9876"], remote)
+            [write], remote)
         let onOnePort = try Samples.guarding(p2p: #""node": "127.0.0.1:9876", "listen": "0.0.0.0:9876""#)
         expect(
             4, Samples.nodeosLines[3],
@@ -365,10 +374,6 @@ import Vocabulary
         expect(10, "signature-provider = \(Samples.publicKey)=KEOSD:http://127.0.0.1:10988", [write])
         expect(10, nil, ["7 error signature-provider; add: \(line)"], peer)
         expect(10, "signature-provider = \(Samples.publicKey)", [write], peer)
-        // Without the gate nodeos has its own key.
-        expect(
-            10, "signature-provider = \(Samples.publicKey)=KEY:\(Samples.privateKey)", [],
-            try Samples.guarding(signer: nil))
     }
 
     @Test func productionSettingsMustMatchProdhasFile() throws {

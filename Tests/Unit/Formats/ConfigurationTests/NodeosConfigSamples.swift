@@ -37,13 +37,17 @@ extension Samples {
         return (lines + more).joined(separator: "\n") + "\n"
     }
 
+    /// What `nodeos.http` needs beside it.
+    static let gates =
+        #""p2p": {"node": "127.0.0.1:9876"}, "signer": {"public_key": "\#(publicKey)", "keosd_url": "http://127.0.0.1:6666"}"#
+
     /// The configuration of the prodha beside that nodeos.
     static func guarding(
-        p2p: String? = #""node": "127.0.0.1:9876", "listen": "0.0.0.0:9877", "peers": ["seed.example.org:9876"]"#,
-        signer: String? = #""public_key": "\#(publicKey)", "keosd_url": "http://127.0.0.1:6666""#,
+        p2p: String = #""node": "127.0.0.1:9876", "listen": "0.0.0.0:9877", "peers": ["seed.example.org:9876"]"#,
+        signer: String = #""public_key": "\#(publicKey)", "keosd_url": "http://127.0.0.1:6666""#,
         http: String = "http://127.0.0.1:8888", _ more: String = ""
     ) throws -> Configuration {
-        let gates = [p2p.map { #""p2p": {\#($0)}"# }, signer.map { #""signer": {\#($0)}"# }].compactMap { $0 }
+        let gates = [#""p2p": {\#(p2p)}"#, #""signer": {\#(signer)}"#]
         let nodeos = ([#""http": "\#(http)""#] + gates + (more.isEmpty ? [] : [more])).joined(separator: ", ")
         let result = load(extended(#""nodeos": {\#(nodeos)}"#))
         return try #require(result.configuration, "\(result.diagnostics)")

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Foundation
 import Testing
 import Vocabulary
 
@@ -8,7 +9,7 @@ import Vocabulary
 @Suite struct QueueRuleTests {
     private func load(_ amqp: String) -> LoadResult {
         ConfigurationTests.load(
-            Samples.extended(#""nodeos": {"http": "http://127.0.0.1:8888"}, "amqp": {\#(amqp)}"#))
+            Samples.extended(#""nodeos": {\#(Samples.gates), "http": "http://127.0.0.1:8888"}, "amqp": {\#(amqp)}"#))
     }
 
     @Test func theQueueDefaultsAreThoseOfTaurus() throws {
@@ -27,24 +28,28 @@ import Vocabulary
     @Test func amongOtherProducersTheWaitForTheTurnIsExplained() {
         let result = ConfigurationTests.load(
             Samples.extended(
-                #""nodeos": {"http": "http://127.0.0.1:8888", "producers": ["bp1"]}, "amqp": {"address": "amqp://127.0.0.1"}"#
+                #""nodeos": {\#(Samples.gates), "http": "http://127.0.0.1:8888", "producers": ["bp1"]}, "amqp": {"address": "amqp://127.0.0.1"}"#
             ))
         #expect(result.has(.warning, "amqp.address", "they wait for its turn"), "\(result.diagnostics)")
     }
 
     @Test func everyQueueSettingIsRead() throws {
+        let key = FileManager.default.temporaryDirectory.appending(path: "prodha-key-\(UUID())").path
+        try #require(
+            FileManager.default.createFile(atPath: key, contents: Data([1]), attributes: [.posixPermissions: 0o600]))
+        defer { try? FileManager.default.removeItem(atPath: key) }
         let result = load(
             """
             "address": "amqps://bp:s3c%40ret@broker.example.com:5999/taurus", "queue": "bptrx", "queue_size": 65535,
             "retry_timeout_us": 0, "retry_interval_us": 10000, "ack_mode": "executed", "root_cert_file": "/etc/passwd",
-            "cert_file": "/etc/group", "key_file": "/etc/hosts", "reply_format": "packed", "startup_stopped": true
+            "cert_file": "/etc/group", "key_file": "\(key)", "reply_format": "packed", "startup_stopped": true
             """)
         let amqp = try #require(result.configuration?.amqp, "\(result.errors)")
         #expect(amqp.address.user == "bp" && amqp.address.password == "s3c@ret" && amqp.address.isTLS)
         #expect(amqp.address.endpoint == HostPort(host: "broker.example.com", port: 5999))
         #expect(amqp.address.virtualHost == "taurus" && amqp.queue == "bptrx" && amqp.queueSize == 65535)
         #expect(amqp.retryTimeout == .zero && amqp.retryInterval == .milliseconds(10) && amqp.ackMode == .executed)
-        #expect(amqp.tls == .init(rootFile: "/etc/passwd", certificateFile: "/etc/group", keyFile: "/etc/hosts"))
+        #expect(amqp.tls == .init(rootFile: "/etc/passwd", certificateFile: "/etc/group", keyFile: key))
         #expect(result.has(.warning, "amqp.ack_mode", "lost when the leader dies"))
         #expect(!"\(amqp.address)".contains("ret"))
         #expect(amqp.replyFormat == .packed && amqp.startsStopped)
@@ -54,7 +59,8 @@ import Vocabulary
     @Test func theAddressMayComeFromTheEnvironment() throws {
         func load(_ amqp: String, _ environment: [String: String]) -> LoadResult {
             ConfigurationTests.load(
-                Samples.extended(#""nodeos": {"http": "http://127.0.0.1:8888"}, "amqp": {\#(amqp)}"#),
+                Samples.extended(
+                    #""nodeos": {\#(Samples.gates), "http": "http://127.0.0.1:8888"}, "amqp": {\#(amqp)}"#),
                 environment: environment)
         }
         let variable = ["EOSIO_AMQP_ADDRESS": "amqp://bp:secret@127.0.0.1:5999"]

@@ -29,17 +29,6 @@ import Testing
         Samples.nodeos(10, "signature-provider = \(Samples.publicKey)=KEOSD:http://127.0.0.1:\(port)\(path)")
     }
 
-    @Test func aSignerWithoutASecretWorksWithAWarning() throws {
-        func warnings(_ signer: String) throws -> [String?] {
-            let text = Samples.extended(#""nodeos": {"http": "http://127.0.0.1:8888", "signer": {\#(signer)}}"#)
-            let result = ConfigurationLoader.load(bytes: Array(text.utf8), file: "c.json", environment: [:])
-            try #require(result.configuration != nil, "\(result.diagnostics)")
-            return result.diagnostics.map(\.key)
-        }
-        #expect(try warnings(key).contains("nodeos.signer.secret_file"))
-        #expect(try !warnings(#"\#(key), "secret_file": "\#(secretFile)""#).contains("nodeos.signer.secret_file"))
-    }
-
     @Test func nodeosMustSendTheGatesSecretAndNoFindingShowsIt() throws {
         let peer = try Samples.guarding(signer: #"\#(key), "secret_file": "\#(secretFile)""#)
         #expect(nodeosFindings(nodeos(path: secret.path), peer) == [])
@@ -56,11 +45,16 @@ import Testing
         }
     }
 
-    @Test(arguments: [(0o600, 0), (0o640, 0), (0o644, 1)])
-    func aConfigurationThatEverybodyCanReadGivesTheSecretAway(_ mode: Int, _ warnings: Int) throws {
-        let file = folder.appending(path: "config.ini").path
-        try write(nodeos(path: secret.path), to: file, mode: mode)
+    @Test(arguments: [(0o600, 0o755, 0), (0o640, 0o755, 0), (0o644, 0o750, 0), (0o644, 0o755, 1)])
+    func aConfigurationThatEverybodyCanReadGivesTheSecretAway(_ mode: Int, _ folderMode: Int, _ errors: Int) throws {
+        // The folder for temporary files may be private.
+        let folder = "/tmp/prodha-ini-\(UUID())"
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        try FileManager.default.setAttributes([.posixPermissions: folderMode], ofItemAtPath: folder)
+        try write(nodeos(path: secret.path), to: "\(folder)/config.ini", mode: mode)
         var check = NodeosConfigCheck()
-        #expect(check.findings(file: file, beside: nil).map(\.severity) == Array(repeating: .warning, count: warnings))
+        let found = check.findings(file: "\(folder)/config.ini", beside: nil)
+        #expect(found.map(\.severity) == Array(repeating: .error, count: errors))
     }
 }

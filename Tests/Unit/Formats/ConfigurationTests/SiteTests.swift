@@ -32,7 +32,7 @@ import Testing
     }
 
     @Test func aWitnessHasNoNodeos() {
-        let nodeos = #""nodeos": {"http": "http://127.0.0.1:8888"},"#
+        let nodeos = #""nodeos": {\#(Samples.gates), "http": "http://127.0.0.1:8888"},"#
         #expect(load(me: 5, nodeos).has(.error, "nodeos", "peer 5 is a witness"))
         #expect(load(me: 1, nodeos).configuration != nil)
         let mostlyWitnesses = ["", ""] + Array(repeating: #""witness": true"#, count: 3)

@@ -39,7 +39,7 @@ import Vocabulary
         #expect(
             configuration.dataDirectory == DefaultDataDirectory(named: "default-\(id)", file: configuration.file).usual)
         #expect(configuration.nodeos == NodeosSettings())
-        #expect(result.warnings.count == 3, "plaintext, no token and no nodeos: \(result.warnings)")
+        #expect(result.warnings.count == 1, "no nodeos: \(result.warnings)")
     }
 
     @Test func theOldestVariantsLoad() throws {
@@ -59,7 +59,7 @@ import Vocabulary
         #expect(!configuration.isActive)
         let asText = Samples.taurus().replacing(#""listening_port": 8988"#, with: #""listening_port": "8988""#)
         #expect(load(asText).configuration?.peers.first?.listeningPort == 8988)
-        #expect(load(asText).warnings.count == 3)
+        #expect(load(asText).warnings.count == 1)
     }
 
     /// Each case breaks a rule that Taurus lacks. That is a warning in a Taurus file, and an error in a prodha file.
@@ -185,7 +185,7 @@ import Vocabulary
         for text in variants.map({ String($0) }) {
             let result = load(text)
             #expect(result.configuration?.isTaurusFile == true, "\(text): \(result.errors)")
-            #expect(result.warnings.count > 3, "\(text): \(result.warnings)")
+            #expect(result.warnings.count > 1, "\(text): \(result.warnings)")
         }
         // The text after the closing brace was meant to be part of the file.
         let cut = file[..<end] + #"}, "nodeos": {"http": "127.0.0.1:8888"}}"#
@@ -206,7 +206,20 @@ import Vocabulary
         #expect(load(Samples.extended(#""region": "east""#)).has(.warning, "nodeos", control))
         #expect(!load(Samples.extended(control)).warnings.contains { $0.key == "nodeos" })
         let half = load(Samples.extended(#""nodeos": {"http": "127.0.0.1:8888"}"#))
-        #expect(half.has(.warning, "nodeos", "nodeos.signer and nodeos.p2p are not given"))
+        #expect(half.has(.error, "nodeos", "nodeos.signer and nodeos.p2p are not given"))
+    }
+
+    @Test func theChainIsOpenOnlyWhereTheFileMeansClients() throws {
+        func isOpen(_ api: String, _ more: String = "") throws -> Bool {
+            let text = Samples.extended(#""api": {\#(api)}\#(more)"#)
+            let result = ConfigurationLoader.load(
+                bytes: Array(text.utf8), file: "c.json", environment: [:], purpose: .tool)
+            return try #require(result.configuration, "\(result.errors)").servesRemoteClients
+        }
+        let network = #""listen": "[::]:9988", "token_file": "/t", "tls": {"cert_file": "/c", "key_file": "/k"}"#
+        let regions = #", "regions": [{"name": "west", "peers": [{"id": 1, "api": "https://w:1"}]}]"#
+        #expect(try isOpen(network) && isOpen(network + #", "remote_clients": true"#, regions))
+        #expect(try !isOpen("") && !isOpen(network, regions) && !isOpen(network + #", "remote_clients": false"#))
     }
 
     @Test func twoPeersNeverShareAnID() throws {
@@ -222,7 +235,7 @@ import Vocabulary
     @Test func anElectionTimerBelowTheLeaseIsFine() {
         let result = load(Samples.taurus(extra: #""election_timeout_lower_bound_ms": 300,"#))
         #expect(result.configuration?.electionUpper == .milliseconds(600))
-        #expect(result.warnings.count == 3, "\(result.warnings)")
+        #expect(result.warnings.count == 1, "\(result.warnings)")
     }
 
     @Test(arguments: Configuration.keys.map(\.known))

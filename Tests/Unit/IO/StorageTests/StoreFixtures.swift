@@ -97,6 +97,7 @@ struct Model: Equatable {
                 (base, baseTerm) = (dropThrough, term)
             }
         case .flag(let record): flag = record
+        case .watermarks: break
         case .commit(let index): state.commit = max(state.commit, index)
         }
     }

@@ -231,7 +231,7 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
 
     /// The core adds to and subtracts from these without checks.
     @Test func valuesThatCouldOverflowTheCoreAreRefused() throws {
-        let beyond = BodyReader.maxCounter + 1
+        let beyond = WireFormat.maxCounter + 1
         let round = Round(sentAt: Instant(nanoseconds: 0), grant: .zero)
         let messages: [Message] = [
             .transferRequest(term: beyond),

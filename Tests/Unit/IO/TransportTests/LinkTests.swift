@@ -143,9 +143,7 @@ private final class NextVersion: Sendable {
     /// The system gives ::1 first where localhost has it.
     @Test func allAddressesOfANameAreTried() async throws {
         for listening in ["127.0.0.1", "::1"] {
-            var first = settings(1)
-            first.listenHost = listening
-            let one = try await PeerHandle.make(first)
+            let one = try await PeerHandle.make(settings(1, host: listening))
             let started = try? await one.start()
             let isKnown = try await NameResolver.shared.addresses(
                 of: HostPort(host: "localhost", port: 1), on: MultiThreadedEventLoopGroup.singleton.next()
@@ -181,7 +179,7 @@ private final class NextVersion: Sendable {
 
     @Test func aRestartedPeerLinksUpAgain() async throws {
         let (one, two) = try await pair()
-        let port = try #require(try await one.with { $0.server?.localAddress?.port })
+        let port = try #require(try await one.with { $0.listeners.first?.localAddress?.port })
         try await one.stop()
         try await eventually("peer 2 notices") { try await !two.isLinked(to: 1) }
         let again = try await PeerHandle.make(settings(1, ports: [1: port]))
@@ -221,7 +219,7 @@ private final class NextVersion: Sendable {
             _ = try await other.start()
             Issue.record("two peers listen on one port")
         } catch let error as TransportError {
-            #expect("\(error)".contains("cannot listen for peers on *:\(port)"))
+            #expect("\(error)".contains("cannot listen for peers on 127.0.0.1:\(port)"))
             #expect("\(error)".contains("in use"))
         }
         try await other.stop()

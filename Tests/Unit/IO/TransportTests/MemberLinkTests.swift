@@ -50,13 +50,17 @@ import Vocabulary
     }
 
     /// A leader that joined with an entry that the other one is yet to get from it.
-    @Test func aMemberThatIsNotKnownYetIsLetInByItsGroup() async throws {
+    @Test func aMemberThatIsNotKnownYetIsLetInOnceALinkedPeerNamesItsHost() async throws {
         let one = try await make(settings(1))
         let port = try await one.start()
         var new = settings(3, of: 3, ports: [1: port])
         new.membersAt = 4
         let three = try await make(new)
         _ = try await three.start()
+        try await eventually("peer 3 is refused") {
+            try await three.status(of: 1).lastRefusal?.contains("does not know yet") == true
+        }
+        try await one.with { $0.reportedHosts[PeerID(3)] = "127.0.0.1" }
         try await eventually("they are linked") { try await one.events() == ["up 3"] }
         try await three.stop()
         try await one.stop()

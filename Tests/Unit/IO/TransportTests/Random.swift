@@ -11,7 +11,7 @@ extension SplitMix64 {
     mutating func counter() -> UInt64 {
         switch next() % 4 {
         case 0: return next() % 3
-        case 1: return BodyReader.maxCounter - next() % 3
+        case 1: return WireFormat.maxCounter - next() % 3
         default: return next() >> (next() % 62 + 2)
         }
     }

@@ -174,7 +174,7 @@ struct PeerHandle: Sendable {
 
     func start() async throws -> Int {
         try await with { $0.start() }.get()
-        return try #require(try await with { $0.server?.localAddress?.port })
+        return try #require(try await with { $0.listeners.first?.localAddress?.port })
     }
 
     func stop() async throws { try await with { $0.stop() }.get() }
@@ -200,7 +200,7 @@ func settings(
     let peers = (1...count).map { (PeerID($0), HostPort(host: host, port: ports[$0] ?? ($0 == id ? 0 : 9))) }
     return LinkSettings(
         id: PeerID(id), region: region, peers: Dictionary(uniqueKeysWithValues: peers),
-        quorum: quorum ?? count / 2 + 1, listenHost: nil, limits: limits, tls: tls)
+        quorum: quorum ?? count / 2 + 1, limits: limits, tls: tls)
 }
 
 /// A raw client that sends whatever a test wants, and reads only on request.

@@ -72,6 +72,23 @@ private struct Folder {
         return Dictionary(uniqueKeysWithValues: texts)
     }
 
+    @Test func aSecondRegionAdmitsRemoteClientsOnlyOnRequest() throws {
+        let group = try Folder()
+        var machine = GroupFile(try #require(try group.archive("east-1").text(of: MachineArchive.groupFile)))
+        func isOpenAfter(_ change: (inout FolderChange) throws -> Void) throws -> Set<Bool> {
+            try group.change(change)
+            machine.takeSharedKeys(
+                from: GroupFile(try group.archive("east-1").text(of: MachineArchive.groupFile) ?? ""))
+            return Set(
+                try group.archives.map(\.configuration.servesRemoteClients) + [
+                    machine.text.contains("remote_clients: true")
+                ])
+        }
+        #expect(try isOpenAfter { try $0.addRegion("west=192.0.2.11,192.0.2.12,192.0.2.13", witnesses: []) } == [false])
+        #expect(try isOpenAfter { $0.admitsRemoteClients = true } == [true])
+        #expect(try isOpenAfter { try $0.addPeer("west=192.0.2.14", witnesses: []) } == [true])
+    }
+
     /// Together these seeds add and remove peers and regions, with witnesses and each form of listener.
     @Test(arguments: [11, 16, 17, 22]) func aGroupThatHasGrownHasTheFilesOfOneMadeAtOnce(seed: Int) throws {
         var state = UInt64(seed)
@@ -151,16 +168,16 @@ private struct Folder {
         }
     }
 
-    @Test(arguments: ["", "finalizers-dir = /srv/votes"]) func onlyANewKeyGetsANewFolderForItsVotes(line: String) throws
-    {
+    @Test(arguments: ["", "finalizers-dir = /var/lib/nodeos-finalizers"])
+    func onlyANewKeyGetsANewFolderForItsVotes(line: String) throws {
         let group = try Folder(more: line)
         let steps = try group.change { try $0.addPeer("192.0.2.4", witnesses: []) }.text
         let folders = try group.archives.map {
             NodeosConfigFile.options(in: $0.nodeosText ?? "")["finalizers-dir"].map(\.value)
         }
         let made = [[]] + (2...4).map { ["/var/lib/nodeos-finalizers/east-\($0)"] }
-        #expect(folders == (line.isEmpty ? made : Array(repeating: ["/srv/votes"], count: 4)))
-        #expect(steps.contains("install -d -m 700 -o nodeos /var/lib/nodeos-finalizers/east-4") == line.isEmpty)
+        #expect(folders == (line.isEmpty ? made : Array(repeating: ["/var/lib/nodeos-finalizers"], count: 4)))
+        #expect(steps.contains("--install east-4.tar --nodeos-user nodeos"))
     }
 
     @Test func theKeysOfANewRegionAreRegisteredBeforeItStarts() throws {

@@ -17,7 +17,8 @@ import Testing
         let pasted = steps.step(for: plan.machines[0]).lines.dropFirst().joined(separator: "\n")
         func run(installExits code: Int) throws -> String {
             try bash(
-                "prodha() { :; }; install() { echo \"${@: -1}\"; return \(code); }; systemctl() { echo $1; }\n" + pasted
+                "prodha() { :; }; find() { :; }; install() { echo \"${@: -1}\"; return \(code); }; systemctl() { echo $1; }\n"
+                    + pasted
             )
         }
         #expect(try run(installExits: 0) == "/main net;/config.ini\nrestart\nenable\n")
@@ -90,7 +91,10 @@ import Testing
         ("/a/s.sh", "nodeos --config-dir /a & wait $!", ["setsid -f bash ./s.sh"]),
         ("/a/s.sh", "nodeos --config-dir /a |& tee log", ["setsid -f bash ./s.sh"]),
         ("/a/s.sh", "while true; do nodeos --config-dir /a; done", [#"--start --restart "${NODEOS_RESTART:?}""#]),
-        ("n.service", "RootDirectory=/jail\nExecStart=nodeos --config-dir /a", ["${NODEOS_CONFIG:?}", ".tar &&"]),
+        (
+            "n.service", "RootDirectory=/jail\nExecStart=nodeos --config-dir /a",
+            ["${NODEOS_CONFIG:?}", ".tar --nodeos-user root &&"]
+        ),
         (
             "unit", "User=%i\nExecStart=nodeos --config-dir $D",
             ["${NODEOS_CONFIG:?}", "${NODEOS_UNIT:?}", "${NODEOS_USER:?}"]

@@ -141,7 +141,7 @@ private final class Machine: OwnPeer {
         for name in ["n/config.ini.~1~", "setup/east-\(id)-config.ini.before-prodha"] {
             #expect(try scratch.read(name) == plainFile(id == 1 ? new : spare))
         }
-        #expect(try scratch.state().contains(/~1~ \d+ 600/) == (id == 1))
+        #expect(try scratch.state().contains(/~1~ \d+ 600/))
         var change = try FolderChange(machine.folder)
         try change.addPeer("d", witnesses: [])
         try change.write()

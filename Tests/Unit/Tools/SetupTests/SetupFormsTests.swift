@@ -26,67 +26,101 @@ private struct SeededNumbers: RandomNumberGenerator {
 @Suite struct SetupFormsTests {
     // MARK: - HTTP
 
-    @Test func publicHTTPKeepsItsPublicAPIsAndNothingElse() throws {
-        let outcome = try Outcome(
-            "http-server-address = 0.0.0.0:8888\nplugin = eosio::db_size_api_plugin,eosio::net_api_plugin\n")
-        #expect(outcome.consents == [] && outcome.notes("net API was open"))
-        let files = outcome.machines[1]
-        let open = files.nodeos.httpCategories.filter(\.isOnTheNetwork).compactMap(\.category)
-        #expect(open == ["chain_ro", "chain_rw", "db_size"])
-        #expect(files.prodha.nodeos.http?.description == "http://127.0.0.1:12988")
-        #expect(files.values("http-category-address").contains("net_rw,127.0.0.1:12988"))
-    }
-
-    @Test func aVersionWithoutCategoriesNeedsConsentEitherWay() throws {
-        let server = "http-server-address = 0.0.0.0:8888\n"
-        for closed in [
-            try Outcome(server) { $0.version = NodeosVersion("4.0") }, try Outcome(server + "cpu-effort-percent = 80"),
-        ] {
-            #expect(closed.consents == [.closedHTTP])
-            #expect(closed.machines[0].values("http-server-address") == ["127.0.0.1:12988"])
-        }
-        let open = try Outcome(server) { $0.accepted = [.openAPI] }
-        #expect(open.consents == [.openAPI] && open.machines[0].values("http-server-address") == ["0.0.0.0:8888"])
-        #expect(try Outcome(server + "plugin = eosio::prometheus_plugin", start: producer).consents == [.publicInfo])
-    }
-
-    /// A proxy may publish any of these.
-    @Test(arguments: [
-        ("", "127.0.0.1:8888"), ("http-server-address = localhost:8080", "localhost:8080"),
-        ("http-server-address = /run/nodeos.sock", "/run/nodeos.sock"),
-        ("http-server-address =\nunix-socket-path = nodeos.sock", "./nodeos.sock"),
-    ])
-    func aLocalAddressGetsTheProducerAPIOnlyWithConsent(_ lines: String, _ address: String) throws {
-        let outcome = try Outcome(lines)
-        let files = outcome.machines[0]
-        let served = files.nodeos.httpCategories.filter { $0.address == address }.compactMap(\.category)
-        #expect(
-            served == ["chain_ro", "chain_rw"] && files.prodha.nodeos.http?.port == 12988 && outcome.consents == [])
-        #expect(try Outcome(lines) { $0.version = NodeosVersion("4.0") }.consents == [.openAPI])
-        #expect(try !Outcome(lines) { $0.accepted = [.openAPI] }.machines[0].nodeos.usesHTTPCategories)
-        let before = try Outcome(lines + "\nplugin = eosio::producer_api_plugin")
-        #expect(before.consents == [] && !before.machines[0].nodeos.usesHTTPCategories)
-    }
-
-    @Test(arguments: [
-        "", "http-server-address = 0.0.0.0:8888", "plugin = eosio::producer_api_plugin", "http-server-address =",
-        """
+    private static let socket = "/run/prodha-nodeos/east-2/api.sock"
+    private static let producerAPI = "plugin = eosio::producer_api_plugin\n"
+    private static let categories = """
         plugin = eosio::producer_api_plugin
         http-server-address = http-category-address
         http-category-address = chain_ro,0.0.0.0:8888
         http-category-address = chain_rw,0.0.0.0:8888
         http-category-address = producer_ro,localhost:8889
         http-category-address = producer_rw,localhost:8889
-        """,
-    ])
-    func linksStateSizeAndSnapshotsAreServedWithTheProducerAPIOnly(_ lines: String) throws {
-        let nodeos = try Outcome(lines).machines[1].nodeos
-        #expect(nodeos.plugins.isSuperset(of: ["net_api_plugin", "db_size_api_plugin"]))
-        func addresses(_ category: String) -> [String] {
-            nodeos.httpCategories.filter { $0.category == category }.map(\.address)
+        """
+
+    private static func container(_ mounts: String = "") -> [InputFile] {
+        [
+            InputFile(
+                name: "/s/run.sh",
+                text: "docker run -d --name n --net host -v /s:/s \(mounts) img nodeos --config-dir /s -d /s")
+        ]
+    }
+
+    /// Like `chain_ro,127.0.0.1:8888`.
+    private static func served(by file: NodeosConfigFile) -> Set<String> {
+        guard !file.usesHTTPCategories else { return Set(file.httpCategories.map(\.entry.value)) }
+        let server = file.last("http-server-address") == nil ? "127.0.0.1:8888" : file.httpServer?.address
+        let names = NodeosHTTPServer.categories.filter { file.plugins.contains($0.plugin) }.map(\.name)
+        return Set(
+            [server, file.httpSocket?.address].compactMap(\.self).flatMap { address in names.map { "\($0),\(address)" }
+            })
+    }
+
+    /// What others than prodha can call with the new file, and could not before.
+    private static func opened(_ lines: String, _ outcome: Outcome) -> Set<String> {
+        served(by: outcome.machines[1].nodeos).subtracting(served(by: .options(in: chainAPI + lines))).filter {
+            !$0.hasSuffix(socket)
         }
-        for category in ["net_ro", "db_size", "snapshot"] { #expect(addresses(category) == addresses("producer_rw")) }
-        #expect(addresses("net_rw") == [])
+    }
+
+    @Test func publicHTTPKeepsItsPublicAPIsAndNothingElse() throws {
+        let outcome = try Outcome(
+            "http-server-address = 0.0.0.0:8888\nplugin = eosio::db_size_api_plugin,eosio::net_api_plugin\n")
+        #expect(outcome.consents == [] && outcome.notes("net API was open"))
+        let open = outcome.machines[1].nodeos.httpCategories.filter(\.isOnTheNetwork).compactMap(\.category)
+        #expect(open == ["chain_ro", "chain_rw", "db_size"])
+    }
+
+    @Test(
+        arguments: [
+            "", producerAPI, categories, "http-server-address = 0.0.0.0:8888", "http-server-address = localhost:8080",
+            "http-server-address =", "http-server-address = /run/nodeos.sock", "unix-socket-path = nodeos.sock",
+            producerAPI + "http-server-address =\nunix-socket-path = nodeos.sock",
+        ], [[], [SetupConsent.openAPI]])
+    func theAPIsForProdhaAreOnlyAtItsSocket(_ lines: String, _ accepted: [SetupConsent]) throws {
+        let outcome = try Outcome(lines) { $0.accepted = Set(accepted) }
+        let (files, now) = (outcome.machines[1], Self.served(by: outcome.machines[1].nodeos))
+        #expect(outcome.consents == [] && Self.opened(lines, outcome) == [])
+        #expect(files.prodha.nodeos.http?.unixSocket == Self.socket && files.prodha.nodeos.producerHTTP == nil)
+        let needed = NodeosHTTPServer.neededCategories + ["db_size", "net_ro", "net_rw", "snapshot"]
+        #expect(now.isSuperset(of: needed.map { "\($0),\(Self.socket)" }))
+        #expect(now.isSuperset(of: Self.served(by: .options(in: chainAPI + lines))))
+    }
+
+    @Test(arguments: ["", "http-server-address = 0.0.0.0:8888", "http-server-address =\nunix-socket-path = n.sock"])
+    func aVersionWithoutCategoriesNeedsConsentEitherWay(_ lines: String) throws {
+        for closed in [
+            try Outcome(lines) { $0.version = NodeosVersion("4.0") }, try Outcome(lines + "\ncpu-effort-percent = 80"),
+        ] {
+            #expect(closed.consents == [.closedHTTP] && Self.opened(lines, closed) == [])
+            #expect(closed.machines[1].prodha.nodeos.http?.unixSocket == Self.socket)
+        }
+        let open = try Outcome(lines) { ($0.version, $0.accepted) = (NodeosVersion("4.0"), [.openAPI]) }
+        #expect(open.consents == [.openAPI])
+        #expect(
+            Self.served(by: open.machines[1].nodeos).isSuperset(of: Self.served(by: .options(in: chainAPI + lines))))
+    }
+
+    @Test func aNewChainAPIBesideAPublicAddressNeedsConsent() throws {
+        let lines = "http-server-address = 0.0.0.0:8888\nplugin = eosio::prometheus_plugin"
+        #expect(try Outcome(lines, start: producer).consents == [.publicInfo])
+    }
+
+    @Test(arguments: ["", producerAPI, categories, "http-server-address = 0.0.0.0:8888", "http-server-address ="])
+    func aContainerGetsTheSocketWithAMountAndOtherwiseOpensNothingWithoutConsent(_ lines: String) throws {
+        let mounted = try Outcome(lines) { $0.scripts = Self.container("-v /run/prodha-nodeos:/run/prodha-nodeos") }
+        #expect(mounted.machines[1].prodha.nodeos.http?.unixSocket == Self.socket && mounted.consents == [])
+        let plain = try Outcome(lines) { $0.scripts = Self.container() }
+        #expect(plain.machines[1].prodha.nodeos.http?.unixSocket == nil && plain.notes("mount /run/prodha-nodeos"))
+        #expect(plain.consents == (Self.opened(lines, plain).isEmpty ? [] : [.openAPI]))
+        #expect(plain.consents.isEmpty == lines.contains(Self.producerAPI))
+        let accepted = try Outcome(lines) { ($0.scripts, $0.accepted) = (Self.container(), [.openAPI]) }
+        #expect(Self.opened(lines, accepted).contains { $0.hasPrefix("net_rw,") })
+        #expect(!Self.opened(lines, accepted).contains { $0.contains("0.0.0.0") })
+    }
+
+    @Test func aVersionWithoutCategoriesGetsNoNetAPIBesideItsProducerAPI() throws {
+        let outcome = try Outcome(Self.producerAPI) { $0.version = NodeosVersion("4.0") }
+        #expect(outcome.consents == [] && Self.opened(Self.producerAPI, outcome) == [] && outcome.notes("does without"))
     }
 
     @Test func theCheckOfDisksLearnsWhereNodeosWrites() throws {
@@ -99,8 +133,10 @@ private struct SeededNumbers: RandomNumberGenerator {
     }
 
     @Test func anAddressOnTheNetworkGetsNoNetAPI() throws {
-        let outcome = try Outcome("http-server-address = 0.0.0.0:8888") { $0.accepted = [.openAPI] }
-        #expect(!outcome.machines[0].text.contains("net_api") && outcome.notes("are skipped"))
+        let outcome = try Outcome("http-server-address = 0.0.0.0:8888") {
+            ($0.version, $0.accepted) = (NodeosVersion("4.0"), [.openAPI])
+        }
+        #expect(!outcome.machines[0].text.contains("net_api") && outcome.notes("does without"))
     }
 
     @Test func everyPortThatShowsUncommittedBlocksIsNamed() throws {

@@ -119,7 +119,7 @@ import Testing
     ])
     func aNetworkThatTheScriptDoesNotShowNeedsConsent(_ launcher: String) throws {
         #expect(try read("\(launcher) nodeos -p bp").notes.map(\.consent) == [.hostNetwork])
-        let unattended = try Outcome("") {
+        let unattended = try Outcome("plugin = eosio::producer_api_plugin") {
             ($0.scripts, $0.canAsk) = ([InputFile(name: "s", text: "\(launcher) nodeos -e")], false)
         }
         #expect(unattended.consents == [] && unattended.notes("network of its own"))
