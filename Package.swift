@@ -104,7 +104,8 @@ let io = folder(
             "Gate",
             uses: [
                 "APITypes", "Antelope", "Configuration", "Guard", "HTTP", "Keys", "Networking", "NodeosAPI", "Raft",
-                "Transactions", "Vocabulary", "DequeModule", "Logging", "NIOCore", "NIOHTTP1", "NIOPosix",
+                "Transactions", "Vocabulary", "DequeModule", "Logging", "NIOConcurrencyHelpers", "NIOCore", "NIOHTTP1",
+                "NIOPosix",
             ]),
         module(
             "AMQP",

@@ -131,8 +131,10 @@ private func call(_ choice: UInt8, _ pieces: [ArraySlice<UInt8>]) -> Outcome {
     let channel = EmbeddedChannel(loop: loop)
     let url = ServiceURL(endpoint: HostPort(host: "127.0.0.1", port: 8080), path: "/v1/prodha/status")
     let method: HTTPMethod = [.GET, .POST, .HEAD][Int(choice) % 3]
+    let pool = ConnectionPool(maxIdle: 4)
+    defer { pool.closeAll() }
     let exchange = Exchange(
-        HTTPCall(method, url, timeout: .hours(1), maxAnswerBytes: bodyLimit), lateCalls: nil, eventLoop: loop)
+        HTTPCall(method, url, timeout: .hours(1), maxAnswerBytes: bodyLimit), pool: pool, eventLoop: loop)
     var outcome: Outcome?
     exchange.promise.futureResult.assumeIsolated().whenComplete { result in
         check(outcome == nil, "an outcome after the outcome")
@@ -148,7 +150,7 @@ private func call(_ choice: UInt8, _ pieces: [ArraySlice<UInt8>]) -> Outcome {
         case .failure(let error): check(false, "an error of another kind: \(error)")
         }
     }
-    let connection = ClientConnection(url: url, pool: ConnectionPool(maxIdle: 4), security: nil)
+    let connection = ClientConnection(url: url, pool: pool, security: nil)
     do {
         try connection.addCodec(to: channel.pipeline.syncOperations)
         try channel.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: 1)).wait()

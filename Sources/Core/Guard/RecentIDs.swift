@@ -23,3 +23,5 @@ public struct RecentIDs<ID: Hashable> {
         return true
     }
 }
+
+extension RecentIDs: Sendable where ID: Sendable {}

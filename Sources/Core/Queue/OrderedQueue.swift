@@ -89,6 +89,8 @@ public struct OrderedQueue: Sendable {
         public var known: (TransactionID) -> CommittedTransaction?
         /// Whether it is proved that no block so far contains this transaction.
         public var isInNoBlock: (UnpackedTransaction) -> Bool = { _ in false }
+        /// Whether a committed block is later than this expiration.
+        public var isPast: (UInt32) -> Bool = { _ in false }
         /// Looks up a message's digest in the committed `RefusedMessages`.
         public var refusal: (Checksum256) -> UInt64? = { _ in nil }
         /// Likewise in those of the other regions, which this peer has only in memory.
@@ -105,7 +107,7 @@ public struct OrderedQueue: Sendable {
 
     public enum Action: Hashable, Sendable {
         /// Give the transaction to this peer's nodeos with `send_transaction`.
-        case execute(body: [UInt8], id: TransactionID)
+        case execute(QueueMessage, id: TransactionID)
         /// Read the blocks before the known ones, back to the transaction's block or its reference block.
         case search(UnpackedTransaction)
         case publish(QueueReply)
@@ -146,8 +148,8 @@ public struct OrderedQueue: Sendable {
         /// Kept without its body.
         let delivery: Delivery
         let digest: Checksum256?
-        /// The request for nodeos. Empty once nodeos has executed it.
-        var body: [UInt8]
+        /// Nil once nodeos will not get it again.
+        var message: QueueMessage?
         let since: Instant
         let transaction: UnpackedTransaction
         /// It is proved that no block so far contains it. The proof outlasts the eviction of old blocks from the index.
@@ -157,13 +159,13 @@ public struct OrderedQueue: Sendable {
         /// The latest slot whose block should contain it. Nil until nodeos has it.
         var slot: BlockTimestamp?
         var phase = Phase.queued
-        /// The mode permits acknowledging it before it is done.
-        var mayAcknowledge = false
         var isAcknowledged = false
         /// nodeos reported a duplicate once, but none of the following blocks contained it.
         var wasDuplicate = false
-        /// It was given to nodeos again after an error that may pass.
+        /// It was given to nodeos again after an inconclusive error.
         var wasRetried = false
+        /// See `NodeosReply.attemptsIfTooSlow`.
+        var tooSlowAttempts: Int = 0
         /// The block was committed before nodeos's response arrived.
         var place: CommittedTransaction?
         /// The id as nodeos computes it, because nodeos makes the block.
@@ -189,7 +191,11 @@ public struct OrderedQueue: Sendable {
     /// Only the counters are set. The node adds the other members for the status.
     public internal(set) var counters: StatusDocument.Queue
     public private(set) var isOver = false
-    var items: Deque<Item> = []
+    var items: QueueItems = QueueItems()
+    /// The message that is at nodeos.
+    private var sendingTag: UInt64?
+    /// The messages that the mode permits acknowledging before they are done.
+    private var acknowledgeable: Deque<UInt64> = []
     var unrecorded = UnrecordedRefusals()
     /// The messages that were doubtful when the session ended.
     private(set) var leftInDoubt: [TransactionID] = []
@@ -227,9 +233,9 @@ public struct OrderedQueue: Sendable {
         case .tick: unrecorded.allowEntry()
         }
         sendNext(now, facts)
-        settleRefusals(now)
+        settleRefusals(now, facts)
         if let entry = unrecorded.propose(limit: limit) { actions.append(.record(entry)) }
-        if mode != .inBlock { acknowledgeEarly() }
+        acknowledgeEarly()
         defer { (actions, retriedAfterTag) = ([], nil) }
         return actions
     }
@@ -238,9 +244,9 @@ public struct OrderedQueue: Sendable {
     public mutating func close() {
         guard !isOver else { return }
         isOver = true
-        counters.requeued += UInt64((unrecorded.endSession() + Array(items)).count { !$0.isAcknowledged })
-        leftInDoubt = items.filter(\.isDoubtful).map(\.id)
-        items = []
+        counters.requeued += UInt64((unrecorded.endSession() + Array(items.all)).count { !$0.isAcknowledged })
+        leftInDoubt = items.all.filter(\.isDoubtful).map(\.id)
+        items = QueueItems()
     }
 
     // MARK: - Messages
@@ -252,15 +258,11 @@ public struct OrderedQueue: Sendable {
         do {
             let message = try parsed.message.get()
             let id = message.transaction.id
-            // Two messages with one transaction, perhaps with other signatures, share its fate.
-            let twins = items.indices.filter { items[$0].id == id }
-            for twin in twins { items[twin].mayBeElsewhere = true }
             items.append(
                 Item(
-                    delivery: delivery, digest: parsed.digest, body: message.body, since: now,
-                    transaction: message.transaction,
-                    mayBeElsewhere: delivery.isRedelivered || !twins.isEmpty,
-                    mayAcknowledge: mode == .received, id: id))
+                    delivery: delivery, digest: parsed.digest, message: message, since: now,
+                    transaction: message.transaction, mayBeElsewhere: delivery.isRedelivered, id: id))
+            if mode == .received { acknowledgeable.append(delivery.tag) }
             guard delivery.isNearDeliveryLimit else { return }
             reply(to: delivery, QueueReply.unknown(id, refusal: nil))
             executesFrom = now + DeliveryLimit.executionDelay
@@ -271,17 +273,12 @@ public struct OrderedQueue: Sendable {
     }
 
     private mutating func acknowledgeEarly() {
-        for index in items.indices where items[index].mayAcknowledge && !items[index].isAcknowledged {
-            guard earlyAcknowledgements < limit else { return }
+        while earlyAcknowledgements < limit, let tag: UInt64 = acknowledgeable.popFirst() {
+            guard let index: Int = items.index(of: tag), !items[index].isAcknowledged else { continue }
             earlyAcknowledgements += 1
-            acknowledge(index)
+            items[index].isAcknowledged = true
+            actions.append(.acknowledge(tag))
         }
-    }
-
-    private mutating func acknowledge(_ index: Int) {
-        guard !items[index].isAcknowledged else { return }
-        items[index].isAcknowledged = true
-        actions.append(.acknowledge(items[index].delivery.tag))
     }
 
     private mutating func end(why: String) {
@@ -292,12 +289,10 @@ public struct OrderedQueue: Sendable {
     // MARK: - nodeos
 
     private mutating func sendNext(_ now: Instant, _ facts: Facts) {
-        guard !isOver, !items.contains(where: { $0.phase == .sending }) else { return }
+        guard !isOver, sendingTag == nil else { return }
         guard !unrecorded.awaitsEarlierSession else { return }
-        var start = 0
         for _ in 0..<Self.mostInOneStep {
-            guard let index = items[start...].firstIndex(where: { $0.phase == .queued }) else { return }
-            start = index
+            guard let index: Int = items.reachNext(), let message: QueueMessage = items[index].message else { return }
             if let place = facts.known(items[index].id) {
                 commit(index, place, now)
                 continue
@@ -310,12 +305,13 @@ public struct OrderedQueue: Sendable {
             }
             guard facts.mayExecute, now >= executesFrom ?? now else { return }
             items[index].phase = .sending
-            return actions.append(.execute(body: items[index].body, id: items[index].id))
+            sendingTag = items[index].delivery.tag
+            return actions.append(.execute(message, id: items[index].id))
         }
     }
 
     private mutating func executionEnded(_ outcome: TransactionTracker.Outcome, _ now: Instant, _ facts: Facts) {
-        guard let index = items.firstIndex(where: { $0.phase == .sending }) else { return }
+        guard let index: Int = sendingTag.take().flatMap(items.index(of:)) else { return }
         switch outcome {
         case .notTaken(let why), .unknown(let why): return end(why: why)
         case .answered(let reply): answered(index, reply, now, facts)
@@ -329,22 +325,22 @@ public struct OrderedQueue: Sendable {
         switch verdict {
         case .executed(let id):
             items[index].id = id
-            items[index].body = []
+            items[index].message = nil
             items[index].slot = reply.slot ?? latestSlot
-            if mode == .executed { items[index].mayAcknowledge = true }
+            if mode == .executed { acknowledgeable.append(items[index].delivery.tag) }
             keep(reply, for: index)
             if let place = items[index].place ?? facts.known(id) { commit(index, place, now) }
         case .duplicate:
             if let place = items[index].place ?? facts.known(items[index].id) { return commit(index, place, now) }
             // It is in a block that this peer does not know, or nodeos has another idea of what a duplicate is.
             if items[index].wasDuplicate { return search(index, reply) }
-            if mode == .executed { items[index].mayAcknowledge = true }
+            if mode == .executed { acknowledgeable.append(items[index].delivery.tag) }
             items[index].phase = .duplicate(blocks: 0)
             items[index].slot = latestSlot
             items[index].mayBeElsewhere = true
         case .expired, .refused, .inconclusive:
             if let place = items[index].place { return commit(index, place, now) }
-            if verdict == .inconclusive { inconclusive(index, reply) } else { refused(index, reply, now) }
+            if verdict == .inconclusive { inconclusive(index, reply) } else { refused(index, reply, now, facts) }
         case .unclear: end(why: "nodeos's answer does not show whether it has the transaction: HTTP \(reply.status)")
         }
     }
@@ -355,7 +351,7 @@ public struct OrderedQueue: Sendable {
     }
 
     private mutating func searchEnded(for id: TransactionID, _ now: Instant, _ facts: Facts) {
-        for index in items.indices where items[index].transaction.id == id {
+        for index in 0..<items.reachedCount where items[index].transaction.id == id {
             guard case .sought(let duplicate) = items[index].phase else { continue }
             if let place = facts.known(items[index].id) { return commit(index, place, now) }
             return giveUp(index, duplicate, now)
@@ -376,8 +372,10 @@ public struct OrderedQueue: Sendable {
         let places = Dictionary(block.transactions.map { ($0.receipt.id, $0) }) { first, _ in first }
         let isLinked = block.previous == lastBlock
         lastBlock = block.reference.id
+        // Those further back get their proof when they come nearer, and `sendNext` finds their blocks in the index.
+        let unseen: Int = max(0, items.count - items.reachedCount - Self.mostInOneStep)
         var index = 0
-        while index < items.count {
+        while index < items.count - unseen {
             let count = items.count
             if let place = places[items[index].id] {
                 // nodeos's response with the trace will follow.
@@ -403,9 +401,9 @@ public struct OrderedQueue: Sendable {
             }
             items[index].phase = .executed(reply, blocks: blocks + 1)
         case .duplicate(let blocks) where isDue:
-            let isEnough = blocks + 1 >= Self.maxBlocksLate
-            items[index].phase = isEnough ? .queued : .duplicate(blocks: blocks + 1)
-            items[index].wasDuplicate = isEnough
+            items[index].phase = .duplicate(blocks: blocks + 1)
+            items[index].wasDuplicate = blocks + 1 >= Self.maxBlocksLate
+            if items[index].wasDuplicate { items.queueAgain(index) }
         case .doubtful(let refusal): endDoubt(index, refusal, at: block, now, facts)
         case .queued where !facts.mayExecute && block.isAfter(items[index].transaction.expiration):
             expire(index, because: "before this producer's turn", now, facts)

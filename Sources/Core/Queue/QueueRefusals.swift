@@ -7,12 +7,13 @@ import Raft
 import Transactions
 
 /// Decides when a refusal is final. A client that is told so may sign a new transaction, so the refused one must never
-/// reach a block. That needs three things:
+/// reach a block. That needs four things:
 ///
 /// 1. The earlier messages are in the blocks into which nodeos executed them. Otherwise nodeos undid one, and may have
 ///    refused this one only for that reason.
 /// 2. No nodeos holds the transaction from an earlier delivery, or it has expired and is in no block of its life.
-/// 3. No later leader executes it. That goes for nodeos's "expired", too, which rests on its own clock.
+/// 3. No later leader executes it.
+/// 4. No block has it already, as in the tracker's rule "proved refusal". A client may publish a committed transaction again.
 ///
 /// An acknowledgement cannot ensure the third, because AMQP never confirms one. Say peer 1 refuses message 7, which needs an
 /// account that message 8 creates, and acknowledges both. A quorum queue drops the acknowledgements with the connection, and
@@ -27,17 +28,18 @@ extension OrderedQueue {
     /// minutes (`consumer_timeout`).
     static let longestDoubt = Duration.seconds(900)
 
-    mutating func refused(_ index: Int, _ reply: NodeosReply, _ now: Instant) {
+    mutating func refused(_ index: Int, _ reply: NodeosReply, _ now: Instant, _ facts: Facts) {
         actions.append(.notExecuted(items[index].id))
         items[index].slot = nil
-        // No earlier message can change an expiration.
-        if NodeosVerdict(reply) == .expired { return settle(index, reply, now) }
-        // `tx_cpu_usage_exceeded` and `deadline_exception` often mean only that the machine stalled. A second attempt is
-        // better than waiting for the expiration.
-        let isTooSlow = [3_080_004, 3_080_006].contains(reply.errorCode)
-        let isRetried = isTooSlow && items[index].mayBeElsewhere && !items[index].wasRetried
-        items[index].wasRetried = isTooSlow
-        items[index].phase = isRetried ? .queued : .refused(reply)
+        // No earlier message can change an expiration. nodeos judges it by its own clock, so it counts only with a later block.
+        guard NodeosVerdict(reply) != .expired else {
+            let isPast: Bool = facts.isPast(items[index].transaction.expiration)
+            return isPast ? settleExpired(index, reply, now, facts) : doubt(index, reply, now)
+        }
+        items[index].phase = .refused(reply)
+        guard reply.mayBlameMachine else { return }
+        items[index].tooSlowAttempts += 1
+        if items[index].tooSlowAttempts < NodeosReply.attemptsIfTooSlow { items.queueAgain(index) }
     }
 
     /// nodeos may have kept the transaction, and then calls a second attempt a duplicate. If the error comes again, the
@@ -45,19 +47,19 @@ extension OrderedQueue {
     mutating func inconclusive(_ index: Int, _ reply: NodeosReply) {
         items[index].mayBeElsewhere = true
         items[index].slot = nil
-        items[index].phase = items[index].wasRetried ? .refused(reply) : .queued
+        if items[index].wasRetried { items[index].phase = .refused(reply) } else { items.queueAgain(index) }
         items[index].wasRetried = true
     }
 
     /// Settles the refusals that no open message precedes.
-    mutating func settleRefusals(_ now: Instant) {
+    mutating func settleRefusals(_ now: Instant, _ facts: Facts) {
         var start = 0
         for _ in 0..<Self.mostInOneStep {
-            guard let index = items[start...].firstIndex(where: { !$0.isDoubtful }),
+            guard let index = items.all[start...].firstIndex(where: { !$0.isDoubtful }),
                 case .refused(let reply) = items[index].phase
             else { return }
             start = index
-            settle(index, reply, now)
+            settle(index, reply, now, facts)
         }
     }
 
@@ -66,13 +68,14 @@ extension OrderedQueue {
         let tag = items[index].delivery.tag
         guard tag < retriedAfterTag ?? .max else { return }
         retriedAfterTag = tag
-        for later in items.indices.dropFirst(index + 1) {
-            if case .refused = items[later].phase { items[later].phase = .queued }
+        for later in (0..<items.reachedCount).dropFirst(index + 1) {
+            if case .refused = items[later].phase { items.queueAgain(later) }
         }
     }
 
-    private mutating func settle(_ index: Int, _ reply: NodeosReply, _ now: Instant) {
+    private mutating func settle(_ index: Int, _ reply: NodeosReply, _ now: Instant, _ facts: Facts) {
         guard !items[index].mayBeElsewhere else { return doubt(index, reply, now) }
+        guard reply.isRefusalOfExecution || isInNoBlock(index, facts) else { return giveUp(index, reply, now) }
         guard let digest = items[index].digest else { return fail(index, reply, now) }
         unrecorded.add(items.remove(at: index), digest, reply)
     }
@@ -102,7 +105,7 @@ extension OrderedQueue {
         guard doubtfulCount < limit / 2 else { return giveUp(index, reply, now) }
         doubtfulCount += 1
         items[index].phase = .doubtful(reply)
-        items[index].body = []
+        items[index].message = nil
     }
 
     /// `block` does not contain the doubtful message.
@@ -115,9 +118,18 @@ extension OrderedQueue {
             return
         }
         guard let refusal else { return expire(index, because: "after repeated slow or failed attempts", now, facts) }
-        if let place = facts.known(item.id) { return commit(index, place, now) }
+        settleExpired(index, refusal, now, facts)
+    }
+
+    private func isInNoBlock(_ index: Int, _ facts: Facts) -> Bool {
+        items[index].isInNoBlock || facts.isInNoBlock(items[index].transaction)
+    }
+
+    /// The chain has passed the expiration of a refused message.
+    private mutating func settleExpired(_ index: Int, _ refusal: NodeosReply, _ now: Instant, _ facts: Facts) {
+        if let place = facts.known(items[index].id) { return commit(index, place, now) }
         // The refusal is no proof: nodeos raises some before it looks for a duplicate, and it may be on another branch.
-        if item.isInNoBlock { fail(index, refusal, now) } else { giveUp(index, refusal, now) }
+        if isInNoBlock(index, facts) { fail(index, refusal, now) } else { giveUp(index, refusal, now) }
     }
 
     /// The chain has passed the expiration of a message that nodeos has not refused.

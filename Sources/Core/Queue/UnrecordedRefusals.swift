@@ -19,7 +19,7 @@ struct UnrecordedRefusals {
         case ofEarlierSession
     }
 
-    /// `transaction_exception`, for a refusal that is a trace and so has no `error.code`.
+    /// `transaction_exception`, for a trace whose exception has no code.
     private static let generalErrorCode: UInt64 = 3_040_000
 
     /// In the order of their replies. The broker's prefetch bounds them.
@@ -36,7 +36,7 @@ struct UnrecordedRefusals {
 
     mutating func add(_ item: OrderedQueue.Item, _ digest: Checksum256, _ reply: NodeosReply) {
         var refusal = Refusal(item: item, digest: digest, reply: reply)
-        refusal.item.body = []
+        refusal.item.message = nil
         all.append(refusal)
         replies[digest] = reply
     }

@@ -10,11 +10,26 @@ public struct NodeosReply: Hashable, Sendable {
     public let status: Int
     public fileprivate(set) var body: [UInt8]
     fileprivate var verdict = NodeosVerdict.unclear
-    /// The member `error.code`.
+    /// The member `error.code`, or the code of the exception in a trace.
     public private(set) var errorCode: UInt64?
     /// Why nodeos has not executed the transaction, on one short line.
     public private(set) var errorText = "the response is not in nodeos's format"
     private var isWellFormed = false
+    /// The slot of the block into which nodeos executed the transaction. Nil if the response has no trace.
+    public private(set) var slot: BlockTimestamp?
+    /// The height of that block.
+    private(set) var blockNumber: UInt32?
+
+    /// How often nodeos gets a transaction before a refusal that `mayBlameMachine` counts.
+    package static let attemptsIfTooSlow: Int = 3
+
+    /// The refusal may say only that nodeos's machine has stalled.
+    package var mayBlameMachine: Bool { errorCode.map(NodeosErrors.tooSlow.contains) ?? false }
+
+    /// nodeos has refused the transaction while it executed it, and would have called it a duplicate if its chain had it.
+    package var isRefusalOfExecution: Bool {
+        verdict == .refused && ((200..<300).contains(status) || errorCode.map(NodeosErrors.isOfExecution) == true)
+    }
 
     /// The body as a member of another document.
     public var json: [UInt8]? { isWellFormed ? body : nil }
@@ -24,8 +39,11 @@ public struct NodeosReply: Hashable, Sendable {
         self.status = status
         self.body = body
         if (200..<300).contains(status) {
-            guard let found = try? NodeosVerdict.success(body) else { return }
-            (verdict, isWellFormed, errorText) = (found, true, found == .refused ? "its trace has an exception" : "")
+            guard let trace: Trace = try? Trace(body) else { return }
+            (verdict, isWellFormed, errorText) = (
+                trace.verdict, true, trace.hasFailed ? "its trace has an exception" : ""
+            )
+            (errorCode, slot, blockNumber) = (trace.errorCode, trace.slot, trace.blockNumber)
         } else {
             let error = NodeosErrorBody(body)
             errorCode = error.exception.code.flatMap { UInt64(exactly: $0) }
@@ -55,28 +73,6 @@ public enum NodeosVerdict: Hashable, Sendable {
 
     public init(_ reply: NodeosReply) { self = reply.verdict }
 
-    fileprivate static func success(_ body: [UInt8]) throws(InvalidJSON) -> NodeosVerdict {
-        var id: TransactionID?
-        var hasFailed = false
-        var scanner = JSONScanner(body)
-        try scanner.object { scanner, name throws(InvalidJSON) in
-            switch name {
-            case "transaction_id": id = TransactionID(hex: try scanner.string())
-            case "processed":
-                if scanner.null() { return }
-                try scanner.member("except") { scanner throws(InvalidJSON) in
-                    if scanner.null() { return }
-                    hasFailed = true
-                    try scanner.skip()
-                }
-            default: try scanner.skip()
-            }
-        }
-        try scanner.end()
-        if hasFailed { return .refused }
-        return id.map { .executed($0) } ?? .unclear
-    }
-
     /// The statuses with which nodeos reports an exception (`http_plugin.cpp`, `handle_exception`).
     private static let exceptionStatuses = [400, 401, 409, 422, 500]
 
@@ -90,22 +86,50 @@ public enum NodeosVerdict: Hashable, Sendable {
     }
 }
 
+/// What matters in a response with a status of success.
+private struct Trace {
+    var id: TransactionID?
+    var slot: BlockTimestamp?
+    var blockNumber: UInt32?
+    var hasFailed: Bool = false
+    var errorCode: UInt64?
+
+    var verdict: NodeosVerdict {
+        guard hasFailed else { return id.map { .executed($0) } ?? .unclear }
+        return errorCode == NodeosErrors.duplicate
+            ? .duplicate : errorCode == NodeosErrors.expired ? .expired : .refused
+    }
+
+    init(_ body: [UInt8]) throws(InvalidJSON) {
+        var scanner: JSONScanner = JSONScanner(body)
+        try scanner.members(["transaction_id", "processed"]) { scanner, name throws(InvalidJSON) in
+            if name == "transaction_id" {
+                id = TransactionID(hex: try scanner.word())
+            } else {
+                try readProcessed(&scanner)
+            }
+        }
+        try scanner.end()
+    }
+
+    private mutating func readProcessed(_ scanner: inout JSONScanner) throws(InvalidJSON) {
+        if scanner.null() { return }
+        try scanner.members(["block_num", "block_time", "except"]) { scanner, name throws(InvalidJSON) in
+            if scanner.null() { return }
+            switch name {
+            case "block_num": blockNumber = try scanner.integer()
+            case "block_time": slot = BlockTimestamp(try scanner.word())
+            default:
+                var exception: JSONScanner = scanner
+                hasFailed = true
+                try? exception.member("code") { code throws(InvalidJSON) in errorCode = try code.integer() }
+                try scanner.skip()
+            }
+        }
+    }
+}
+
 extension NodeosReply {
-    /// The slot of the block into which nodeos executed the transaction. Nil if the response has no trace.
-    public var slot: BlockTimestamp? {
-        traceMember(after: #""block_time":""#, until: "\"").flatMap { BlockTimestamp($0) }
-    }
-
-    /// The height of that block.
-    var blockNumber: UInt32? { traceMember(after: #""block_num":"#, until: ",").flatMap { UInt32($0) } }
-
-    /// These members precede the actions, so a long trace need not be read.
-    private func traceMember(after name: String, until end: Unicode.Scalar) -> String? {
-        let start = body.prefix(512)
-        guard let name = start.firstRange(of: name.utf8) else { return nil }
-        return String(decoding: start[name.upperBound...].prefix { $0 != UInt8(ascii: end) }, as: UTF8.self)
-    }
-
     /// False if the trace comes from another block than this one, which the chain does not contain.
     public func mayDescribe(_ block: CommittedBlock.Reference) -> Bool { slot.map { $0 == block.slot } ?? true }
 
@@ -128,7 +152,7 @@ extension NodeosReply {
 
     /// The response with these JSON members appended. Nil unless it is an object.
     public func adding(_ members: String) -> NodeosReply? {
-        func isText(_ byte: UInt8) -> Bool { ![0x20, 0x09, 0x0a, 0x0d].contains(byte) }
+        func isText(_ byte: UInt8) -> Bool { !JSONScanner.isSpace(byte) }
         guard let end = body.lastIndex(where: isText), body[end] == UInt8(ascii: "}"),
             let before = body[..<end].last(where: isText)
         else { return nil }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Antelope
 import Raft
 import Vocabulary
 
@@ -203,13 +204,24 @@ extension TransactionTracker {
             entries[key]?.mayBeHandedIn = true
             keep(reply, for: key, as: \.refusal)
             scheduleResend(key, for: isFirstOfItsKind ? bounds.resendDelayIfUnknown : nil, now)
-        case .expired, .refused: refused(key, reply, now)
+        case .expired:
+            // Its error does not say whether a block has the transaction, so only `expire` can give that answer.
+            guard let transaction: UnpackedTransaction = entry.transaction, source != .ownBlocks else {
+                return giveUp(key, reply, now)
+            }
+            keep(reply, for: key, as: \.refusal)
+            if isPast(transaction.expiration) { expire(key, transaction, at: now) } else { scheduleResend(key, now) }
+        case .refused where reply.mayBlameMachine && entry.tooSlowAttempts + 1 < NodeosReply.attemptsIfTooSlow:
+            entries[key]?.tooSlowAttempts += 1
+            entries[key]?.trouble = reply.errorText
+            queueAgain(key)
+        case .refused: refused(key, reply, now)
         }
         dropIfAbandoned(key)
     }
 
     /// Tells the clients now that the outcome is unknown.
-    private mutating func giveUp(_ key: Key, _ reply: NodeosReply, _ now: Instant) {
+    mutating func giveUp(_ key: Key, _ reply: NodeosReply, _ now: Instant) {
         keep(reply, for: key, as: \.refusal)
         guard let entry = entries[key] else { return }
         counters.unknown += UInt64(entry.clients.count)
@@ -217,6 +229,10 @@ extension TransactionTracker {
     }
 
     /// A refusal is final only if every body of the transaction was refused, and none can be at a nodeos.
+    ///
+    /// Rule "proved refusal": it must also be proved that no block has the transaction. Say a payment is in block 100, peer 2
+    /// restarts with an index that begins at 105, and the client sends the payment again with an option that nodeos lacks. nodeos
+    /// refuses that before it looks for a duplicate. The client would sign the payment anew.
     private mutating func refused(_ key: Key, _ reply: NodeosReply, _ now: Instant) {
         guard let entry = entries[key] else { return }
         let others = entry.id.flatMap { keys[$0] }?.filter { $0 != key } ?? []
@@ -225,6 +241,7 @@ extension TransactionTracker {
             keep(reply, for: key, as: \.refusal)
             return scheduleResend(key, now)
         }
+        guard reply.isRefusalOfExecution || entry.isInNoBlock || entry.id == nil else { return giveUp(key, reply, now) }
         finish(key, .rejected, .nodeos(reply), now)
         for other in others { finish(other, .rejected, entries[other]?.refusal.map { .nodeos($0) }, now) }
     }

@@ -70,7 +70,8 @@ extension TransactionTracker {
         return pending > first.number
     }
 
-    func isPast(_ expiration: UInt32) -> Bool { index.last?.isAfter(expiration) ?? false }
+    /// Whether a committed block is later than this expiration.
+    public func isPast(_ expiration: UInt32) -> Bool { index.last?.isAfter(expiration) ?? false }
 
     /// Whether the index proves that no block so far contains the transaction.
     public func isInNoBlock(_ transaction: UnpackedTransaction) -> Bool {
@@ -82,9 +83,13 @@ extension TransactionTracker {
         source == .ownBlocks || index[transaction.id] != nil || isInNoBlock(transaction) ? nil : index.beforeFirst
     }
 
-    private mutating func expire(_ key: Key, _ transaction: UnpackedTransaction, at now: Instant) {
+    mutating func expire(_ key: Key, _ transaction: UnpackedTransaction, at now: Instant) {
         guard let entry = entries[key] else { return }
         guard entry.isInNoBlock, let first = index.first, let last = index.last else {
+            // After nodeos's own "expired", no execution can bring the proof any more.
+            if let refusal: NodeosReply = entry.refusal, NodeosVerdict(refusal) == .expired {
+                return giveUp(key, refusal, now)
+            }
             if entry.clients.isEmpty { finish(key, .unknown, nil, now) }
             return
         }

@@ -62,6 +62,8 @@ public struct TransactionTracker: Sendable {
         /// Attempts that may have reached a nodeos since `noteAcceptance` last reset them.
         var unacceptedAttempts = 0
         var slowAttempts = 0
+        /// See `NodeosReply.attemptsIfTooSlow`.
+        var tooSlowAttempts: Int = 0
         /// When its latest attempt began, until that is counted.
         var sentAt: Instant?
         /// Where it waits while it is queued.

@@ -102,7 +102,8 @@ public enum Endpoints {
     public static func readChain(at path: String) -> Endpoint<OtherContent, OtherContent>? {
         guard path.hasPrefix(chainPrefix) else { return nil }
         let call = path.dropFirst(chainPrefix.count)
-        let isRead = !call.contains("/") && (call.hasPrefix("get_") || otherChainReads.contains(call))
+        let isRead =
+            !call.utf8.contains(UInt8(ascii: "/")) && (call.hasPrefix("get_") || otherChainReads.contains(call))
         return isRead ? Endpoint([.post, .get], path, needs: .chain) : nil
     }
 

@@ -49,13 +49,15 @@ extension Document {
         return length + head + body
     }
 
+    /// How many bytes of a result of `packed` precede the body.
+    public static func packedLength(atStartOf bytes: ArraySlice<UInt8>) -> Int {
+        4 + bytes.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
+    }
+
     /// The inverse of `packed`.
     public static func unpack(_ bytes: ArraySlice<UInt8>) throws(MalformedDocument) -> (Self, body: ArraySlice<UInt8>) {
-        let length = bytes.prefix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
-        guard bytes.count >= 4, length <= bytes.count - 4 else {
-            throw MalformedDocument(what: "\(bytes.count) bytes are too few")
-        }
-        let rest = bytes.dropFirst(4)
-        return (try Self(json: rest.prefix(length)), rest.dropFirst(length))
+        let length = packedLength(atStartOf: bytes)
+        guard length <= bytes.count else { throw MalformedDocument(what: "\(bytes.count) bytes are too few") }
+        return (try Self(json: bytes.prefix(length).dropFirst(4)), bytes.dropFirst(length))
     }
 }

@@ -35,8 +35,25 @@ package struct JSONScanner {
     package mutating func member(_ wanted: String, _ read: (inout JSONScanner) throws(InvalidJSON) -> Void)
         throws(InvalidJSON)
     {
-        try object { scanner, name throws(InvalidJSON) in
-            if name == wanted { try read(&scanner) } else { try scanner.skip() }
+        try members([wanted]) { scanner, _ throws(InvalidJSON) in try read(&scanner) }
+    }
+
+    /// Reads some members of an object, each at most once, and skips the others without making strings of their names.
+    package mutating func members(_ wanted: [String], _ read: (inout JSONScanner, String) throws(InvalidJSON) -> Void)
+        throws(InvalidJSON)
+    {
+        precondition(wanted.count <= UInt64.bitWidth)
+        var seen: UInt64 = 0
+        try container("{", "}", "an object") { scanner, _ throws(InvalidJSON) in
+            let name: ArraySlice<UInt8> = try scanner.stringBytes()
+            try scanner.expect(":", "a colon")
+            guard
+                let place: Int = wanted.firstIndex(where: { $0.utf8.count == name.count && name.elementsEqual($0.utf8) }
+                )
+            else { return try scanner.skip() }
+            guard seen & 1 << place == 0 else { throw scanner.invalid("a new member") }
+            seen |= 1 << place
+            try read(&scanner, wanted[place])
         }
     }
 
@@ -136,16 +153,18 @@ package struct JSONScanner {
         case UInt8(ascii: "{"):
             // Names may be repeated here, because no member is used.
             try container("{", "}", "an object") { scanner, _ throws(InvalidJSON) in
-                _ = try scanner.rawString()
+                _ = try scanner.skipString()
                 try scanner.expect(":", "a colon")
                 try scanner.skip()
             }
         case UInt8(ascii: "["): try array { scanner, _ throws(InvalidJSON) in try scanner.skip() }
-        case UInt8(ascii: "\""): _ = try rawString()
+        case UInt8(ascii: "\""): _ = try skipString()
+        case UInt8(ascii: "t") where takeWord("true"): break
+        case UInt8(ascii: "f") where takeWord("false"): break
+        case UInt8(ascii: "n") where takeWord("null"): break
         default:
-            if takeWord("true") || takeWord("false") || takeWord("null") { return }
             let start = offset
-            while offset < bytes.count, Self.numberBytes.contains(bytes[offset]) { offset += 1 }
+            while offset < bytes.count, Self.isPartOfNumber(bytes[offset]) { offset += 1 }
             guard offset > start, bytes[start..<offset].contains(where: { (0x30...0x39).contains($0) }) else {
                 throw invalid("a value")
             }
@@ -160,7 +179,14 @@ package struct JSONScanner {
 
     package func invalid(_ wanted: String) -> InvalidJSON { InvalidJSON(wanted: wanted, offset: offset) }
 
-    private static let numberBytes = Set("+-.0123456789Ee".utf8)
+    package static func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || byte == 0x09 || byte == 0x0a || byte == 0x0d }
+
+    private static func isPartOfNumber(_ byte: UInt8) -> Bool {
+        switch Unicode.Scalar(byte) {
+        case "0"..."9", "+", "-", ".", "E", "e": true
+        default: false
+        }
+    }
 
     /// Reads items that are separated by commas and enclosed in brackets.
     private mutating func container(
@@ -191,36 +217,55 @@ package struct JSONScanner {
         return true
     }
 
-    private mutating func takeWord(_ word: String) -> Bool {
+    private mutating func takeWord(_ word: StaticString) -> Bool {
         skipSpace()
-        guard bytes[offset...].starts(with: word.utf8) else { return false }
-        offset += word.utf8.count
+        guard word.withUTF8Buffer({ bytes[offset...].starts(with: $0) }) else { return false }
+        offset += word.utf8CodeUnitCount
         return true
     }
 
     private mutating func skipSpace() {
-        while offset < bytes.count, [0x20, 0x09, 0x0a, 0x0d].contains(bytes[offset]) { offset += 1 }
+        while offset < bytes.count, Self.isSpace(bytes[offset]) { offset += 1 }
     }
 
     /// The bytes between the quotes of a text.
     private mutating func rawString() throws(InvalidJSON) -> (text: ArraySlice<UInt8>, hasEscapes: Bool) {
+        let (text, hasEscapes): (Range<Int>, Bool) = try skipString()
+        return (bytes[text], hasEscapes)
+    }
+
+    private mutating func skipString() throws(InvalidJSON) -> (text: Range<Int>, hasEscapes: Bool) {
         try expect("\"", "a text")
-        let start = offset
-        var hasEscapes = false
-        while offset < bytes.count {
-            switch bytes[offset] {
-            case UInt8(ascii: "\""):
-                offset += 1
-                return (bytes[start..<offset - 1], hasEscapes)
-            case UInt8(ascii: "\\"):
-                hasEscapes = true
-                offset += 2
-            case 0..<0x20: throw invalid("a text without control characters")
-            default: offset += 1
-            }
+        let start: Int = offset
+        var hasEscapes: Bool = false
+        while true {
+            offset = endOfPlainText(from: offset)
+            guard offset < bytes.count else { throw invalid("the end of a text") }
+            guard bytes[offset] >= 0x20 else { throw invalid("a text without control characters") }
+            offset += 1
+            if bytes[offset - 1] == UInt8(ascii: "\"") { return (start..<offset - 1, hasEscapes) }
+            hasEscapes = true
+            offset = min(offset + 1, bytes.count)
         }
-        offset = bytes.count
-        throw invalid("the end of a text")
+    }
+
+    /// The place of the next quote, backslash or control character. Most bytes of transactions and traces are long runs of hex digits,
+    /// so it looks at eight at a time (Anderson, "Bit Twiddling Hacks": whether a word has a byte less than n).
+    private func endOfPlainText(from start: Int) -> Int {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        func marks(in word: UInt64, below limit: UInt64) -> UInt64 { (word &- ones &* limit) & ~word & (ones &* 0x80) }
+        return bytes.withUnsafeBytes { bytes in
+            var place: Int = start
+            while place + 8 <= bytes.count {
+                let word: UInt64 = UInt64(littleEndian: bytes.loadUnaligned(fromByteOffset: place, as: UInt64.self))
+                let found: UInt64 =
+                    marks(in: word, below: 0x20) | marks(in: word ^ (ones &* 0x22), below: 1)
+                    | marks(in: word ^ (ones &* 0x5c), below: 1)
+                if found != 0 { return place + found.trailingZeroBitCount / 8 }
+                place += 8
+            }
+            return bytes[place...].firstIndex { $0 < 0x20 || $0 == 0x22 || $0 == 0x5c } ?? bytes.count
+        }
     }
 
     private func unescaped(_ text: ArraySlice<UInt8>) throws(InvalidJSON) -> [UInt8] {

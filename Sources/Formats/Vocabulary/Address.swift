@@ -64,8 +64,9 @@ public struct ServiceURL: Hashable, Sendable, Codable, CustomStringConvertible {
 }
 
 /// Nil for a broken escape, a NUL, or bytes that are not UTF-8. Excess combining marks are left out.
-public func percentDecoded(_ text: some Collection<UInt8>) -> String? {
+public func percentDecoded(_ text: ArraySlice<UInt8>) -> String? {
     var bytes: [UInt8] = []
+    bytes.reserveCapacity(text.count)
     var iterator = text.makeIterator()
     func nextDigit() -> Int? { iterator.next().flatMap { Character(Unicode.Scalar($0)).hexDigitValue } }
     while let byte = iterator.next() {

@@ -230,9 +230,14 @@ final class BrokerConnection {
             // The queue has no consumer, but permits no exclusive one.
             throw .singleActive(text)
         }
-        guard try count().consumers <= 1 else {
-            throw .queueBusy("another consumer came to queue \(settings.queue) at the same time")
-        }
+        // Another consumer may have come at the same time. `BrokerThread` reads this count, because deliveries precede it: a
+        // synchronous call would keep each on a page of 128 KiB until the connection ends.
+        try check(
+            withBytes(settings.queue) { name in
+                var question: amqp_queue_declare_t = amqp_queue_declare_t()
+                (question.queue, question.passive) = (name, 1)
+                return amqp_send_method(state, Self.channel, crabbitmq_queue_declare, &question)
+            })
     }
 
     /// Makes a synchronous call to the broker, and explains its failure.

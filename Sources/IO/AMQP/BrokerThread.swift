@@ -62,7 +62,6 @@ struct BrokerThread: Sendable {
         defer { connection.destroy() }
         do throws(AMQPCloseReason) {
             if let count = try connection.open(address, as: role) { report([.counted(count)]) }
-            report([.opened])
             try serve(connection)
             connection.close()
             return .asked
@@ -75,6 +74,9 @@ struct BrokerThread: Sendable {
     /// the socket.
     private func serve(_ connection: BrokerConnection) throws(AMQPCloseReason) {
         var assembly = DeliveryAssembly()
+        // A session that consumes is open only when the broker has counted no other consumer. Its deliveries wait for that.
+        var early: [Event]? = role == .consumer && settings.purpose == .consume ? [] : nil
+        if early == nil { report([.opened]) }
         while true {
             // librabbitmq may have read several frames from the socket, so handle all of them before polling. Do this
             // before writing, too: after a long silence a write could block forever.
@@ -84,7 +86,11 @@ struct BrokerThread: Sendable {
                 link.noteBusy()
                 guard let frame = try connection.nextFrame() else { break }
                 frames += 1
-                if let event = try handle(frame, connection, &assembly) { events.append(event) }
+                switch try handle(frame, connection, &assembly) {
+                case .opened?: events += early.take().map { [.opened] + $0 } ?? []
+                case let event?: if early == nil { events.append(event) } else { early?.append(event) }
+                case nil: break
+                }
                 connection.forget(frame)
             }
             if !events.isEmpty { report(events) }
@@ -124,6 +130,11 @@ struct BrokerThread: Sendable {
             guard let decoded = frame.payload.method.decoded else { break }
             let name = decoded.assumingMemoryBound(to: amqp_basic_return_t.self).pointee.routing_key
             return .returned(queue: String(decoding: name.buffer, as: UTF8.self))
+        case (BrokerConnection.channel, crabbitmq_queue_declare_ok):
+            guard let decoded = frame.payload.method.decoded else { break }
+            guard decoded.load(as: amqp_queue_declare_ok_t.self).consumer_count > 1 else { return .opened }
+            connection.close()
+            throw .queueBusy("another consumer came to queue \(settings.queue) at the same time")
         case (BrokerConnection.channel, crabbitmq_channel_close):
             throw .lost("the broker closed the channel: \(BrokerReply(closing: frame.payload.method))")
         // The publisher gets only the contents of returned replies.

@@ -18,16 +18,19 @@ final class Exchange {
     weak var connection: ClientConnection?
     /// It waits for the answer to an earlier call.
     var isHeld = false
-    private var timer: Scheduled<Void>?
+    private let pool: ConnectionPool
+    private let timeout: MovingTimeout
     /// Nil once it need not hear of this call any more.
     private var lateCalls: LateCalls?
 
-    init(_ call: HTTPCall, lateCalls: LateCalls?, eventLoop: any EventLoop) {
+    init(_ call: HTTPCall, pool: ConnectionPool, eventLoop: any EventLoop) {
         self.call = call
-        self.lateCalls = lateCalls
+        self.pool = pool
+        lateCalls = call.waitsForStalledServer ? pool.lateCalls : nil
         deadline = .now() + call.timeout
         promise = eventLoop.makePromise()
-        timer = eventLoop.assumeIsolated().scheduleTask(deadline: deadline) { [self] in timeOut() }
+        timeout = pool.spareTimeouts.popLast() ?? MovingTimeout(on: eventLoop)
+        timeout.set(deadline) { [self] in timeOut() }
     }
 
     private func timeOut() {
@@ -61,7 +64,8 @@ final class Exchange {
     private func end(_ result: Result<HTTPAnswer, any Error>, closing connection: ClientConnection? = nil) {
         guard !isOver else { return }
         isOver = true
-        timer.take()?.cancel()
+        timeout.lift()
+        pool.spareTimeouts.append(timeout)
         connectAgain = nil
         connection?.close()
         promise.completeWith(result)
@@ -86,10 +90,13 @@ final class ClientConnection: ChannelInboundHandler {
     private var isReused = false
     private var head: HTTPResponseHead?
     private var body = ByteBuffer()
-    private var idleTimer: Scheduled<Void>?
+    private var idleTimeout: MovingTimeout?
+    private let server: ConnectionPool.Server
+    private let host: String
 
     init(url: ServiceURL, pool: ConnectionPool, security: ClientSecurity?) {
         self.url = url
+        (server, host) = (ConnectionPool.Server(url), url.endpoint.description)
         self.pool = pool
         self.security = security
         isInHandshake = security != nil
@@ -101,21 +108,22 @@ final class ClientConnection: ChannelInboundHandler {
         try pipeline.addHandlers(HTTPRequestEncoder(), decoder, NIOHTTPRequestHeadersValidator(), self)
     }
 
-    func handlerAdded(context: ChannelHandlerContext) { self.context = context }
+    func handlerAdded(context: ChannelHandlerContext) {
+        self.context = context
+        idleTimeout = MovingTimeout(on: context.eventLoop)
+    }
 
     func handlerRemoved(context: ChannelHandlerContext) {
         self.context = nil
-        idleTimer?.cancel()
-        pool.remove(self)
+        idleTimeout?.cancel()
+        pool.remove(self, of: server)
     }
-
-    func serves(_ other: ServiceURL) -> Bool { url.scheme == other.scheme && url.place == other.place }
 
     func close() { context?.close(promise: nil) }
 
     /// Sends the call, unless it has ended.
     func start(_ exchange: Exchange, isReused: Bool) {
-        idleTimer.take()?.cancel()
+        idleTimeout?.lift()
         guard !exchange.isOver else { return close() }
         guard let context else {
             return exchange.fail(.cannotConnect(.init(url.place, "the connection closed at once")))
@@ -143,7 +151,7 @@ final class ClientConnection: ChannelInboundHandler {
         var request = HTTPRequestHead(version: .http1_1, method: call.method, uri: call.url.path)
         request.headers = call.headers
         for name in ["transfer-encoding", "connection", "content-length"] { request.headers.remove(name: name) }
-        request.headers.replaceOrAdd(name: "host", value: url.endpoint.description)
+        request.headers.replaceOrAdd(name: "host", value: host)
         if call.body.readableBytes > 0 || (call.method != .GET && call.method != .HEAD) {
             request.headers.add(name: "content-length", value: String(call.body.readableBytes))
         }
@@ -181,10 +189,10 @@ final class ClientConnection: ChannelInboundHandler {
             exchange.connection = nil
             let answer = HTTPAnswer(status: head.status, headers: head.headers, body: body)
             body = ByteBuffer()
-            if head.isKeepAlive, exchange.call.repetition != .harmful, context.channel.isActive, pool.keep(self) {
-                idleTimer = context.eventLoop.assumeIsolated().scheduleTask(in: HTTPClient.idleTime) { [weak self] in
-                    self?.close()
-                }
+            if head.isKeepAlive, exchange.call.repetition != .harmful, context.channel.isActive,
+                pool.keep(self, of: server)
+            {
+                idleTimeout?.set(.now() + HTTPClient.idleTime) { self.close() }
             } else {
                 close()
             }
@@ -210,7 +218,7 @@ final class ClientConnection: ChannelInboundHandler {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        pool.remove(self)
+        pool.remove(self, of: server)
         closedBeforeAnswer()
         context.fireChannelInactive()
     }

@@ -87,7 +87,7 @@ public final class HTTPClient: Sendable {
             return eventLoop.makeFailedFuture(HTTPClientError.badURL("\(call.url): only POST and GET may have a body"))
         }
         let lateCalls = call.waitsForStalledServer ? pool.value.lateCalls : nil
-        let exchange = Exchange(call, lateCalls: lateCalls, eventLoop: eventLoop)
+        let exchange = Exchange(call, pool: pool.value, eventLoop: eventLoop)
         exchange.connectAgain = { self.connect(for: exchange) }
         cancellation?.assumeIsolated().whenComplete { _ in exchange.fail(.cancelled) }
         if let lateCalls { lateCalls.admit(exchange) { self.start(exchange) } } else { start(exchange) }
@@ -138,25 +138,39 @@ public final class HTTPClient: Sendable {
 
 /// A client's connections that no caller waits on.
 final class ConnectionPool {
+    struct Server: Hashable {
+        let scheme: ServiceURL.Scheme
+        let endpoint: HostPort
+        let unixSocket: String?
+
+        init(_ url: ServiceURL) { (scheme, endpoint, unixSocket) = (url.scheme, url.endpoint, url.unixSocket) }
+    }
+
     let lateCalls = LateCalls()
+    /// Those of ended calls, for the next ones.
+    var spareTimeouts: [MovingTimeout] = []
     private let maxIdle: Int
-    private var idle: [ClientConnection] = []
+    private var idle: [Server: [ClientConnection]] = [:]
 
     init(maxIdle: Int) { self.maxIdle = maxIdle }
 
-    func take(_ url: ServiceURL) -> ClientConnection? { idle.lastIndex { $0.serves(url) }.map { idle.remove(at: $0) } }
+    func take(_ url: ServiceURL) -> ClientConnection? { idle[Server(url)]?.popLast() }
 
     /// Returns false if enough connections to its server are idle already.
-    func keep(_ connection: ClientConnection) -> Bool {
-        guard idle.count(where: { $0.serves(connection.url) }) < maxIdle else { return false }
-        idle.append(connection)
+    func keep(_ connection: ClientConnection, of server: Server) -> Bool {
+        guard idle[server]?.count ?? 0 < maxIdle else { return false }
+        idle[server, default: []].append(connection)
         return true
     }
 
-    func remove(_ connection: ClientConnection) { idle.removeAll { $0 === connection } }
+    func remove(_ connection: ClientConnection, of server: Server) {
+        idle[server]?.removeAll { $0 === connection }
+        if idle[server]?.isEmpty == true { idle[server] = nil }
+    }
 
     func closeAll() {
         lateCalls.closeAll()
-        while let connection = idle.popLast() { connection.close() }
+        for connection in exchange(&idle, with: [:]).values.joined() { connection.close() }
+        for timeout in exchange(&spareTimeouts, with: []) { timeout.cancel() }
     }
 }

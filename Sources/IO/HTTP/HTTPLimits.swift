@@ -70,5 +70,5 @@ extension NIOHTTPDecoderLimitConfiguration {
 
 extension HTTPHeaders {
     /// The declared length of the body. One that does not fit into an Int exceeds every limit.
-    var contentLength: Int { first(name: "content-length").map { Int($0) ?? .max } ?? 0 }
+    var contentLength: Int { first(name: "content-length").map { Int($0, radix: 10) ?? .max } ?? 0 }
 }

@@ -23,6 +23,8 @@ public struct HostNames: Sendable {
     }
 
     private func permits(_ host: String) -> Bool {
+        // The usual case: an address of IPv4, with or without a port.
+        if Self.isAddress(Substring(host.utf8.prefix { $0 != UInt8(ascii: ":") })) { return true }
         var name = host[...]
         if name.hasPrefix("[") {
             guard let end = name.firstIndex(of: "]") else { return false }
@@ -40,7 +42,7 @@ public struct HostNames: Sendable {
     }
 
     private static func isAddress(_ text: Substring) -> Bool {
-        var address = [UInt8](repeating: 0, count: 16)
+        var address: (UInt64, UInt64) = (0, 0)
         return inet_pton(AF_INET, String(text), &address) == 1 || inet_pton(AF_INET6, String(text), &address) == 1
     }
 }

@@ -8,8 +8,9 @@ import Networking
 /// A handler on another event loop than its server's. The server's loop does all that a client can cause without a
 /// whole request, and the handler's loop gets only what a `Lane` lets through.
 public struct RemoteHandler: Sendable {
-    private let handler: NIOLoopBound<HTTPServer.Handler>
-    private let abandoned: NIOLoopBound<() -> Void>
+    private let loop: any EventLoop
+    private let handler: @Sendable (Request) -> EventLoopFuture<Response>
+    private let abandoned: @Sendable () -> Void
 
     /// Call this on the handler's loop.
     /// - Parameter onAbandonedRequest: called instead of the handler if the client has left while its request waited.
@@ -17,12 +18,19 @@ public struct RemoteHandler: Sendable {
         on eventLoop: any EventLoop, onAbandonedRequest: @escaping () -> Void = {},
         handler: @escaping HTTPServer.Handler
     ) {
-        self.handler = NIOLoopBound(handler, eventLoop: eventLoop)
-        abandoned = NIOLoopBound(onAbandonedRequest, eventLoop: eventLoop)
+        let bound = NIOLoopBound((handler: handler, abandoned: onAbandonedRequest), eventLoop: eventLoop)
+        (loop, self.handler, abandoned) = (eventLoop, { bound.value.handler($0) }, { bound.value.abandoned() })
+    }
+
+    /// May be called on any thread.
+    public init(
+        anywhereFor eventLoop: any EventLoop, handler: @escaping @Sendable (Request) -> EventLoopFuture<Response>
+    ) {
+        (loop, self.handler, abandoned) = (eventLoop, handler, {})
     }
 
     /// For the server's own `onAbandonedRequest`.
-    public func reportAbandonedRequest() { abandoned.eventLoop.execute { abandoned.value() } }
+    public func reportAbandonedRequest() { loop.execute(abandoned) }
 
     /// Passes a request to the handler. Fails with `HTTPRefusal.tooManyRequests` if the lane has no room; the handler
     /// has not seen the request then.
@@ -35,21 +43,20 @@ public struct RemoteHandler: Sendable {
         _ request: Request, through lane: Lane?, topic: String = "", from serverLoop: any EventLoop,
         ended: @escaping @Sendable (Response?, TimeAmount) -> Void = { _, _ in }
     ) -> EventLoopFuture<Response> {
-        let loop = handler.eventLoop
         let answer = serverLoop.makePromise(of: Response.self)
         let sender = Sender(request.origin, topic: topic)
         let client = Client(leavingWith: request.over)
         let run: @Sendable () -> Void = {
             let start = loop.now
             guard let over = client.beginWaiting(on: loop) else {
-                abandoned.value()
+                abandoned()
                 ended(nil, .zero)
                 // Nobody reads this, but a promise must be completed.
                 return answer.succeed(Response(status: .serviceUnavailable))
             }
             var request = request
             if request.over != nil { request.over = over }
-            handler.value(request).hop(to: loop).whenComplete { result in
+            handler(request).hop(to: loop).whenComplete { result in
                 answer.completeWith(result)
                 client.end()
                 ended(try? result.get(), loop.now - start)

@@ -93,16 +93,24 @@ struct RequestTarget {
 
     /// Accepts `/path?query` and, as RFC 9112, 3.2.2 demands, `http://host/path?query`.
     init?(_ uri: String) {
-        var rest = uri[...]
-        for scheme in ["http://", "https://"] where rest.prefix(scheme.count).lowercased() == scheme {
-            let afterHost = rest.dropFirst(scheme.count).drop { $0 != "/" && $0 != "?" }
-            rest = afterHost.hasPrefix("/") ? afterHost : "/" + afterHost
+        var rest: ArraySlice<UInt8> = Array(uri.utf8)[...]
+        let (slash, mark): (UInt8, UInt8) = (UInt8(ascii: "/"), UInt8(ascii: "?"))
+        if rest.first != slash {
+            guard
+                let scheme: String = ["http://", "https://"].first(where: { uri.prefix($0.count).lowercased() == $0 })
+            else { return nil }
+            rest = rest.dropFirst(scheme.count).drop { $0 != slash && $0 != mark }
+            if rest.first != slash { rest = [slash] + rest }
         }
-        if let fragment = rest.firstIndex(of: "#") { rest = rest[..<fragment] }
-        let mark = rest.firstIndex(of: "?")
-        guard rest.hasPrefix("/"), let path = percentDecoded(rest[..<(mark ?? rest.endIndex)].utf8) else { return nil }
-        guard let query = Query(parsing: mark.map { rest[rest.index(after: $0)...] } ?? "") else { return nil }
+        rest = rest.prefix { $0 != UInt8(ascii: "#") }
+        let encoded: ArraySlice<UInt8> = rest.prefix { $0 != mark }
+        guard let path: String = percentDecoded(encoded) else { return nil }
         self.path = path
+        query = Query()
+        guard encoded.count < rest.count else { return }
+        guard let query = Query(parsing: String(decoding: rest.dropFirst(encoded.count + 1), as: UTF8.self)) else {
+            return nil
+        }
         self.query = query
     }
 }

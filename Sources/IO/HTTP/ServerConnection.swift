@@ -37,7 +37,7 @@ final class ServerConnection: ChannelInboundHandler {
     private let server: HTTPServer
     private let reads: PacedReads?
     private let rejecter: RejectHandler
-    private var limits: HTTPLimits { server.limits }
+    private let limits: HTTPLimits
     private var context: ChannelHandlerContext?
     private var phase = Phase.idle
     /// Set while this connection is above the server's limits.
@@ -58,7 +58,7 @@ final class ServerConnection: ChannelInboundHandler {
     /// Bytes of a streaming response that the socket has not accepted yet.
     private var unsentStreamBytes = 0
 
-    private var timer: Scheduled<Void>?
+    private var timeout: MovingTimeout?
 
     // See the members of `Request` with these names.
     private let number: UInt64
@@ -77,6 +77,7 @@ final class ServerConnection: ChannelInboundHandler {
         self.reads = reads
         self.unlessTrusted = unlessTrusted
         self.server = server
+        limits = server.limits
         self.number = number
         self.origin = origin
         self.rejecter = rejecter
@@ -86,6 +87,7 @@ final class ServerConnection: ChannelInboundHandler {
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        timeout = MovingTimeout(on: context.eventLoop)
         remoteAddress = context.remoteAddress
         rejecter.onBytes = { [weak self] in self?.bytesArrived() }
         setTimeout(unlessTrusted == nil ? limits.openingTime : limits.surplusTime)
@@ -102,7 +104,7 @@ final class ServerConnection: ChannelInboundHandler {
     private func connectionClosed() {
         guard context != nil else { return }
         context = nil
-        setTimeout(nil)
+        timeout?.cancel()
         let abandoned = request
         releaseRequest()
         if case .complete = phase, let abandoned { server.onAbandonedRequest(abandoned) }
@@ -161,9 +163,9 @@ final class ServerConnection: ChannelInboundHandler {
 
     /// Replaces the connection's one time limit.
     private func setTimeout(_ delay: TimeAmount?) {
-        timer.take()?.cancel()
+        timeout?.lift()
         guard let delay, let eventLoop = context?.eventLoop else { return }
-        timer = eventLoop.assumeIsolated().scheduleTask(in: delay) { [weak self] in self?.timedOut() }
+        timeout?.set(eventLoop.now + delay) { self.timedOut() }
     }
 
     private func timedOut() {
@@ -202,7 +204,8 @@ final class ServerConnection: ChannelInboundHandler {
         guard head.method != .CONNECT else {
             return reject(.malformedRequest(what: "CONNECT is for proxies, and this is none"))
         }
-        guard head.uri.utf8.count(where: { $0 == UInt8(ascii: "&") }) < limits.maxHeaderFields else {
+        let separators: Int = head.uri.utf8.reduce(0) { $0 + ($1 == UInt8(ascii: "&") ? 1 : 0) }
+        guard separators < limits.maxHeaderFields else {
             return reject(.headersTooLarge(limitBytes: limits.maxHeaderBytes))
         }
         guard let target = RequestTarget(head.uri) else {

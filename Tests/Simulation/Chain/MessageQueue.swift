@@ -88,6 +88,7 @@ extension Peer {
         guard let broker = run.broker, let session = consumer?.session else { return }
         var facts = OrderedQueue.Facts { self.transactions.tracker.index[$0] }
         facts.isInNoBlock = { self.transactions.tracker.isInNoBlock($0) }
+        facts.isPast = { self.transactions.tracker.isPast($0) }
         facts.lastOwnSlot = machine.replica.state.head?.block.slot
         facts.refusal = { self.machine.replica.state.refusedMessages[$0] }
         let now = now

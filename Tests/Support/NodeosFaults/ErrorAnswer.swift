@@ -19,10 +19,16 @@ public struct ErrorAnswer: Hashable, Sendable {
     public static let refusals: [ErrorAnswer] =
         [
             3_010_010, 3_040_000, 3_040_003, 3_040_006, 3_040_007, 3_050_001, 3_050_003, 3_050_004, 3_060_001,
-            3_070_002, 3_080_001, 3_080_002, 3_080_004, 3_081_001, 3_090_002, 3_090_003, 3_090_004, 3_130_002,
+            3_070_002, 3_080_001, 3_080_002, 3_090_002, 3_090_003, 3_090_004, 3_130_002,
         ].map { ErrorAnswer($0) } + [
             ErrorAnswer(3_090_003, status: 401), ErrorAnswer(3_200_006, status: 400),
             ErrorAnswer(10, in: "elliptic_secp256k1.cpp"), ErrorAnswer(0, in: "elliptic_r1.cpp"),
+        ]
+
+    /// Refusals that a stall of the machine causes, too.
+    public static let tooSlow: [ErrorAnswer] =
+        [3_080_004, 3_080_008, 3_081_001].map { ErrorAnswer($0) } + [
+            ErrorAnswer(202, text: #"{"processed":{"except":{"code":3080004,"name":"n","stack":[]}}}"#)
         ]
 
     /// Errors that come whether or not nodeos has kept the transaction. The last code is one of a later version.

@@ -32,7 +32,7 @@ def table():
         ('time from a forced switch to the first block', 'no such command', cell('forced', 'result')),
         ("blocks kept as one of 21 producers, while the group's machines fail and restart", *both('soak')),
         ('time to commit a block of 256 KB to the group', 'none', cell('prodha', 'median')),
-        ('transactions accepted, of 500 offered a second', *both('500 a second'))]
+        ('small transactions a second, from 1,000 clients', *(cell('small transactions, leader', title) for title in ('plain nodeos', 'a second')))]
     return '| | plain nodeos | with prodha |\n|---|---|---|\n' + ''.join(f'| {" | ".join(row)} |\n' for row in rows)
 
 

@@ -23,7 +23,7 @@ final class QueuePromises: Sendable {
 
     private enum Answer: Hashable {
         case committed(number: Int, blockID: String)
-        case failed(code: Int, String)
+        case failed(String)
     }
 
     private struct State {
@@ -141,7 +141,7 @@ final class QueuePromises: Sendable {
             answer = .committed(number: number, blockID: block)
             try await isCommitted(number, block)
         } else {
-            answer = .failed(code: document["error.code"]?.int ?? 0, "\(document)")
+            answer = .failed("\(document)")
         }
         let other = state.withLock { state in
             let other = state.answers.updateValue(answer, forKey: id)
@@ -195,7 +195,6 @@ final class QueuePromises: Sendable {
             }
         }
         var last: (id: String, place: Place)?
-        var tooSlow = 0
         for id in accepted {
             let found = places[id] ?? []
             switch answers[id] {
@@ -208,13 +207,7 @@ final class QueuePromises: Sendable {
                         description: "\(id) is at \(found[0]), behind \(last.id) in the queue, at \(last.place)")
                 }
                 last = (id, found[0])
-            case .failed(let code, let why)?:
-                guard found.isEmpty else { throw Violation(description: "\(id) failed, and is in \(found): \(why)") }
-                // nodeos gives a transaction 30 ms; a machine that stalls takes longer (tx_cpu_usage_exceeded, deadline).
-                guard [3_080_004, 3_080_006].contains(code) else {
-                    throw Violation(description: "\(id) failed without need: \(why)")
-                }
-                tooSlow += 1
+            case .failed(let why)?: throw Violation(description: "\(id) failed, and is in \(found): \(why)")
             case nil: throw Violation(description: "\(id) was not answered")
             }
         }
@@ -228,8 +221,7 @@ final class QueuePromises: Sendable {
         }
         print(
             """
-            queue: \(accepted.count) accepted, answered, \(accepted.count - tooSlow) in the chain in their order, the others too \
-            slow for nodeos; \(repeated) answered again; \
+            queue: \(accepted.count) accepted, answered and in the chain in their order; \(repeated) answered again; \
             \(perhaps.count) not confirmed by the broker, of them \(perhaps.count { places[$0] != nil }) in the chain; \
             \(told.count) blocks told of
             """)

@@ -10,9 +10,6 @@ import Testing
 extension Guarded {
     /// Transactions and the queue on a chain with another producer.
     @Suite struct RivalTransactionTests {
-        /// A busy machine can exceed nodeos's time limit for a transaction.
-        private static let tooSlow = [3_080_004, 3_080_006]
-
         @Test func outsideTheScheduleTransactionsEndInOtherProducersBlocks() async throws {
             let relay = try Relay()
             defer { relay.stop() }
@@ -22,12 +19,10 @@ extension Guarded {
                 let network = try #require(inserted)
                 try await chain.voteOut()
                 for machine in chain.machines {
-                    let answer = try await value("a transaction is answered") { () -> JSON? in
-                        let transaction = try NewAccount.transaction(try await chain.rival.info())
-                        let answer = try await machine.peer.post(
-                            "/v1/chain/send_transaction", transaction, within: .seconds(60))
-                        return Self.tooSlow.contains(answer.json?["error.code"]?.int ?? 0) ? nil : answer.json
-                    }
+                    let transaction = try NewAccount.transaction(try await chain.rival.info())
+                    let answer = try #require(
+                        try await machine.peer.post("/v1/chain/send_transaction", transaction, within: .seconds(60))
+                            .json)
                     let number = try #require(answer["block_num"]?.int, "\(answer)")
                     #expect(try await chain.producer(of: number) == RivalChain.name)
                     #expect(try await chain.rival.info()["last_irreversible_block_num"]?.int ?? 0 >= number)
@@ -91,10 +86,7 @@ extension Guarded {
                 for first in stride(from: 0, to: ids.count, by: 2) {
                     let pair = ids[first...first + 1].compactMap { replies[$0] }
                     try #require(pair.count == 2, "\(replies)")
-                    // A transaction that was too slow says nothing about the order, and a deletion fails if its
-                    // creation did. Every transaction before the first slow one must be in a block.
-                    let inTime = pair.prefix(while: { !Self.tooSlow.contains($0["error.code"]?.int ?? 0) })
-                    for reply in inTime { #expect(reply["block_num"] != nil, "\(pair)") }
+                    for reply in pair { #expect(reply["block_num"] != nil, "\(pair)") }
                 }
             }
         }

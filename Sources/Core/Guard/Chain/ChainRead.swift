@@ -4,8 +4,8 @@ import Antelope
 import ReplicatedState
 import Vocabulary
 
-/// A client's read of nodeos's chain or state, which must show no uncommitted block. Its driver gets it from
-/// `beginChainRead`, reads only if `mayShowChain`, and passes the answer on if `mayAnswer`.
+/// Clients' reads of nodeos's chain or state, which must show no uncommitted block. Their driver gets it from
+/// `beginChainRead`, reads only if `mayShowChain` and `isCurrent`, and passes an answer on if `mayAnswer`.
 package struct ChainRead: Sendable {
     package enum Scope: Sendable {
         /// Tables and accounts, which also show the block that a producing nodeos is building.
@@ -37,15 +37,35 @@ extension NodeosGuard {
     /// applied the latter. Say peer 1 signed 101a, which was never committed, and its paused Spring keeps that block
     /// above its head, 100. If only the head were checked, a client that asks for block 101 would get 101a.
     ///
-    /// If `mayGetOrphanedBlocks` above nodeos's head, this must hold again after the read.
+    /// A nodeos that `mayGetOrphanedBlocks` could apply one of them during a read, so it serves none.
     /// - Parameters:
     ///   - info: read anew, because the status may be older than nodeos's last block.
     ///   - unappliedProducer: of `info.unapplied`; nil if it is not known.
     package func mayShowChain(of info: NodeosInfo, unappliedProducer: Name?, _ facts: Facts) -> Bool {
         guard facts.state.chainID ?? info.chainID == info.chainID, isOnBranchOfActiveRegion(facts) else { return false }
+        guard !mayGetOrphanedBlocks(above: info.head, facts) else { return false }
         guard mayShow(info.head, madeBy: info.headProducer, at: info.headTime, facts) else { return false }
         guard let unapplied = info.unapplied else { return true }
         return mayShow(unapplied, madeBy: unappliedProducer, at: nil, facts)
+    }
+
+    /// See `ChainCurrency`.
+    /// - Parameter committed: the height of the group's head when the read came, or later.
+    package func isCurrent(_ info: NodeosInfo, committed: UInt32, _ facts: Facts) -> Bool {
+        let elsewhere: UInt32 = facts.replica.regions.activated(after: facts.state)?.head?.blockNumber ?? 0
+        let source: ChainCurrency.Source =
+            if facts.isActive, !isAmongOthers {
+                .log(head: committed)
+            } else if facts.followsOtherRegion {
+                .otherRegion(head: facts.replica.knowsAllRegions(at: facts.now) ? elsewhere : nil)
+            } else {
+                .otherProducers
+            }
+        return ChainCurrency(
+            source: source, head: info.head.blockNumber,
+            headAge: .milliseconds(facts.wallClock - info.headTime.unixMilliseconds),
+            knowsGroup: facts.replica.isCurrent(at: facts.now), lagsBehindPeer: lagOnStandby(facts) != nil
+        ).isCurrent
     }
 
     /// nodeos has made no block since the read began.

@@ -96,7 +96,7 @@ extension NodeosGuard {
         peers.values.filter { $0.nodeos.map { !endsInOrphanedBlocks($0, facts) } ?? true }.compactMap(\.chain?.head)
     }
 
-    /// In a standby region the log does not show whether a nodeos is behind. Only the status asks for this.
+    /// In a standby region the log does not show whether a nodeos is behind.
     package func lagOnStandby(_ facts: Facts) -> UInt32? {
         guard let own = chainHead(facts), let clock = BlockTimestamp(containingUnixMilliseconds: facts.wallClock)
         else { return nil }

@@ -11,14 +11,29 @@ public struct OverdueBlockWatch: Sendable {
     static let longestSilence = Duration.milliseconds(BlockTimestamp.slotMilliseconds) + longestDelay
     /// The same while the block that was signed last has not arrived. That takes milliseconds, and not a slot.
     static let longestDelivery = Duration.milliseconds(400)
+    /// These times hold for blocks up to a chain's default size. Larger ones take a healthy nodeos longer to read and to send, and a
+    /// successor would first have to apply them. So the times grow with the largest block of the last `sizeMemory`.
+    private static let usualBlockBytes: Int = 1 << 20
+    private static let timePerFurtherByte: Duration = .nanoseconds(120)
+    private static let sizeMemory: Duration = .seconds(5)
 
     private let producers: GuardedProducers
     private(set) var ready = HeldSince()
     private var lastRequest: (at: Instant, wasSigned: Bool)?
+    private var allowance: (time: Duration, until: Instant)?
 
     public init(producers: GuardedProducers) { self.producers = producers }
 
     public mutating func sawSigningRequest(wasSigned: Bool, at now: Instant) { lastRequest = (now, wasSigned) }
+
+    public mutating func sawCommittedBlock(bytes: Int, at now: Instant) {
+        let time: Duration = Self.timePerFurtherByte * (bytes - Self.usualBlockBytes)
+        if time >= allowance(at: now) { allowance = (time, now + Self.sizeMemory) }
+    }
+
+    private func allowance(at now: Instant) -> Duration {
+        allowance.flatMap { now < $0.until ? $0.time : nil } ?? .zero
+    }
 
     var hasStarted: Bool { ready.isHeld }
 
@@ -61,7 +76,7 @@ public struct OverdueBlockWatch: Sendable {
         wallClock: Int64
     ) -> Bool {
         let owesSignedBlock = isSignatureOutstanding && lastRequest?.wasSigned == true
-        let tolerated = owesSignedBlock ? Self.longestDelivery : Self.longestSilence
+        let tolerated = (owesSignedBlock ? Self.longestDelivery : Self.longestSilence) + allowance(at: now)
         guard let readySince = ready.start, now - (lastRequest?.at ?? readySince) > tolerated else { return false }
         guard let due = nextSlot(after: head, schedule)?.unixMilliseconds else { return false }
         let delay = Duration.milliseconds(wallClock - due)

@@ -85,6 +85,7 @@ extension NodeosGuard {
         soleCheck.ownNames.insert(block.producer)
         // A leader is resumed only after it has applied all blocks of earlier leaders.
         record.blockWasCommitted(isOwn: overdue.hasStarted)
+        overdue.sawCommittedBlock(bytes: bytes.count, at: facts.now)
         blockRun.blockWasCommitted(in: block.slot, term: facts.state.term)
         publish(block, bytes, facts)
     }

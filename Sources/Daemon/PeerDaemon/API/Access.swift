@@ -157,7 +157,7 @@ struct Access {
     private func caller(_ authorization: String) -> Caller? {
         let scheme = "bearer "
         guard authorization.prefix(scheme.count).lowercased() == scheme else { return nil }
-        let presented = authorization.utf8.dropFirst(scheme.utf8.count)
+        let presented: ArraySlice<UInt8> = Array(authorization.utf8).dropFirst(scheme.utf8.count)
         // Always compare with both lists, so that the timing reveals nothing.
         let (asOperator, asReader) = (operators?.owner(of: presented), readers?.owner(of: presented))
         return asOperator.map { .operator(name: $0.name) } ?? asReader.map { .reader(name: $0.name) }

@@ -3,6 +3,7 @@
 import APITypes
 import HTTP
 import Logging
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import Networking
@@ -10,7 +11,8 @@ import Vocabulary
 
 /// What the API has seen since the process started.
 final class APITraffic {
-    var requests: UInt64 = 0
+    /// Counted on the API's loop.
+    let requests: NIOLockedValueBox<UInt64> = NIOLockedValueBox(0)
     var wrongTokens = WrongTokens()
     /// Somebody has called `can_produce` or `commit_block` since this peer started.
     var hasProducerCalled: Bool = false
@@ -68,13 +70,13 @@ struct Admission {
     }
 
     /// Rejects requests from web pages and requests with a foreign `Host` header. Returns nil for all others.
-    func rejectForeign(_ request: Request) -> Response? {
+    static func rejectForeign(_ request: Request, _ names: HostNames) -> Response? {
         if request.isFromAPage {
             return .error(.forbidden, message: "web pages may not call this API; nothing was done")
         }
         // Health checks are exempt, because load balancers send their own name or that of the service.
         guard !request.path.hasPrefix(Endpoints.healthPrefix),
-            let name = live.apiNames.foreignName(in: request)
+            let name = names.foreignName(in: request)
         else { return nil }
         return .error(
             .misdirected,

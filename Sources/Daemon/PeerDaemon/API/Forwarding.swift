@@ -32,17 +32,16 @@ struct Forwarding {
     /// Longer than any call of the API takes.
     static let timeout = Duration.seconds(65)
     static let maxAnswerBytes = 32 << 20
-    private static let methods = ["GET", "HEAD", "POST"]
+    static let methods = ["GET", "HEAD", "POST"]
 
     let group: any Group
     let admission: Admission
     let router: Routes
-    let attachment: NodeosAttachment?
     let beacon: RegionBeacon?
     let lanes: RequestLanes
-    /// Receives nodeos's responses to chain reads, on the API's loop.
-    let chainClient: HTTPClient
-    let chainReads = OpenChainReads()
+    let peers: PeerRequests
+    /// Hands a read to the `ReadService`.
+    let readChain: (Request) -> EventLoopFuture<Response>
 
     func answer(_ response: Response) -> EventLoopFuture<Response> { group.eventLoop.makeSucceededFuture(response) }
 
@@ -67,7 +66,7 @@ struct Forwarding {
         if target.region == group.settings.region {
             if target.id == group.id.value { return serve(request) }
             guard group.others.contains(PeerID(target.id)) else { return unknown(target) }
-            return admission.guarded(need) { forward($0, to: PeerID(target.id)) }.handle(request)
+            return admission.guarded(need) { peers.forward($0, to: PeerID(target.id)) }.handle(request)
         }
         guard let beacon, let region = beacon.regions.first(where: { $0.name == target.region }),
             let peer = region.peers.first(where: { $0.id == target.id })
@@ -98,50 +97,16 @@ struct Forwarding {
         return answer(Self.unreachable(why))
     }
 
-    fileprivate static func unreachable(_ why: String) -> Response {
+    static func unreachable(_ why: String) -> Response {
         .error(.peerUnreachable, message: "\(why); nothing was done")
     }
 
     // MARK: - In this region
 
-    func forward(_ request: Request, to peer: PeerID, timeout: Duration = timeout) -> EventLoopFuture<Response> {
-        guard let links = group.links else { return answer(.error(.peerUnreachable)) }
-        let (permission, caller) = admission.live.access.permission(of: request)
-        var call = ForwardedCall(
-            method: request.method.rawValue, path: request.path,
-            query: request.query.items,
-            accept: request.headers.first(name: "accept"), permission: permission,
-            from:
-                "\(request.originText)\(caller.proof.map { " (\($0))" } ?? "") by way of peer \(group.id)")
-        if !caller.hasCredentials { call.anonymous = true }
-        let bytes = PeerCall.request(call.packed(with: request.body.readableBytesView)).encoded()
-        return links.call(bytes, to: peer, timeout: timeout).assumeIsolated().flatMap { reply in
-            guard PeerCall.answer(to: reply) == nil, call.path == Endpoints.status.path else {
-                return answer(Self.response(reply, from: peer))
-            }
-            // The first release of 0.1.0 accepts no forwarded requests, but has a separate call for its status.
-            return links.call(PeerCall.status.encoded(), to: peer, timeout: Self.timeout).map {
-                $0.first == UInt8(ascii: "{") ? .json(.ok, $0) : Self.response($0, from: peer)
-            }
-        }.recover { error in
-            if case CallError.notDelivered(let why) = error { return Self.unreachable("peer \(peer): \(why)") }
-            return .error(.peerSilent, message: "peer \(peer): \(error); whether it did anything is unknown")
-        }.nonisolated()
-    }
-
-    private static func response(_ bytes: [UInt8], from peer: PeerID) -> Response {
-        guard let (answer, body) = PeerCall.answer(to: bytes).flatMap({ try? ForwardedAnswer.unpack($0) }) else {
-            return unreachable("peer \(peer) does not accept forwarded calls: update its prodha")
-        }
-        let headers: HTTPHeaders = answer.contentType.map { ["content-type": $0] } ?? [:]
-        let status = HTTPResponseStatus(statusCode: answer.status)
-        return Response(status: status, headers: headers, body: ByteBuffer(bytes: body))
-    }
-
     /// Serves a request that another peer of the group has forwarded.
     func received(_ bytes: [UInt8]) -> EventLoopFuture<[UInt8]> {
         do {
-            let (call, body) = try ForwardedCall.unpack(bytes[...])
+            let (call, body) = try peers.calls.unpack(bytes[...])
             var request = Request(
                 method: HTTPMethod(rawValue: call.method), path: call.path,
                 query: Query(call.query),
@@ -150,24 +115,29 @@ struct Forwarding {
                 permission: call.permission, from: printable(call.from, limit: 200),
                 isAnonymous: call.anonymous ?? false)
             request.isTrusted = admission.live.access.isTrusted(request)
-            let handler = RemoteHandler(on: group.eventLoop, handler: serve)
-            return lanes.pass(request, admission.live.access, to: handler, from: group.eventLoop).flatMapErrorThrowing {
-                error in
+            // The other peer limits its reads. In a lane with this peer's own, the two could wait for each other.
+            let response: EventLoopFuture<Response> =
+                ChainReads.isRead(request.path)
+                ? serve(request)
+                : lanes.pass(
+                    request, admission.live.access, to: RemoteHandler(on: group.eventLoop, handler: serve),
+                    from: group.eventLoop)
+            return response.flatMapErrorThrowing { error in
                 guard let refusal = error as? HTTPRefusal else { throw error }
                 return NodeAPI.refusalDocument(refusal)
-            }.map(Self.packed)
+            }.assumeIsolated().map(packed).nonisolated()
         } catch {
-            return answer(.error(.malformedRequest, message: "\(error)")).map(Self.packed)
+            return group.eventLoop.makeSucceededFuture(packed(.error(.malformedRequest, message: "\(error)")))
         }
     }
 
-    private static func packed(_ response: Response) -> [UInt8] {
+    private func packed(_ response: Response) -> [UInt8] {
         guard case .bytes(let body) = response.body else {
             return packed(.error(.forbidden, message: "streams are not forwarded: ask that peer, or use ?once=true"))
         }
         let head = ForwardedAnswer(
             status: Int(response.status.code), contentType: response.headers.first(name: "content-type"))
-        return PeerCall.encodedAnswer(head.packed(with: body.readableBytesView))
+        return PeerCall.encodedAnswer(peers.answers.pack(head, with: Array(buffer: body)))
     }
 }
 

@@ -14,11 +14,15 @@ import Storage
 import Transactions
 
 /// The HTTP API of one peer. A request passes `Admission`, then `Forwarding`, and reaches a handler of an `APISection`.
-/// All that runs on the node's event loop. The server has another loop, and `RequestLanes` lie between the two.
+/// All that runs on the node's event loop. The server has another loop, and `RequestLanes` lie between the two. Only
+/// permitted reads of the chain stay on the server's loop, in the `ReadService`.
 struct NodeAPI {
     let forwarding: Forwarding
     private let group: any Group
     private let admission: Admission
+    /// Of the server's loop.
+    private let outerQueue: WorkQueue
+    private let reads: ReadService.Handle
 
     init(_ sections: [any APISection], admission: Admission, attachment: NodeosAttachment?, beacon: RegionBeacon?) {
         group = admission.group
@@ -29,10 +33,13 @@ struct NodeAPI {
         let unmatched = declared.symmetricDifference(served.map(\.endpoint.path))
         precondition(unmatched.isEmpty, "routed or listed in Endpoints, but not both: \(unmatched)")
         for endpoint in served { router.add(endpoint, behind: admission) }
+        let lanes: RequestLanes = RequestLanes(group.workers.queue, region: group.settings.region, id: group.id.value)
+        let peers: PeerRequests = PeerRequests(group: group, live: admission.live)
+        outerQueue = WorkQueue(eventLoop: group.workers.outerLoop, beside: group.workers.queue)
+        reads = ReadService.Handle(.init(peers, attachment: attachment, lanes: lanes), queue: outerQueue)
         forwarding = Forwarding(
-            group: group, admission: admission, router: router, attachment: attachment, beacon: beacon,
-            lanes: RequestLanes(group.workers.queue, region: group.settings.region, id: group.id.value),
-            chainClient: HTTPClient(eventLoop: group.workers.outerLoop, maxIdleConnectionsPerHost: ChainReads.most))
+            group: group, admission: admission, router: router, beacon: beacon, lanes: lanes, peers: peers,
+            readChain: { [reads, group] in reads.serve($0, from: group.eventLoop) })
     }
 
     /// Each client that waits for a transaction holds a connection. 512 file descriptors are kept for other uses.
@@ -63,13 +70,22 @@ struct NodeAPI {
 
     /// - Parameter security: called on the server's loop. Nil serves the API without TLS.
     func makeServer(security: @escaping @Sendable () -> ChannelSecurity?) -> ServerHandle {
-        let handler = RemoteHandler(on: group.eventLoop) { request in
-            admission.traffic.requests += 1
-            if let refusal = admission.rejectForeign(request) { return forwarding.answer(refusal) }
-            return forwarding.handle(request)
-        }
-        let (loop, queue, logger) = (group.workers.outerLoop, group.workers.queue, group.logger)
+        let handler = RemoteHandler(on: group.eventLoop, handler: forwarding.handle)
+        let (loop, queue, logger) = (group.workers.outerLoop, outerQueue, group.logger)
         let (lanes, access) = (forwarding.lanes, admission.live.sharedAccess)
+        let (reads, names, requests) = (reads, admission.live.apiNames, admission.traffic.requests)
+        @Sendable func respond(to request: Request) -> EventLoopFuture<Response> {
+            requests.withLockedValue { $0 += 1 }
+            if let refusal: Response = Admission.rejectForeign(request, names.withLockedValue { $0 }) {
+                return loop.makeSucceededFuture(refusal)
+            }
+            let access: Access = access.withLockedValue { $0 }
+            guard let read = ChainReads.endpoint(at: request.path),
+                Forwarding.methods.contains(request.method.rawValue),
+                case .permitted = access.verdict(read.permission, request)
+            else { return lanes.pass(request, access, to: handler, from: loop) }
+            return reads.serve(request, from: loop)
+        }
         let chainErrors = admission.live.configuration.chainErrors
         return ServerHandle(on: loop, ownerLoop: group.eventLoop) {
             var warnings = OnceAMinute()
@@ -77,7 +93,7 @@ struct NodeAPI {
                 eventLoop: loop, limits: Self.limits, logger: logger, errorDocument: Self.refusalDocument,
                 failureDocument: Self.failureDocument, security: security()
             ) { request in
-                let response = lanes.pass(request, access.withLockedValue { $0 }, to: handler, from: loop)
+                let response = respond(to: request)
                 response.assumeIsolated().whenFailure { error in
                     guard error as? HTTPRefusal == .tooManyRequests, warnings.isDue(Clock.now()) else { return }
                     logger.warning(
@@ -85,7 +101,7 @@ struct NodeAPI {
                 }
                 return response
             }
-            server.readingLane = WorkQueue(eventLoop: loop, beside: queue).lane(Self.readingLimits)
+            server.readingLane = queue.lane(Self.readingLimits)
             server.isTrusted = { request in access.withLockedValue { $0 }.isTrusted(request) }
             if chainErrors == .nodeos { server.finish = { NodeosErrorForm.apply(to: $1, at: $0) } }
             return server

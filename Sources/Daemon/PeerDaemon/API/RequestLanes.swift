@@ -15,10 +15,8 @@ struct RequestLanes: Sendable {
         case trusted
         /// Reads the store, whose thread also writes the blocks.
         case stored
-        /// The response comes from a nodeos or another peer, and may be large.
+        /// The response comes from another peer, and may be large.
         case relayed
-        /// A read that another peer has passed on. In one lane with `relayed`, two peers could wait for each other.
-        case passedOn
         case other
     }
 
@@ -28,8 +26,6 @@ struct RequestLanes: Sendable {
     private static let mostBytes = 128 << 20
     /// What the node's loop spends on a byte that it receives from another peer, or sends to one.
     private static let nanosecondsPerByte: Int64 = 2
-    /// And on the answers to the calls that it makes for one request.
-    private static let relayingCost = TimeAmount.microseconds(150)
 
     private static let paths = Set(Endpoints.all.map(\.path) + TransactionCall.allCases.map(\.path))
     private static let pathsOfStore = Set([
@@ -43,20 +39,18 @@ struct RequestLanes: Sendable {
     private let trusted: Lane
     private let stored: Lane
     private let relayed: Lane
-    private let passedOn: Lane
     private let other: Lane
 
     /// `region` and `id` are this peer's.
     init(_ queue: WorkQueue, region: String, id: Int) {
         self.region = region
         self.id = id
-        let tenth = TimeShare(oneIn: 10, burst: Self.burst)
         trusted = queue.lane(Lane.Limits(jobs: Self.most, bytes: 2 * Self.mostBytes))
         // One at a time, and its whole duration counts.
         stored = queue.lane(Lane.Limits(jobs: 256, share: TimeShare(oneIn: 5, burst: Self.burst), openJobs: 1))
-        // A leader passes reads to at least two followers.
-        relayed = queue.lane(Lane.Limits(jobs: 256, share: tenth, openJobs: 2 * ChainReads.most))
-        passedOn = queue.lane(Lane.Limits(jobs: 256, share: tenth, openJobs: 2 * ChainReads.most))
+        relayed = queue.lane(
+            Lane.Limits(
+                jobs: ChainReads.mostWaiting, share: TimeShare(oneIn: 3, burst: Self.burst), openJobs: ChainReads.most))
         other = queue.lane(
             Lane.Limits(jobs: Self.most, bytes: Self.mostBytes, share: TimeShare(oneIn: 5, burst: Self.burst)))
     }
@@ -71,7 +65,7 @@ struct RequestLanes: Sendable {
         let isOwn = target.map { $0.region == region && $0.id == id } ?? true
         // A slow refusal must not occupy a lane that has few places.
         if access.delaysRefusal(of: request, at: isOwn ? path : nil) { return (.other, topic) }
-        if ChainReads.isRead(path) { return (request.voucher == nil ? .relayed : .passedOn, topic) }
+        if ChainReads.isRead(path), !isOwn { return (.relayed, topic) }
         guard Self.pathsOfStore.contains(path) else { return (.other, topic) }
         return (isOwn ? .stored : .relayed, topic)
     }
@@ -81,20 +75,32 @@ struct RequestLanes: Sendable {
         -> EventLoopFuture<Response>
     {
         let (kind, topic) = place(of: request, access)
+        return pass(request, kind, topic: topic, to: handler, from: loop)
+    }
+
+    /// The same for a read that this peer's nodeos does not serve.
+    func relay(_ request: Request, to handler: RemoteHandler, from loop: any EventLoop) -> EventLoopFuture<Response> {
+        pass(request, .relayed, topic: ChainReads.topic(of: request), to: handler, from: loop)
+    }
+
+    private func pass(
+        _ request: Request, _ kind: Kind, topic: String, to handler: RemoteHandler, from loop: any EventLoop
+    )
+        -> EventLoopFuture<Response>
+    {
         let sender = Sender(request.origin, topic: topic)
         let lane =
             switch kind {
             case .trusted: trusted
             case .stored: stored
             case .relayed: relayed
-            case .passedOn: passedOn
             case .other: other
             }
         return handler.handle(request, through: lane, topic: topic, from: loop) { response, time in
             if kind == .stored { lane.close(cost: time, of: sender) }
-            guard kind == .relayed || kind == .passedOn else { return }
+            guard kind == .relayed else { return }
             let bytes = if case .bytes(let body) = response?.body { body.readableBytes } else { 0 }
-            lane.close(cost: Self.relayingCost + .nanoseconds(Int64(bytes) * Self.nanosecondsPerByte), of: sender)
+            lane.close(cost: .nanoseconds(Int64(bytes) * Self.nanosecondsPerByte), of: sender)
         }
     }
 }

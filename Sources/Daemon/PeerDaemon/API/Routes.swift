@@ -46,14 +46,20 @@ struct Routes {
 
     /// Whether a path consists of names only. No server or proxy can then decode or normalize it into another route.
     static func isPlain(_ path: String) -> Bool {
-        let names = path.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-        return names.count > 1 && names[0].isEmpty && names.dropFirst().allSatisfy(isName)
+        let slash: UInt8 = UInt8(ascii: "/")
+        guard path.utf8.first == slash else { return false }
+        var last: UInt8 = 0
+        for byte in path.utf8 {
+            guard byte == slash ? last != slash : isPartOfName(byte) else { return false }
+            last = byte
+        }
+        return last != slash
     }
 
-    /// Lower-case ASCII letters, digits and underscores.
-    private static func isName(_ text: some Collection<UInt8>) -> Bool {
-        let (letters, digits) = (UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "0")...UInt8(ascii: "9"))
-        return !text.isEmpty
-            && text.allSatisfy { letters.contains($0) || digits.contains($0) || $0 == UInt8(ascii: "_") }
+    private static func isPartOfName(_ byte: UInt8) -> Bool {
+        switch Unicode.Scalar(byte) {
+        case "a"..."z", "0"..."9", "_": true
+        default: false
+        }
     }
 }

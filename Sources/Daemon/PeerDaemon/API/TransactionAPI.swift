@@ -105,7 +105,7 @@ extension Forwarding {
         }
         let timeout = Self.timeout + .milliseconds(TransactionAPI.transactionWait.upperBound)
         return admission.guarded(router.need(of: request.path) ?? .operating) {
-            forward($0, to: peer, timeout: timeout)
+            peers.forward($0, to: peer, timeout: timeout)
         }.handle(request)
     }
 }

@@ -45,9 +45,7 @@ extension NodeosAttachment: P2PGateOwner {
         return promise.futureResult
     }
 
-    var mayWithholdTransactions: Bool { observer?.queue != nil }
-
-    func withholds(_ id: TransactionID) -> Bool { observer?.queue?.given.contains(id) ?? false }
+    var withheld: WithheldTransactions? { observer?.queue?.given }
 
     func announced(_ head: AnnouncedHead) { handle(.p2p(.announced(head))) }
 

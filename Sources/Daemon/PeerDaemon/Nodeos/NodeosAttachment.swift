@@ -35,6 +35,7 @@ final class NodeosAttachment {
     /// One for each link that has brought a block during this deferral, also if the link has ended since.
     let deferredBlocks = Waiters<Void>()
     let halt: DebugHalt?
+    private(set) lazy var clearance: ReadClearance = ReadClearance(self)
 
     private let feed: BlockFeedSession
     private let lock: NodeosLock
@@ -108,6 +109,7 @@ final class NodeosAttachment {
     func handle(_ event: NodeosGuard.Event) {
         group.eventLoop.preconditionInEventLoop()
         let new = nodeosGuard.step(event, facts)
+        clearance.review()
         if actions.process(new, { $0.forEach(carryOut) }) { timer.wake(by: nodeosGuard.nextWake) }
     }
 

@@ -75,7 +75,7 @@ extension RunningPeer: PeerLinksOwner {
     func received(call: [UInt8], from peer: PeerID) -> EventLoopFuture<[UInt8]> {
         switch PeerCall(encoded: call) {
         case .transaction(let code, let body):
-            TransactionCall(code: code).map { transactions.execute($0, body).map { $0.encoded() } }
+            TransactionCall(code: code).map { transactions.executor.execute($0, body).map { $0.encoded() } }
                 ?? refuseUnknownCall()
         case .status: node.eventLoop.makeSucceededFuture(snapshot().status.json())
         case .handOver(let record): transfers.handOver(to: peer, asRecorded: record).map { $0.encoded() }

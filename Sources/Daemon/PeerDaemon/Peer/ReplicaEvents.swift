@@ -4,6 +4,7 @@ import APITypes
 import Antelope
 import Guard
 import Logging
+import NIOConcurrencyHelpers
 import Raft
 import ReplicatedState
 
@@ -52,6 +53,7 @@ extension RunningPeer: NodeObserver {
         switch entry.kind {
         case .block: if let block { committed(block, index: entry.index, term: entry.term) }
         case .region:
+            node.workers.readEpoch.withLockedValue { $0.changes += 1 }
             if node.replica.state.head?.index == entry.index { headChanged(appliedAt: Clock.unixMilliseconds()) }
             guard let change = RegionChange(encoded: entry.payload) else { break }
             // The first block waits for the other regions' answers.
@@ -88,6 +90,7 @@ extension RunningPeer: NodeObserver {
     }
 
     private func headChanged(appliedAt: Int64?) {
+        node.workers.readEpoch.withLockedValue { $0.changes += 1 }
         if node.replica.state.head != nil { head.changed(appliedAt: appliedAt) }
     }
 }

@@ -8,9 +8,9 @@ import Vocabulary
 /// What a reload replaces while the peer runs. `NodeSettings` has what is fixed at the start.
 final class LiveSettings {
     /// The settings that are in force.
-    var configuration: Configuration { didSet { apiNames = HostNames(ofAPI: configuration) } }
-    /// The names that requests may have in their `Host` header.
-    private(set) var apiNames: HostNames
+    var configuration: Configuration { didSet { apiNames.withLockedValue { $0 = HostNames(ofAPI: configuration) } } }
+    /// The names that requests may have in their `Host` header, for the API's loop.
+    let apiNames: NIOLockedValueBox<HostNames>
     /// The API's loop reads it too.
     let sharedAccess: NIOLockedValueBox<Access>
     var access: Access { sharedAccess.withLockedValue { $0 } }
@@ -18,7 +18,7 @@ final class LiveSettings {
 
     init(_ configuration: Configuration, security: Security) {
         self.configuration = configuration
-        apiNames = HostNames(ofAPI: configuration)
+        apiNames = NIOLockedValueBox(HostNames(ofAPI: configuration))
         sharedAccess = NIOLockedValueBox(security.access)
         certificates = OwnCertificates(security)
     }

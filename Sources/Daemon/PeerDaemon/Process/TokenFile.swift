@@ -17,9 +17,10 @@ struct Token: Hashable, Sendable {
     }
 
     /// The time does not depend on where the first difference is. It may reveal only whether the lengths are equal.
-    func matches(_ other: some Collection<UInt8>) -> Bool {
+    func matches(_ presented: some Collection<UInt8>) -> Bool {
+        let other: [UInt8] = Array(presented)
         guard other.count == bytes.count else { return false }
-        return zip(bytes, other).reduce(UInt8(0)) { $0 | ($1.0 ^ $1.1) } == 0
+        return bytes.indices.reduce(UInt8(0)) { $0 | (bytes[$1] ^ other[$1]) } == 0
     }
 }
 

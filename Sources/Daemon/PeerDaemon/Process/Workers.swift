@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import Networking
@@ -11,6 +12,8 @@ struct Workers {
     let queue: WorkQueue
     /// The API's sockets, TLS and HTTP.
     let outerLoop: any EventLoop
+    /// Written on the node's loop, for the reads on `outerLoop`.
+    let readEpoch: NIOLockedValueBox<ReadEpoch> = NIOLockedValueBox(ReadEpoch())
     /// The listener of the peers' port, and the TLS handshakes of its connections.
     let handshakeLoop: any EventLoop
     /// Receives and reads nodeos's replies to transactions. A flood of the API does not delay them.

@@ -4,6 +4,7 @@ import APITypes
 import Configuration
 import Gate
 import Guard
+import NIOConcurrencyHelpers
 import Raft
 import ReplicatedState
 import Slots
@@ -96,7 +97,7 @@ extension RunningPeer {
                 commitTime: transactions.commitTime, queueCommitTime: queue?.commitTime, lostReplies: queue?.lostReplies
             ),
             probes: readiness.probes, hosts: readiness.hosts.found,
-            counters: node.counters, store: node.storeTimings, requests: apiTraffic.requests,
+            counters: node.counters, store: node.storeTimings, requests: apiTraffic.requests.withLockedValue { $0 },
             wrongTokens: apiTraffic.wrongTokens.count, hasProducerCalled: apiTraffic.hasProducerCalled)
     }
 

@@ -73,7 +73,7 @@ final class QueueService {
 
     /// The transactions that nodeos received recently. They are held back from other nodes, which could pass them to
     /// the next leader's nodeos in another order than the queue's.
-    private(set) var given = RecentIDs<TransactionID>(limit: 32_768)
+    let given: WithheldTransactions = WithheldTransactions(limit: 32_768)
     private let events = EventQueue<OrderedQueue.Event>()
 
     init(
@@ -293,6 +293,7 @@ final class QueueService {
         let service = transactions
         var facts = OrderedQueue.Facts { service.tracker.index[$0] }
         facts.isInNoBlock = { service.tracker.isInNoBlock($0) }
+        facts.isPast = { service.tracker.isPast($0) }
         facts.refusal = { [group] in group.replica.state.refusedMessages[$0] }
         facts.inheritedRefusal = { [inherited] in inherited?[$0] }
         facts.lastOwnSlot = group.replica.state.head?.block.slot
@@ -314,15 +315,15 @@ final class QueueService {
         if let session, !session.isClosing {
             carryOut(.end(why: "nodeos got no signature and has discarded a block"), session)
         }
-        transactions.giveUpWaitingForCommit()
+        transactions.executor.giveUpWaitingForCommit()
     }
 
     private func carryOut(_ action: OrderedQueue.Action, _ session: Session) {
         switch action {
-        case .execute(let body, let id):
+        case .execute(let message, let id):
             given.insert(id)
             let start = Clock.now()
-            let outcome = transactions.execute(.sendTransaction, body, revealsTrace: false)
+            let outcome = transactions.executor.execute(message)
             outcome.assumeIsolated().whenSuccess { [weak self] outcome in
                 self?.feed.callEnded(for: id, after: Clock.now() - start)
                 guard self?.session?.consumer === session.consumer else { return }

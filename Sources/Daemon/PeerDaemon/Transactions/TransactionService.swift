@@ -8,9 +8,7 @@ import Guard
 import HTTP
 import Logging
 import NIOCore
-import NIOHTTP1
 import Networking
-import NodeosAPI
 import Queue
 import Raft
 import ReplicatedState
@@ -23,22 +21,17 @@ final class TransactionService {
     typealias Outcome = TransactionTracker.Outcome
     typealias Answer = TransactionTracker.Answer
 
-    /// Largest response of nodeos, in bytes. Traces may be long.
-    static let longestReply = 8 << 20
-    /// The most transactions in progress at this peer's nodeos: enough for three peers with the most attempts each.
-    static let maxAtNodeos = 192
-
     let group: any Group
     private let attachment: NodeosAttachment?
     private(set) var tracker = TransactionTracker()
     /// From the client's request to the commit.
     private(set) var commitTime = Histogram.ofTransactions
     private let http: HTTPClient
+    let executor: TransactionExecutor
     private var clients: [TransactionTracker.Ticket: (promise: EventLoopPromise<Answer>, origin: ClientOrigin)] = [:]
     /// One block can finish thousands of transactions, and each response copies a trace.
     private let answers: Lane
     private var nextTicket: TransactionTracker.Ticket = 1
-    private var atNodeos = 0
     private var leader: TransactionTracker.Leader?
 
     private let events = EventQueue<TransactionTracker.Event>()
@@ -54,8 +47,6 @@ final class TransactionService {
     /// Counts gaps. After one, blocks that are being read from the log are out of date.
     private(set) var gapCount: UInt64 = 0
     private var overloads = OnceAMinute()
-    /// Responses of nodeos that wait for the next commit.
-    private let commitWaiters = Waiters<Bool>()
     /// Only on a chain with several producers, and with a nodeos.
     private var follower: ChainFollower?
     /// Nil without a nodeos.
@@ -72,6 +63,7 @@ final class TransactionService {
             Lane.Limits(share: TimeShare(oneIn: 3, burst: .milliseconds(100))))
         http = HTTPClient(
             eventLoop: group.workers.replyLoop, maxIdleConnectionsPerHost: TransactionTracker.Bounds().attempts)
+        executor = TransactionExecutor(group, attachment: attachment, http: http)
         queue = settings.map { QueueService($0, transactions: self, attachment: attachment, beacon: beacon) }
     }
 
@@ -95,9 +87,9 @@ final class TransactionService {
         isStopped = true
         timer.cancel()
         follower?.stop()
-        giveUpWaitingForCommit()
+        let executor: EventLoopFuture<Void> = executor.stop()
         let queue = queue?.stop() ?? group.eventLoop.makeSucceededVoidFuture()
-        return queue.and(http.close()).map { _ in }
+        return queue.and(executor).and(http.close()).map { _ in }
     }
 
     // MARK: - Clients
@@ -181,7 +173,7 @@ final class TransactionService {
     private func carryOut(_ action: AppliedBlocks.Action) {
         switch action {
         case .parse(let bytes, let job):
-            commitWaiters.resume(with: true)
+            executor.blockWasCommitted()
             guard let parsed = group.workers.parser.block(bytes) else {
                 return applied.parserIsFull().forEach(carryOut)
             }
@@ -241,7 +233,7 @@ final class TransactionService {
     private func carryOut(_ action: TransactionTracker.Action) {
         switch action {
         case .send(let attempt, let peer, let call, let body):
-            let outcome = peer == group.id ? execute(call, body) : forward(call, body, to: peer)
+            let outcome = peer == group.id ? executor.execute(call, body) : forward(call, body, to: peer)
             outcome.assumeIsolated().whenSuccess { [weak self] outcome in self?.handle(.outcome(attempt, outcome)) }
         case .answer(let ticket, let answer):
             if case .overloaded(let waiting, let bytes) = answer { warnOfOverload(waiting, bytes) }
@@ -268,56 +260,6 @@ final class TransactionService {
         group.logger.warning(
             "refused transactions: \(waiting) with \(bytes) bytes are waiting already; check that blocks are committed")
     }
-
-    // MARK: - Calls to nodeos
-
-    /// Gives a transaction to this peer's own nodeos, if that produces for the group.
-    /// - Parameter revealsTrace: false if the caller passes a trace on only after the commit of its block.
-    func execute(_ call: TransactionCall, _ body: [UInt8], revealsTrace: Bool = true) -> EventLoopFuture<Outcome> {
-        func notTaken(_ why: String) -> EventLoopFuture<Outcome> {
-            group.eventLoop.makeSucceededFuture(.notTaken("peer \(group.id) \(why)"))
-        }
-        guard let attachment else { return notTaken("leads and has no nodeos") }
-        if let obstacle = group.visibleObstacle(with: attachment, at: Clock.now()) {
-            return notTaken("does not produce now: \(obstacle)")
-        }
-        guard atNodeos < Self.maxAtNodeos else { return notTaken("has too many on their way to nodeos") }
-        atNodeos += 1
-        let run = replyFacts.run
-        let reply = attachment.client.api.using(http).relay(
-            call.path, body: ByteBuffer(bytes: body), timeout: TimeAmount(TransactionTracker.nodeosTime),
-            maxAnswerBytes: Self.longestReply, repetition: .leftToCaller
-        ).map {
-            NodeosReply(status: Int($0.status.code), body: Array($0.body.readableBytesView))
-        }
-        return reply.hop(to: group.eventLoop).assumeIsolated().always { _ in self.atNodeos -= 1 }.flatMap { [self] in
-            release(PendingReply($0, since: run, revealsTrace: revealsTrace))
-        }.recover { error in
-            switch error as? HTTPClientError {
-            case .cannotConnect(let failure): .notTaken("nodeos: \(failure)")
-            case .badURL(let text), .notPassedOn(let text): .notTaken("nodeos: \(text)")
-            default: .unknown("nodeos: \(error)")
-            }
-        }.nonisolated()
-    }
-
-    private func release(_ reply: PendingReply) -> EventLoopFuture<Outcome> {
-        let loop = group.eventLoop
-        if let outcome = reply.outcomeAtOnce(replyFacts) { return loop.makeSucceededFuture(outcome) }
-        let commit = commitWaiters.wait(on: loop, atMost: TimeAmount(PendingReply.longestWait), fallback: false)
-        return commit.assumeIsolated().map { [self] in reply.outcomeAfterWait(sawCommit: $0, replyFacts) }.nonisolated()
-    }
-
-    private var replyFacts: PendingReply.Facts {
-        PendingReply.Facts(
-            run: .init(term: group.replica.raft.term, orphanedBlocks: attachment?.nodeosGuard.orphanedBlocks ?? 0),
-            committedSlot: group.replica.state.head?.block.slot,
-            isBlockOpen: attachment?.nodeosGuard.mayHaveOpenBlock ?? false,
-            hasOtherProducers: group.replica.hasOtherProducers,
-            mayProduce: { [self] in group.isLeader && group.obstacle(with: attachment, at: Clock.now()) == nil })
-    }
-
-    func giveUpWaitingForCommit() { commitWaiters.resume(with: false) }
 
     /// Gives a transaction to the leader, for its nodeos.
     private func forward(_ call: TransactionCall, _ body: [UInt8], to peer: PeerID) -> EventLoopFuture<Outcome> {

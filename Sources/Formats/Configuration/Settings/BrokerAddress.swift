@@ -52,7 +52,7 @@ public struct BrokerAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     private static func decoded(_ text: Substring) -> String? {
-        percentDecoded(text.utf8).flatMap { $0.utf8.allSatisfy { $0 >= 32 } ? $0 : nil }
+        percentDecoded(ArraySlice(text.utf8)).flatMap { $0.utf8.allSatisfy { $0 >= 32 } ? $0 : nil }
     }
 
     private static func encoded(_ text: String) -> String {

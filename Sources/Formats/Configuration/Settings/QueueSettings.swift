@@ -53,7 +53,7 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
         FileKey(
             "queue_size", \.queueSize, .integer(1...65535),
             """
-            How many messages the broker sends before it waits for acknowledgements. Each may take up to 8 MiB of \
+            How many messages the broker sends before it waits for acknowledgements. Each takes about its own size in \
             memory.
             """),
         FileKey(

@@ -26,8 +26,6 @@ struct P2PBacklog {
         /// The local nodeos's handshake.
         case handshake(ByteBuffer)
         case block(SignedBlockView, frame: ByteBuffer)
-        /// A transaction of the local nodeos, with the digest of its packed form.
-        case transaction(TransactionID, frame: ByteBuffer)
         /// A vote or notice of the local nodeos, with the block that it names.
         case naming(BlockID, frame: ByteBuffer)
         /// An unlisted node's long frame, of which nothing is known yet.
@@ -40,8 +38,7 @@ struct P2PBacklog {
 
         fileprivate var bytes: Int {
             switch self {
-            case .frames(let frame), .handshake(let frame), .block(_, let frame), .transaction(_, let frame),
-                .naming(_, let frame):
+            case .frames(let frame), .handshake(let frame), .block(_, let frame), .naming(_, let frame):
                 frame.readableBytes
             case .unexamined(let frame): frame.bytes.readableBytes
             case .release(let block): block.frame.readableBytes
@@ -51,7 +48,7 @@ struct P2PBacklog {
     }
 
     private var items: Deque<Item> = []
-    private var rulings: (blocks: Deque<P2PRuling>, transactions: Deque<P2PRuling>) = ([], [])
+    private var rulings: Deque<P2PRuling> = []
     private var releases = 0
     private(set) var bytes = 0
     /// Since when the first item waits for its verdict or examination; nil if none has been asked for.
@@ -72,17 +69,16 @@ struct P2PBacklog {
         for item in items {
             switch item {
             case .block(let block, _): question.blocks.append(block)
-            case .transaction(let id, _): question.transactions.append(id)
             case .unexamined: return
             case .frames, .handshake, .naming, .release, .garbage: continue
             }
-            if question.blocks.count + question.transactions.count >= most { return }
+            if question.blocks.count >= most { return }
         }
     }
 
     mutating func take(_ answer: P2PAnswer) {
         askedAt = nil
-        rulings = (Deque(answer.blocks), Deque(answer.transactions))
+        rulings = Deque(answer.blocks)
     }
 
     /// Replaces the frame that has been examined with what it turned out to be; nil if it is dropped.
@@ -107,8 +103,7 @@ struct P2PBacklog {
         guard let item = items.first else { return nil }
         let ruling: P2PRuling? =
             switch item {
-            case .block: rulings.blocks.popFirst()
-            case .transaction: rulings.transactions.popFirst()
+            case .block: rulings.popFirst()
             case .unexamined: nil
             case .frames, .handshake, .naming, .release, .garbage: .pass
             }

@@ -36,7 +36,7 @@ final class P2PGate {
     private let owner: NIOLoopBound<P2POwnerCalls>
     /// As of the owner's last answer.
     private(set) var facts = P2POwnerCalls.Facts()
-    private(set) var mayWithholdTransactions = false
+    private(set) var withheld: WithheldTransactions?
     let workload: P2PWorkload
     let logger: Logger
 
@@ -114,11 +114,11 @@ final class P2PGate {
 
     // MARK: - Starting and stopping
 
-    func start(_ facts: P2POwnerCalls.Facts, mayWithholdTransactions: Bool) -> EventLoopFuture<Void> {
+    func start(_ facts: P2POwnerCalls.Facts, withheld: WithheldTransactions?) -> EventLoopFuture<Void> {
         precondition(state == .idle, "the p2p gate is started twice")
         state = .starting
         self.facts = facts
-        self.mayWithholdTransactions = mayWithholdTransactions
+        self.withheld = withheld
         var listening = eventLoop.makeSucceededVoidFuture()
         var entrances: [(Entrance, HostPort?)] = settings.listeners.map { (.anybody($0.traffic), $0.address) }
         entrances += [(.group, settings.groupListen), (.nodeos, settings.localListen)]

@@ -44,8 +44,8 @@ public final class P2PGateHandle {
     /// Listens, then connects to the peers. Fails with a `PlainError`, and then nothing is running. Call it once.
     public func start() -> EventLoopFuture<Void> {
         let facts = calls.facts
-        let mayWithhold = calls.owner?.mayWithholdTransactions ?? false
-        return perform { $0.start(facts, mayWithholdTransactions: mayWithhold) }
+        let withheld: WithheldTransactions? = calls.owner?.withheld
+        return perform { $0.start(facts, withheld: withheld) }
     }
 
     /// Closes everything. The owner is not called any more. Completes when all connections are closed.
@@ -110,7 +110,7 @@ public final class P2PGateHandle {
         return status
     }
 
-    public var withheldTransactions: UInt64 { calls.withheldTransactions }
+    public var withheldTransactions: UInt64 { calls.owner?.withheld?.count ?? 0 }
     /// Connections that were closed before they became a link: above a limit, invalid or too slow.
     public var turnedAway: UInt64 { calls.report.turnedAway }
     /// By how many milliseconds the local nodeos's clock is ahead of this machine's. nodeos sends its time every 10 s;

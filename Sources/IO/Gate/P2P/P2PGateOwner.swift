@@ -38,10 +38,8 @@ package protocol P2PGateOwner: AnyObject {
     func endOfDeferral() -> EventLoopFuture<Void>?
     /// A block from outside. Nobody has checked its signature yet.
     func incoming(block: SignedBlockView) -> P2PIncomingVerdict
-    /// Some transactions of the local nodeos may have to be held back: see `withholds`. Read once, at the gate's start.
-    var mayWithholdTransactions: Bool { get }
-    /// A transaction from the local nodeos must never leave this machine.
-    func withholds(_ id: TransactionID) -> Bool
+    /// Nil if no transaction is ever held back. Read once, at the gate's start.
+    var withheld: WithheldTransactions? { get }
     /// A block got the verdict `hold`. Called once for each id, as far as the last `P2PLimits.maxRememberedBlocks` ids
     /// are concerned. Only `P2PGateHandle.release` sends the block.
     func held(block: SignedBlockView)

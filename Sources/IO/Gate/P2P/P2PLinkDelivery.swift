@@ -34,7 +34,7 @@ extension P2PLink {
     private func carryOut(_ item: P2PBacklog.Item, _ ruling: P2PRuling, from side: P2PLinkEnd.Side) {
         switch item {
         case .block(let block, let frame) where side == .local: carryOut(ruling, onOutgoing: block, frame)
-        case .frames(let frame), .block(_, let frame), .transaction(_, let frame):
+        case .frames(let frame), .block(_, let frame):
             if case .drop(let reason) = ruling { dropBlock(because: reason) }
             guard ruling == .pass else { break }
             if case .block(let block, _) = item, block.header.previous == gate.facts.nodeosHead {

@@ -193,10 +193,10 @@ extension P2PLink {
         case .blockNotice: return frame.noticedBlock.map { verdict(on: frame, naming: $0) } ?? .swallow
         case .packedTransaction:
             // One that cannot be read did not come from the message queue.
-            guard gate.mayWithholdTransactions, let message = frame.transaction,
+            guard let withheld: WithheldTransactions = gate.withheld, let message = frame.transaction,
                 let id = gate.transactionIDs.id(of: message)
             else { return .pass }
-            return .queue(.transaction(id, frame: frame.bytes))
+            return withheld.withhold(id) ? .swallow : .pass
         case .transactionNotice:
             // nodeos names only transactions that another node has sent to it, and nobody can execute an id.
             return .pass

@@ -27,7 +27,6 @@ final class P2POwnerCalls {
     var latestVotes = LatestVotes()
     var released: UInt64 = 0
     private(set) var held: UInt64 = 0
-    private(set) var withheldTransactions: UInt64 = 0
 
     init(_ owner: any P2PGateOwner, ownerLoop: any EventLoop, gateLoop: any EventLoop, limits: P2PLimits) {
         self.owner = owner
@@ -74,8 +73,6 @@ final class P2POwnerCalls {
             answer.blocks = question.blocks.map { P2PRuling(owner.incoming(block: $0)) }
             tellGate { [answer] in reply(answer) }
         case .local:
-            answer.transactions = question.transactions.map { owner.withholds($0) ? .withhold : .pass }
-            withheldTransactions += UInt64(answer.transactions.count { $0 == .withhold })
             let verdicts =
                 question.blocks.isEmpty ? ownerLoop.makeSucceededFuture([]) : owner.outgoing(blocks: question.blocks)
             verdicts.hop(to: ownerLoop).assumeIsolated().whenComplete { [answer] in

@@ -11,21 +11,18 @@ struct P2PQuestion: Sendable {
     /// The side that sent the messages.
     let side: P2PLinkEnd.Side
     var blocks: [SignedBlockView] = []
-    /// The transactions that the local nodeos relays.
-    var transactions: [TransactionID] = []
 }
 
 struct P2PAnswer: Sendable {
     let ticket: UInt64
     var blocks: [P2PRuling] = []
-    var transactions: [P2PRuling] = []
     /// Why the owner could not decide.
     var failure: String?
 }
 
 /// The owner's verdict on a message of either direction.
 enum P2PRuling: Hashable, Sendable {
-    case pass, hold, withhold
+    case pass, hold
     case drop(P2PDropReason)
 
     init(_ verdict: P2POutgoingVerdict) { self = verdict == .pass ? .pass : .hold }

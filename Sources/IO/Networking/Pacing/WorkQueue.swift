@@ -54,6 +54,7 @@ public final class WorkQueue: Sendable {
         var alarm: NIODeadline?
         /// Opened at the first pause.
         var signal: PollSignal?
+        var threadTime: (value: TimeAmount, at: NIODeadline)?
 
         var readyAt: NIODeadline? { lanes.lazy.compactMap { $0.readyAt }.min() }
     }
@@ -126,16 +127,27 @@ public final class WorkQueue: Sendable {
 
     /// Runs `work` on the loop, and counts its time against its sender and its lane.
     func run(_ work: () -> Void, of sender: Sender, in lane: Int) {
-        // `threadTime` is a system call, which a lane without a share does not need. As in `measure`, the clock is read
-        // first and last.
-        let hasShare = state.withLockedValue { $0.lanes[lane].share != nil }
-        let usedTime = { self.usedTime?() ?? (hasShare ? Self.threadTime() : .zero) }
-        let start = (clock: eventLoop.now, used: usedTime())
+        // As in `measure`, the clock is read first and last.
+        let start: NIODeadline = eventLoop.now
+        let usedBefore: TimeAmount = usedTime?() ?? recentThreadTime(at: start)
         work()
-        let (used, now) = (usedTime(), eventLoop.now)
-        let time = Self.cost(used: used - start.used, elapsed: now - start.clock)
+        // Up to `longestWait`, the cost is the elapsed time, whatever part of it was used.
+        let used: TimeAmount =
+            usedTime?() ?? (eventLoop.now - start > Self.longestWait ? Self.threadTime() : usedBefore)
+        let now: NIODeadline = eventLoop.now
+        let time = Self.cost(used: used - usedBefore, elapsed: now - start)
         state.withLockedValue { $0.worked += time }
         charge(time, to: sender, in: lane, at: now)
+    }
+
+    /// At most a `slice` old, because the system call takes as long as a small job.
+    private func recentThreadTime(at now: NIODeadline) -> TimeAmount {
+        state.withLockedValue { state in
+            if let last = state.threadTime, now - last.at < Self.slice { return last.value }
+            let value: TimeAmount = Self.threadTime()
+            state.threadTime = (value, now)
+            return value
+        }
     }
 
     func charge(_ cost: TimeAmount, to sender: Sender, in lane: Int, at now: NIODeadline) {

@@ -18,8 +18,6 @@ from .waiting import NO_ANSWER, eventually
 
 # Among other producers and before Savanna, an answer waits for several turns.
 ANSWER_SECONDS = 90
-# Any nodeos gives this to a transaction during which it has lost its core for too long.
-BUSY_MACHINE = 'tx_cpu_usage_exceeded'
 
 
 @dataclass(frozen=True)
@@ -80,7 +78,7 @@ class Clients:
         """Of the transactions that were sent in that time."""
         eventually(f'{self.title} have all their answers', lambda: (
             not any(start < sent < end for sent in list(self.waiting.values())), len(self.waiting)), within)
-        failed = [(round(sent - start, 1), error) for sent, error in self.failures if start < sent < end and BUSY_MACHINE not in error]
+        failed = [(round(sent - start, 1), error) for sent, error in self.failures if start < sent < end]
         require(f'no transaction of {self.title} has failed', not failed, failed)
 
 

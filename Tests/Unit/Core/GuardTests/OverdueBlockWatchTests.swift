@@ -10,13 +10,15 @@ import Testing
     /// The first moment at which the block after `head` is overdue.
     private func alarm(
         after head: UInt32, isSole: Bool = false, schedule: [String]? = ["a", "own", "c"], readyAt: Int64? = 0,
-        requestAt: Int64? = nil, wasSigned: Bool = true, isOutstanding: Bool = false
+        requestAt: Int64? = nil, wasSigned: Bool = true, isOutstanding: Bool = false,
+        blocks: [(at: Int64, bytes: Int)] = []
     ) throws -> Int64? {
         func instant(_ time: Int64) -> Instant { Instant(nanoseconds: time * 1_000_000) }
         var watch = OverdueBlockWatch(producers: isSole ? .all : .only([try Name("own")]))
         watch.start(at: instant(readyAt ?? 0))
         if readyAt == nil { watch.stop() }
         if let requestAt { watch.sawSigningRequest(wasSigned: wasSigned, at: instant(requestAt)) }
+        for block in blocks { watch.sawCommittedBlock(bytes: block.bytes, at: instant(block.at)) }
         let schedule = try schedule.map { ProducerSchedule(try $0.map { try Name($0) }) }
         return stride(from: readyAt ?? 0, to: 60_000, by: 10).first { time in
             watch.isOverdue(
@@ -28,6 +30,15 @@ import Testing
 
     @Test func aSoleProducerOwesEverySlot() throws {
         #expect(try alarm(after: 4, isSole: true, schedule: nil, requestAt: 2_000) == 2_810)
+    }
+
+    @Test func blocksAboveTheUsualSizeGetMoreTimeForAWhile() throws {
+        func alarm(_ blocks: (at: Int64, bytes: Int)...) throws -> Int64? {
+            try self.alarm(after: 20, isSole: true, requestAt: 10_000, blocks: blocks)
+        }
+        #expect(try alarm((10_000, 1 << 20)) == 10_810)
+        #expect(try alarm((9_500, 8 << 20), (10_000, 500)) == 11_690)
+        #expect(try alarm((5_000, 8 << 20), (10_000, 500)) == 10_810)
     }
 
     @Test func oneOfSeveralProducersOwesOnlyTheSlotsOfItsTurn() throws {

@@ -75,12 +75,12 @@ import Vocabulary
         stage.step(.outcome(samples[0].executed))
         stage.step(.outcome(Sample.refused))
         #expect(stage.order == [] && stage.executed.last == samples[2].body)
+        (stage.isPast, stage.covers) = (true, true)
         stage.step(.outcome(Sample.expired))
-        stage.endRecord()
-        #expect(stage.order == ["record 1", "reply r", "ack 3"])
+        #expect(stage.order == ["reply r", "ack 3"])
         stage.step(.committed(try block(10, [samples[0]])))
         stage.endRecord()
-        #expect(stage.order.dropFirst(3) == ["reply r", "ack 1", "record 1", "reply r", "ack 2"])
+        #expect(stage.order.dropFirst(2) == ["reply r", "ack 1", "record 1", "reply r", "ack 2"])
         #expect(
             stage.replies.last?.text == """
                 {"code":500,"error":{"code":3050003,"what":"x"},"transaction_id":"\(samples[1].id)"}

@@ -1,11 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
-import Queue
 import Raft
 import ReplicatedState
 import Vocabulary
 
 @testable import Antelope
+@testable import Queue
 @testable import Transactions
 
 /// A transaction without actions, identified by its number.
@@ -32,6 +32,8 @@ struct Sample {
         return Array(
             #"{"signatures":[],"compression":"none","packed_context_free_data":"","packed_trx":"\#(hex)"}"#.utf8)
     }
+
+    var execution: OrderedQueue.Action? { (try? QueueMessage(message)).map { .execute($0, id: id) } }
 
     var executed: TransactionTracker.Outcome {
         .answered(
@@ -91,6 +93,8 @@ final class Stage {
     var inherited = RefusedMessages()
     var known: [TransactionID: CommittedTransaction] = [:]
     var (mayExecute, covers) = (true, false)
+    /// A committed block is later than the samples' expiration.
+    var isPast = false
     var now = Instant(nanoseconds: 0)
 
     init(_ mode: AckMode = .inBlock, limit: Int = 1000) { queue = OrderedQueue(mode: mode, limit: limit) }
@@ -103,10 +107,11 @@ final class Stage {
         facts.refusal = { self.refusals[$0] }
         facts.inheritedRefusal = { self.inherited[$0] }
         facts.mayExecute = mayExecute
+        facts.isPast = { _ in self.isPast }
         facts.isInNoBlock = { self.covers && self.known[$0.id] == nil }
         for action in queue.step(event, at: now, facts: facts) {
             switch action {
-            case .execute(let body, _): executed.append(body)
+            case .execute(let message, _): executed.append(message.body)
             case .publish(let reply):
                 replies.append(reply)
                 order.append("reply \(reply.queue)")

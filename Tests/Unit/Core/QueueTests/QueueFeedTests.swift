@@ -22,7 +22,7 @@ import Vocabulary
             return zip(UInt64(1)..., samples).count { tag, sample in
                 var delivery = OrderedQueue.Delivery(tag: tag, isRedelivered: true)
                 delivery.body = sample.message
-                let isExecuted = step(.delivered(.init(delivery))).contains(.execute(body: sample.body, id: sample.id))
+                let isExecuted = step(.delivered(.init(delivery))).contains { $0 == sample.execution }
                 if isExecuted { _ = step(.outcome(Sample.refused)) }
                 return isExecuted
             }
@@ -44,7 +44,7 @@ import Vocabulary
                 delivery.body = sample.message
                 return feed.step(.delivered(.init(delivery)), at: Instant(nanoseconds: 0), facts: .init { _ in nil })
             }
-            #expect(actions.last == .execute(body: expected.body, id: expected.id))
+            #expect(actions.last == expected.execution)
             #expect(feed.queue.waiting == 2)
             feed.close()
             feed.callEnded(for: expected.id, after: .milliseconds(milliseconds))

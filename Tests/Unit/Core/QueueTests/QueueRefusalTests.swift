@@ -38,12 +38,53 @@ import Vocabulary
         #expect(stage.replies[0].text.contains("3050003"))
     }
 
-    @Test func aRedeliveredMessageThatWasTooSlowIsTriedOnceMoreBeforeTheNext() {
-        let tooSlow = TransactionTracker.Outcome.answered(Sample.error(3_080_004))
-        let stage = doubtful(tooSlow)
+    @Test(arguments: ErrorAnswer.tooSlow, [false, true])
+    func aMessageThatWasTooSlowIsTriedAgainBeforeTheNext(error: ErrorAnswer, isRedelivered: Bool) {
+        let stage = Stage()
+        stage.deliver(1, samples[0], redelivered: isRedelivered)
         stage.deliver(2, samples[1])
+        let tooSlow = TransactionTracker.Outcome.answered(NodeosReply(status: error.status, body: error.body))
+        for _ in 0..<2 { stage.step(.outcome(tooSlow)) }
+        #expect(stage.executed == Array(repeating: samples[0].body, count: 3) && stage.order == [])
         stage.step(.outcome(tooSlow))
-        #expect(stage.executed == [samples[0].body, samples[0].body, samples[1].body] && stage.order == [])
+        #expect(stage.executed.last == samples[1].body && stage.order == (isRedelivered ? [] : ["ack 1"]))
+    }
+
+    /// A client may publish a committed transaction again.
+    @Test(arguments: [3_040_005, 3_100_011], [false, true])
+    func anErrorThatAnOlderBlockWouldNotPreventNeedsAProof(code: Int, hasProof: Bool) {
+        let stage = Stage()
+        (stage.isPast, stage.covers) = (true, hasProof)
+        stage.deliver(1, samples[0], replyTo: "r")
+        stage.step(.outcome(.answered(Sample.error(code))))
+        stage.endRecord()
+        #expect(stage.replies.count == 1 && isUnknown(stage.replies.first) == !hasProof)
+    }
+
+    @Test func nodeossClockAloneDoesNotExpireAMessage() throws {
+        let stage = Stage()
+        stage.covers = true
+        stage.deliver(1, samples[0], replyTo: "r")
+        stage.step(.outcome(Sample.expired))
+        stage.step(.committed(try block(Sample.lateSlot - 1)))
+        #expect(stage.order == [])
+        stage.step(.committed(try block(Sample.lateSlot)))
+        #expect(stage.order == ["reply r", "ack 1"] && !isUnknown(stage.replies.first))
+    }
+
+    @Test func aBlockLooksOnlyAtTheFrontOfALongQueue() throws {
+        var (queue, looks) = (OrderedQueue(mode: .inBlock, limit: 65_535), 0)
+        var facts = OrderedQueue.Facts { _ in nil }
+        facts.isInNoBlock = { _ in
+            looks += 1
+            return true
+        }
+        let now = Instant(nanoseconds: 0)
+        for tag in 1...UInt16(5000) {
+            _ = queue.step(.delivered(.init(tag: UInt64(tag), body: Sample(tag).message)), at: now, facts: facts)
+        }
+        _ = queue.step(.committed(try block(10)), at: now, facts: facts)
+        #expect(looks == 1001 && queue.waiting == 5000)
     }
 
     @Test func aBlockBeatsARedeliveredRefusal() throws {

@@ -97,6 +97,6 @@ import Vocabulary
         if endsBetween { #expect(step(end).isEmpty) }
         feed.open()
         if !endsBetween { #expect(step(delivery).isEmpty) }
-        #expect(step(endsBetween ? delivery : end) == [.execute(body: Sample(1).body, id: Sample(1).id)])
+        #expect(step(endsBetween ? delivery : end) == [Sample(1).execution])
     }
 }

@@ -37,6 +37,7 @@ extension TransactionTracker.Answer {
 
     @Test(arguments: ErrorAnswer.refusals) func anOrdinaryRefusalComesBackAtOnce(_ error: ErrorAnswer) {
         let stage = Stage(leader: 2)
+        stage.commit(2, [])
         stage.handIn(1, trx(1))
         let reply = NodeosReply(error)
         #expect(stage.answers(stage.step(.outcome(1, .answered(reply)))) == [1: .nodeos(reply)])

@@ -251,12 +251,6 @@ import Vocabulary
 }
 
 @Suite struct ExpiryTests {
-    @Test func aTransactionThatArrivesExpiredGetsNodeossRefusal() {
-        let stage = Stage(leader: 2)
-        stage.handIn(1, trx(1))
-        #expect(stage.answers(stage.step(.outcome(1, .answered(tooOld)))) == [1: .nodeos(tooOld)])
-    }
-
     @Test func aTransactionExpiresOnlyWithALaterBlock() {
         let stage = Stage(leader: 2)
         stage.commit(2, [])

@@ -150,7 +150,7 @@ import Transactions
 
     @Test(arguments: [
         ("/v1/prodha/region/head", RequestLanes.Kind.stored), ("/v1/prodha/log", .stored),
-        ("/v1/chain/get_block", .relayed), ("/v1/prodha/peer/east/2/v1/prodha/block", .relayed),
+        ("/v1/prodha/peer/east/2/v1/chain/get_block", .relayed), ("/v1/prodha/peer/east/2/v1/prodha/block", .relayed),
         ("/v1/prodha/peer/east/1/v1/prodha/block", .stored), ("/v1/prodha/peer/east/+01/v1/prodha/log", .stored),
         ("/v1/prodha/peer/west/1/v1/prodha/block", .relayed),
         ("/v1/chain/send_transaction", .other), ("/v1/prodha/events", .other), ("/unknown", .other),
@@ -165,7 +165,6 @@ import Transactions
     @Test(arguments: [
         ("/v1/prodha/log", true, RequestLanes.Kind.other), ("/v1/prodha/region/head", true, .stored),
         ("/v1/prodha/region/head", false, .other), ("/v1/chain/get_block", false, .other),
-        ("/v1/prodha/peer/east/1/v1/chain/get_block", true, .relayed),
         ("/v1/prodha/peer/east/2/v1/chain/get_block", true, .other),
     ])
     func aWrongTokenNeitherOccupiesASmallLaneNorAvoidsIt(path: String, isChainOpen: Bool, kind: RequestLanes.Kind) {
@@ -173,12 +172,6 @@ import Transactions
         var request = Request(method: .GET, path: path)
         request.headers.add(name: "Authorization", value: "Bearer wrong")
         #expect(lanes.place(of: request, access).kind == kind)
-    }
-
-    @Test func aReadFromAnotherPeerDoesNotWaitBehindThoseThatWaitForIt() {
-        var request = Request(method: .GET, path: "/v1/chain/get_block")
-        request.voucher = Access.Voucher(permission: .reading, from: "peer 2", isAnonymous: true)
-        #expect(lanes.place(of: request, access).kind == .passedOn)
     }
 
     @Test func aCallerCannotInventTopicsToGetMoreTurns() {

@@ -244,7 +244,7 @@ final class FakeOwner: P2PGateOwner, Sendable {
         var chainID: Checksum256? = .zero
         var isNodeosReady = true
         var hasNodeosLeft = false
-        var withheld: Set<TransactionID>?
+        var withheld: WithheldTransactions?
         var deferral: EventLoopFuture<Void>?
         var deferredQuestions = 0
         var nodeLinks: [NodeLink] = []
@@ -307,8 +307,7 @@ final class FakeOwner: P2PGateOwner, Sendable {
         loop.preconditionInEventLoop()
         return state.withLockedValue { $0.drop }(block).map { .drop($0) } ?? .pass
     }
-    var mayWithholdTransactions: Bool { state.withLockedValue { $0.withheld != nil } }
-    func withholds(_ id: TransactionID) -> Bool { state.withLockedValue { $0.withheld?.contains(id) ?? false } }
+    var withheld: WithheldTransactions? { state.withLockedValue(\.withheld) }
     func announced(_ head: AnnouncedHead) { state.withLockedValue { $0.announcedHeight = head.height } }
     func linked(_ links: [NodeLink]) { state.withLockedValue { $0.nodeLinks = links } }
     func handshakes(arePending: Bool) { state.withLockedValue { $0.areHandshakesPending = arePending } }
@@ -341,7 +340,8 @@ struct TestGate {
         let (loop, owner) = (group.next(), FakeOwner(loop: group.next()))
         owner.state.withLockedValue {
             $0.chainID = chainID
-            $0.withheld = withheld
+            $0.withheld = withheld.map { WithheldTransactions(limit: $0.count) }
+            for id in withheld ?? [] { $0.withheld?.insert(id) }
             $0.isNodeosReady = isNodeosReady
         }
         if hold { owner.state.withLockedValue { $0.hold = { _ in true } } }
