@@ -22,8 +22,6 @@ WEBHOOK := Packaging/notify-webhook
 SYSTEM := $(UNITS) Config/prodha.sysusers Config/prodha.tmpfiles Config/prodha.needrestart
 
 PAGES := README.md CHANGELOG.md $(wildcard Documentation/*/*.md)
-# Released programs name pages that the manual no longer has. Each line has such a name, and the text that is installed under it.
-FORWARDING := Packaging/forwarding-pages.txt
 INDEX := index.md
 # The pages are installed side by side, with Config as examples. A link to anything else in the sources becomes plain text.
 RELINK := -e 's,\]\(Documentation/README\.md,]($(INDEX),g' -e 's,\]\((\.\./\.\./)?Config/,](examples/,g' \
@@ -56,10 +54,6 @@ install: $(PROGRAM)
 	    echo "$(DESTDIR)$${pair##*:}"; \
 	    install -D -m $$mode "$${pair%%:*}" "$(DESTDIR)$${pair##*:}"; \
 	done
-	@set -e; while read -r name text; do \
-	    page="$(DESTDIR)$(DOCDIR)/$$name"; \
-	    echo "$$page"; echo "$$text" > "$$page"; chmod 644 "$$page"; \
-	done < $(FORWARDING)
 	@sed -i 's|^\(Exec[A-Z][a-z]*\)=/usr/bin/|\1=$(PREFIX)/bin/|' $(foreach file,$(UNITS),"$(DESTDIR)$(UNITDIR)/$(notdir $(file))")
 	@cd "$(DESTDIR)$(DOCDIR)" && sed -i -E $(RELINK) $(notdir $(PAGES)) $(INDEX)
 	@sed -i -E 's,Documentation/(guides|reference|internals)/,$(DOCDIR)/,g' \
@@ -67,7 +61,6 @@ install: $(PROGRAM)
 
 uninstall:
 	rm -f $(foreach pair,$(INSTALLED),"$(DESTDIR)$(lastword $(subst :, ,$(pair)))")
-	@while read -r name text; do rm -f "$(DESTDIR)$(DOCDIR)/$$name" || exit; done < $(FORWARDING)
 	@for directory in "$(DESTDIR)$(DOCDIR)/examples" "$(DESTDIR)$(DOCDIR)" "$(DESTDIR)$(PREFIX)/share/prodha"; do \
 	    [ ! -d "$$directory" ] || rmdir --ignore-fail-on-non-empty "$$directory"; \
 	done
