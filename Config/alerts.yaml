@@ -286,7 +286,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: shutting down"
           description: "prodha doctor has the finding. Expected: the peer is not shutting down."
-          action: "on its machine: systemctl start {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+          action: "on its machine: systemctl start {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}"
       - alert: ProdhaGroupSuperseded
         expr: prodha_check_failed{check="group_current"} == 1
         for: 1m
@@ -326,7 +326,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: file says false"
           description: "prodha doctor has the finding. Expected: the peer's file lets it produce."
-          action: "on its machine, write is_active_raft_cluster: true into its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+          action: "on its machine, write is_active_raft_cluster: true into its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}"
       - alert: ProdhaMaintenance
         expr: prodha_check_failed{check="maintenance"} == 1
         for: 12h
@@ -350,7 +350,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: link down"
           description: "prodha doctor has the finding. Expected: the peer has a link to every peer that runs."
-          action: "repair the network between them; the reason is in: journalctl -u {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+          action: "repair the network between them; the reason is in: journalctl -u {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}"
       - alert: ProdhaPeerBehind
         expr: prodha_check_failed{check="log"} == 1
         for: 1m
@@ -374,7 +374,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos down"
           description: "prodha doctor has the finding. Expected: nodeos answers."
-          action: "on its machine, after a crash or a power failure: prodha reinit. Otherwise start nodeos; if it does not start, its log says why, such as a full disk or a full state database. If it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory). If it runs, correct nodeos.http in its file, then: systemctl restart {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+          action: "on its machine, after a crash or a power failure: prodha reinit. Otherwise start nodeos; if it does not start, its log says why, such as a full disk or a full state database. If it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory). If it runs, correct nodeos.http in its file, then: systemctl restart {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}"
       - alert: ProdhaNodeosWrong
         expr: prodha_check_failed{check="nodeos_fits"} == 1
         for: 1m
@@ -406,7 +406,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: p2p port closed"
           description: "prodha doctor has the finding. Expected: the gate reaches nodeos's p2p port."
-          action: "on its machine, write nodeos's p2p-listen-endpoint into nodeos.p2p.node in its file, then: systemctl restart {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+          action: "on its machine, write nodeos's p2p-listen-endpoint into nodeos.p2p.node in its file, then: systemctl restart {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}"
       - alert: ProdhaNoP2PLinks
         expr: prodha_check_failed{check="p2p_links"} == 1 unless on (job) prodha_snapshot_pause == 1
         for: 1m
@@ -414,7 +414,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: no p2p link"
           description: "prodha doctor has the finding. Expected: nodeos has p2p links that need no other peer."
-          action: "on its machine, list nodes outside the group in nodeos.p2p.peers in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+          action: "on its machine, list nodes outside the group in nodeos.p2p.peers in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}"
       - alert: ProdhaP2PPeerDown
         expr: prodha_check_failed{check="p2p_peers"} == 1 unless on (job) prodha_snapshot_pause == 1
         for: 10m
@@ -422,7 +422,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: p2p peer down"
           description: "prodha doctor has the finding. Expected: all of nodeos.p2p.peers are linked."
-          action: "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: on its machine, take it out of nodeos.p2p.peers in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}. If the local nodeos closes the link, give it max-clients = 0"
+          action: "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: on its machine, take it out of nodeos.p2p.peers in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}. If the local nodeos closes the link, give it max-clients = 0"
       - alert: ProdhaNodeForked
         expr: prodha_check_failed{check="p2p_fork"} == 1
         for: 1m
@@ -446,7 +446,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: cannot sign"
           description: "prodha doctor has the finding. Expected: every key of the signer makes a test signature."
-          action: "start keosd or unlock its wallet, as prodha doctor says; or on its machine, correct nodeos.signer in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+          action: "start keosd or unlock its wallet, as prodha doctor says; or on its machine, correct nodeos.signer in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}"
       - alert: ProdhaWrongKey
         expr: prodha_check_failed{check="producer_key"} == 1
         for: 30s
@@ -454,7 +454,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: wrong key"
           description: "prodha doctor has the finding. Expected: the signer's keys satisfy the producer's block signing authority, as scheduled and as registered."
-          action: "on its machine, put the private key into a file, and run: prodha key add KEY_FILE --config its file (with --force if no peer has the key). By hand: add that key to nodeos.signer.keys in its file (public_key and key_file), then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}; if nodeos has no signature-provider for it, copy its KEOSD line with that key, and restart nodeos"
+          action: "on its machine, put the private key into a file, and run: prodha key add KEY_FILE --config its file (with --force if no peer has the key). By hand: add that key to nodeos.signer.keys in its file (public_key and key_file), then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}; if nodeos has no signature-provider for it, copy its KEOSD line with that key, and restart nodeos"
       - alert: ProdhaFinalizerKey
         expr: prodha_check_failed{check="finalizer_key"} == 1
         for: 1m
@@ -526,7 +526,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: certificate"
           description: "prodha doctor has the finding. Expected: the certificates and their authorities are valid for 14 more days."
-          action: "make new ones with prodha certificate, install them on its machine, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+          action: "make new ones with prodha certificate, install them on its machine, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}"
       - alert: ProdhaAutomaticReboot
         expr: prodha_check_failed{check="reboots"} == 1
         for: 10m
@@ -542,7 +542,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: files differ"
           description: "prodha doctor has the finding. Expected: what runs is what the files say."
-          action: "prodha validate, then systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}, or restart where the finding says so"
+          action: "prodha validate, then systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}, or restart where the finding says so"
       - alert: ProdhaQueueFailing
         expr: prodha_check_failed{check="queue"} == 1
         for: 1m

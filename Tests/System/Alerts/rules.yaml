@@ -171,12 +171,13 @@ tests:
         eval_time: 8m
         exp_samples: [{labels: '{region="west"}', value: 1}]
 
-  - name: a remedy names the unit, or the usual one if an older peer does not export it
+  - name: a remedy names the unit of its own peer
     interval: 15s
     input_series:
       - {series: 'prodha_check_failed{region="east",peer="1",job="prodha",instance="m1",check="running"}', values: '1x80'}
       - {series: 'prodha_check_failed{region="east",peer="2",job="prodha",instance="m2",check="running"}', values: '1x80'}
       - {series: 'prodha_unit_info{region="east",peer="1",job="prodha",instance="m1",unit="prodha@main-1"}', values: '1x80'}
+      - {series: 'prodha_unit_info{region="east",peer="2",job="prodha",instance="m2",unit="prodha@main-2"}', values: '1x80'}
     alert_rule_test:
       - alertname: ProdhaPeerStopping
         eval_time: 18m
@@ -190,7 +191,7 @@ tests:
             exp_annotations:
               summary: "prodha: peer east/2: shutting down"
               description: "prodha doctor has the finding. Expected: the peer is not shutting down."
-              action: "on its machine: systemctl start prodha@2"
+              action: "on its machine: systemctl start prodha@main-2"
 
   - name: a snapshot pauses the only spare, and takes longer than is allowed
     interval: 1m

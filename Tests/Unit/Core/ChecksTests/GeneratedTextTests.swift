@@ -19,10 +19,10 @@ import Testing
             // Only the leader has all the facts about the group.
             let ofGroup = "max by (job, region) (\(series) and on (job, region, peer) prodha_is_leader == 1)"
             let who = isOfPeer ? "peer {{ $labels.region }}/{{ $labels.peer }}" : "region {{ $labels.region }}"
-            // Older peers export no unit, and a check of the group does not say which peer it means.
+            // A check of the group does not say which peer it means, so only that of a peer can name the unit.
             let ofPeer =
                 "{{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}"
-                + "{{ . | first | label `unit` }}{{ else }}prodha@{{ $labels.peer }}{{ end }}"
+                + "{{ . | first | label `unit` }}{{ end }}"
             let remedy = check.remedy(peer: isOfPeer ? "{{ $labels.peer }}" : "ID", unit: isOfPeer ? ofPeer : "UNIT")
             let action = remedy + (remedy.contains("UNIT") ? " (prodha doctor names the unit)" : "")
             let pause =
