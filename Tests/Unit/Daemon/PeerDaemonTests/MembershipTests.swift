@@ -39,11 +39,9 @@ import Vocabulary
         #expect(peers == [gate(3), gate(99), gate(4, port: 9000)])
     }
 
-    /// Every later release must read this form.
-    @Test func theStoredListOfOutsideNodesOpens() throws {
-        let fixture = Repository.file("Tests/Support/StoredForms/outside-nodes")
+    @Test func theListOfOutsideNodesIsWrittenInItsStoredForm() throws {
+        let fixture = Repository.file("Tests/Support/StoredForms/unreleased/data-directory/outside-nodes")
         let names = ["127.0.0.1:9876", "192.0.2.9", "2001:db8::9"]
-        #expect(try MarkerFiles(directory: fixture.deletingLastPathComponent().path).outsideNodes() == names)
         let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
@@ -53,9 +51,7 @@ import Vocabulary
         #expect(try Data(contentsOf: folder.appending(path: "outside-nodes")) == Data(contentsOf: fixture))
     }
 
-    /// Every later release must read this form.
-    @Test func theStoredMarkOfAProductionTestOpens() throws {
-        #expect(MarkerFiles(directory: Repository.file("Tests/Support/StoredForms").path).hasTestMark)
+    @Test func theMarkOfAProductionTestIsSetAndRemoved() throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }

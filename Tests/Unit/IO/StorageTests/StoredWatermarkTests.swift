@@ -2,7 +2,6 @@
 
 import Foundation
 import Raft
-import Repository
 import Testing
 
 @testable import ReplicatedState
@@ -19,12 +18,10 @@ import Testing
             peers: [PeerID(2): Watermark(voterSince: 0, writes: 500), PeerID(3): Watermark(voterSince: 7, writes: 41)])
     }
 
-    /// Every later release must read this form.
-    @Test func theStoredFormOfTheWatermarksOpens() throws {
+    @Test func damagedWatermarksAreRefused() throws {
         let store: Store = try place.open()
         #expect(try store.watermarks() == nil)
-        let fixture: URL = Repository.file("Tests/Support/StoredForms/watermarks.sql")
-        try store.database.execute(try String(contentsOf: fixture, encoding: .utf8))
+        try store.write([.watermarks(watermarks)])
         #expect(try store.watermarks() == watermarks)
         try store.database.execute("UPDATE watermarks SET sum = sum + 1")
         #expect(throws: StoreError.self) { try store.watermarks() }

@@ -1,0 +1,102 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Antelope
+import ChainFiles
+import CommandKit
+import Configuration
+import Foundation
+import Raft
+import Testing
+
+@testable import Console
+@testable import Harness
+@testable import PeerDaemon
+@testable import ReplicatedState
+@testable import Restore
+@testable import Setup
+@testable import Storage
+
+/// The small files that prodha writes and later reads, by their names.
+enum RecordKind: String, CaseIterable {
+    case setup = "setup.json"
+    case groupName = "name"
+    case archive = ".tar"
+    case removedArchive = ".tar.removed"
+    case configuration = "group.yaml"
+    case service = "nodeos-service.json"
+    case start = "nodeos-start.json"
+    case pendingRestore = "reinit.pending"
+    case automaticRestore = "reinit.automatic"
+    case copiedSnapshot = "snapshot.json"
+    case snapshotAttempt = ".attempt"
+    case consoleLines = "lines"
+    case lastSwitch = "last-switch"
+    case outsideNodes = "outside-nodes"
+    case productionTest = "production-test"
+    case watermarks = "watermarks.sql"
+
+    init?(path: String) {
+        guard let kind = Self.allCases.first(where: { path.hasSuffix($0.rawValue) }) else { return nil }
+        self = kind
+    }
+
+    /// What the present reader finds in the file. A member that it skips is missing from the result.
+    func read(_ file: URL) throws -> JSON {
+        let folder: String = file.deletingLastPathComponent().path
+        switch self {
+        case .setup: return try json(SetupRecord.read(in: folder))
+        case .groupName: return try json(SetupFolder(folder).groupName)
+        case .archive, .removedArchive: return Self.describe(try MachineArchive(reading: file.path))
+        case .configuration: return try json(PeerFiles.read(file.path, selfID: nil).0.shown)
+        case .service: return try json(ServiceRecord.read(in: folder))
+        case .start: return try json(trustedRecord(at: "\(folder)/\(StartRecord.file)", remedy: "") as StartRecord?)
+        case .pendingRestore: return try json(PendingRestore.read(in: folder))
+        case .automaticRestore:
+            return try json(AutomaticReinit.Mark(rawValue: String(contentsOf: file, encoding: .utf8))?.rawValue)
+        case .copiedSnapshot: return try Self.copiedSnapshot(in: URL(filePath: folder).deletingLastPathComponent().path)
+        case .snapshotAttempt: return try JSON(parsing: try #require(SnapshotStore(folder: folder).attempt).json())
+        case .consoleLines: return try json(LineHistory(folder: folder).lines)
+        case .lastSwitch:
+            guard case .ended(let outcome)? = LastSwitch(folder: folder) else { return .null }
+            return try json(outcome)
+        case .outsideNodes: return try json(MarkerFiles(directory: folder).outsideNodes())
+        case .productionTest: return .bool(MarkerFiles(directory: folder).hasTestMark)
+        case .watermarks: return try Self.watermarks(from: file, in: folder)
+        }
+    }
+
+    private func json(_ value: some Encodable) throws -> JSON { try JSON(parsing: Array(JSONEncoder().encode(value))) }
+
+    private static func describe(_ archive: MachineArchive) -> JSON {
+        var files: [String: JSON] = [:]
+        for entry in archive.entries {
+            let name: String = (archive.groupName.map { "\($0)/" } ?? "") + entry.name
+            files[name] = .string(String(StoredForm.digest(entry.bytes).prefix(16)))
+        }
+        if archive.hasNodeos { #expect(archive.service != nil) }
+        return ["machine": .string(archive.machine.name), "files": .object(files)]
+    }
+
+    private static func copiedSnapshot(in data: String) throws -> JSON {
+        let folder: RestoreFolder = RestoreFolder(NodeosLayout(data: data), account: Account(user: getuid()))
+        let offer: RestoreFacts.Offer = try #require(folder.offer())
+        return [
+            "block": .string(offer.block.hex), "bytes": .int(Int(offer.bytes)), "format": .int(Int(offer.format)),
+            "isFinal": .bool(offer.isFinal), "isVerified": true, "origin": .string(offer.originText),
+            "sha256": .string(offer.sha256 ?? ""), "time": .string("\(offer.time)"),
+        ]
+    }
+
+    private static func watermarks(from statements: URL, in folder: String) throws -> JSON {
+        let shape: GroupShape = GroupShape(id: PeerID(1), peers: (1...3).map { PeerID($0) }, quorum: 2)
+        let store: Store = try Store(directory: DataDirectory(path: folder), shape: shape)
+        try store.database.execute(try String(contentsOf: statements, encoding: .utf8))
+        let stored: StoredWatermarks = try #require(try store.watermarks())
+        var peers: [String: JSON] = [:]
+        for (peer, mark) in stored.peers {
+            peers["\(peer.value)"] = ["voter_since": .int(Int(mark.voterSince)), "writes": .int(Int(mark.writes))]
+        }
+        return ["group": .string(stored.group.description), "peers": .object(peers)]
+    }
+}
