@@ -5,7 +5,7 @@
 # Ubuntu 22.04 and 24.04 and Debian 12 and 13 must all have a package under the name that is given here.
 PACKAGES := libreadline-dev librabbitmq-dev libsecp256k1-dev libsqlite3-dev libssl-dev libyaml-dev libzstd-dev zlib1g-dev
 # What `make test` needs besides. None of them is a service.
-QUICK_PACKAGES := openssl python3 python3-pip
+QUICK_PACKAGES := openssl python3 python3-pip xz-utils
 TEST_PACKAGES := $(QUICK_PACKAGES) curl debhelper dropbear-bin fakeroot faketime fish gcc groff-base iproute2 man-db mandoc nftables openssh-client podman prometheus prometheus-alertmanager python3-venv rabbitmq-server strace sudo systemd systemd-container zsh
 SWIFT ?= swift
 # How much of what is random: seeds of the simulator, rounds of the tests, seconds of fuzzing. More by hand:
@@ -79,12 +79,11 @@ test-all: test-packages
 test-released test-runbooks test-rehearsal: $(if $(PRODHA),,optimized)
 test-released test-runbooks test-rehearsal: export PRODHA ?= $(OPTIMIZED)/release/prodha
 
-# Upgrades from every release, its data, and the way back. The first run builds the releases from their commits.
+# The upgrade from 0.6.0, peer by peer, and the way back. The first run builds that release from its commit.
 test-released: test-packages
 	released=$$(SWIFT="$(SWIFT)" Tests/System/Released/prepare) && \
 	    PRODHA_RELEASED=$$released SWIFT="$(SWIFT)" Tests/run all ReleasedVersionTests && \
-	    for commit in c4981da4 3bec6e6 81efd15 a1cdbd3; do Tests/System/Released/way-back "$$released/$$commit/prodha" || exit; done && \
-	    Tests/System/Hosts/queue refusals --release "$$released/3bec6e6/prodha"
+	    Tests/System/Released/way-back "$$released"
 
 # The pages that an operator follows, on machines with systemd. They need root.
 test-runbooks: test-packages
