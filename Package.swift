@@ -20,6 +20,7 @@ let packages: [(name: String, version: Version, modules: [String])] = [
     ("swift-log", "1.16.2", ["Logging"]),
     ("swift-nio", "2.101.2", ["NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOTLS"]),
     ("swift-nio-ssl", "2.37.6", ["NIOSSL"]),
+    ("swift-system", "1.8.1", ["SystemPackage"]),
 ]
 
 // The six folders below Sources. A module uses only modules that stand before it, and Tests/Unit/LayersTests checks what
@@ -29,7 +30,7 @@ let packages: [(name: String, version: Version, modules: [String])] = [
 let system = folder(
     "Sources/System",
     [
-        module("POSIX"),
+        module("POSIX", uses: ["SystemPackage"]),
         library("CRabbitMQ", apt: "librabbitmq-dev"),
         library("CReadline", apt: "libreadline-dev"),
         library("CSQLite", apt: "libsqlite3-dev"),
@@ -246,8 +247,8 @@ let ioTests = folder(
         tests(
             "StorageTests",
             uses: [
-                "Antelope", "CSQLite", "LongProofs", "Raft", "ReplicatedState", "Repository", "SimulatedDisk",
-                "Storage", "Vocabulary", "NIOConcurrencyHelpers",
+                "Antelope", "CSQLite", "LongProofs", "Raft", "ReplicatedState", "SimulatedDisk", "Storage",
+                "Vocabulary", "NIOConcurrencyHelpers",
             ]),
         tests(
             "TransportTests",
@@ -364,6 +365,13 @@ let simulation = [
 
 let systemTests = [
     tests("SmokeTests", uses: ["Antelope", "DemoAndBench", "Harness"], in: "Tests/System/SmokeTests"),
+    tests(
+        "StoredFormsTests",
+        uses: [
+            "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "Console", "DemoAndBench",
+            "Harness", "Keys", "Operations", "PeerDaemon", "Raft", "ReplicatedState", "Restore", "Setup", "Storage",
+            "Vocabulary",
+        ], in: "Tests/System/StoredFormsTests"),
     tests(
         "AcceptanceTests",
         uses: ["APITypes", "Antelope", "CHeldThread", "DemoAndBench", "Harness", "Raft", "Repository"],

@@ -5,7 +5,7 @@ import PackageDescription
 
 // The versions are those of the project's Package.swift.
 let packages: [(name: String, version: Version, products: [String])] = [
-    ("swift-asn1", "1.7.4", ["SwiftASN1"]),
+    ("swift-asn1", "1.7.4", ["SwiftASN1"]), ("swift-system", "1.8.1", ["SystemPackage"]),
     ("swift-collections", "1.6.0", ["DequeModule", "HeapModule"]), ("swift-crypto", "4.5.2", ["Crypto"]),
     ("swift-log", "1.16.2", ["Logging"]), ("swift-nio-ssl", "2.37.6", ["NIOSSL"]),
     ("swift-nio", "2.101.2", ["NIOConcurrencyHelpers", "NIOCore", "NIOEmbedded", "NIOHTTP1", "NIOPosix", "NIOTLS"]),

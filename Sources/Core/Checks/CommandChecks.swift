@@ -36,6 +36,7 @@ extension Check {
         "no_outside_link", .warning, "the nodeos of a forced switch have a p2p link that leads out of their region")
     public static let survivorSearch = Check("survivor_check", .fault, "the old region has ruled out a survivor")
     public static let denied = Check("denied", .fault, "the peers accept the token")
+    public static let outdated: Check = Check("outdated", .fault, "both regions run a version that can take part")
     public static let unreachable = Check("unreachable", .fault, "both regions answer")
     public static let alarm = Check("alarm", .fault, "neither region has an alarm")
     public static let configurationDiffers = Check(

@@ -16,7 +16,7 @@ extension Facts {
         // A peer that is missing now may have what the others lack.
         guard isComplete else { return [] }
         return members.flatMap { peer in
-            let others = all.filter { $0.peer.id != peer && $0.peer.witness != true }
+            let others = all.filter { $0.peer.id != peer && !$0.peer.isWitness }
             return dependencies(of: others, in: Outage(peers: [peer], machines: [peer])).map {
                 Symptom(.it, "must not fail: \($0.text)", remedy: $0.remedy).about(peer)
             }
@@ -47,16 +47,11 @@ extension Facts {
             if let broker = brokers.first(where: isPlaceUnknown) { return "the broker at \(broker) may run there" }
         }
         let doubts: [String] = candidates.compactMap { status in
-            guard let services = status.evidence?.services else {
-                return status.nodeos.map { _ in
-                    "the version of peer \(status.peer.id) does not report what it depends on"
-                }
-            }
             if let need = needForBlocks(of: status, in: outage) { return need.text }
             if isAmongOthers, status.liveChain?.linkedAddresses?.isEmpty == true {
                 return "peer \(status.peer.id) has no p2p link now"
             }
-            return services.first { $0.kind != .broker && isPlaceUnknown($0.address) }.map {
+            return status.evidence.services.first { $0.kind != .broker && isPlaceUnknown($0.address) }.map {
                 "the \($0.kind.rawValue) at \($0.address) may run there"
             }
         }
@@ -94,8 +89,7 @@ extension Facts {
     }
 
     private func needForBlocks(of status: StatusDocument, in outage: Outage) -> Dependency? {
-        if let service = status.evidence?.services?.first(where: { $0.kind != .broker && dies($0.address, in: outage) })
-        {
+        if let service = status.evidence.services.first(where: { $0.kind != .broker && dies($0.address, in: outage) }) {
             let name = service.kind.rawValue
             return Dependency(
                 text: "the \(name) of peer \(status.peer.id), \(service.address), runs there",
@@ -131,7 +125,7 @@ extension Facts {
     private func finalizerKeys(of peers: Set<Int>) -> [String] {
         all.filter { peers.contains($0.peer.id) }.compactMap(\.nodeos).filter(\.reachable).flatMap { nodeos in
             let head = nodeos.head?.blockNum ?? 0
-            return (nodeos.finalizers ?? []).filter { head - min(head, $0.lastVoteBlockNum) <= Margin.votes }.map(
+            return nodeos.finalizers.filter { head - min(head, $0.lastVoteBlockNum) <= Margin.votes }.map(
                 \.publicKey)
         }
     }
@@ -182,7 +176,7 @@ extension Facts {
     private var areVotesKnown: Bool {
         guard let nodeos = status.nodeos else { return true }
         guard doesNodeosFollowChain else { return false }
-        guard nodeos.finalizers?.isEmpty == false else { return status.peer.uptimeMS.value > Margin.firstVote.value }
+        guard !nodeos.finalizers.isEmpty else { return status.peer.uptimeMS.value > Margin.firstVote.value }
         return !finalizerKeys(of: [status.peer.id]).isEmpty
     }
 
@@ -248,7 +242,7 @@ extension Facts {
 }
 
 extension StatusDocument {
-    fileprivate var brokers: [String] { (evidence?.services ?? []).filter { $0.kind == .broker }.map(\.address) }
+    fileprivate var brokers: [String] { evidence.services.filter { $0.kind == .broker }.map(\.address) }
 }
 
 extension StatusDocument.FinalizerPolicy {

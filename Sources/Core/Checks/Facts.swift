@@ -65,18 +65,14 @@ public struct Facts: Sendable {
     /// The group is being set up: neither it nor another region has been active yet.
     var isNew: Bool {
         !status.production.regionActive && status.production.activatedEpoch == .unset
-            && (status.regions ?? []).allSatisfy { $0.report?.activatedEpoch ?? .unset == 0 }
+            && status.regions.allSatisfy { $0.report?.activatedEpoch ?? .unset == 0 }
     }
 
     var isAmongOthers: Bool { all.isAmongOthers }
 
-    func isInMaintenance(_ peer: Int) -> Bool { status.maintenance?.contains { $0.peer == peer } == true }
+    func isInMaintenance(_ peer: Int) -> Bool { status.maintenance.contains { $0.peer == peer } }
 
     // MARK: - Preconditions of checks. Each skips the check if its facts are missing.
-
-    func withEvidence(_ check: (StatusDocument.Evidence) -> Check.Outcome) -> Check.Outcome {
-        status.evidence.map(check) ?? .skipped("this version of prodha does not report it")
-    }
 
     /// A nodeos that is down fails one check, and not all that depend on it.
     func withNodeos(_ check: (StatusDocument.Nodeos) -> Check.Outcome) -> Check.Outcome {
@@ -85,7 +81,7 @@ public struct Facts: Sendable {
     }
 
     func withChain(_ check: (StatusDocument.Nodeos, StatusDocument.Chain) -> Check.Outcome) -> Check.Outcome {
-        withNodeos { nodeos in withEvidence { $0.chain.map { check(nodeos, $0) } ?? .skipped("not known yet") } }
+        withNodeos { nodeos in status.evidence.chain.map { check(nodeos, $0) } ?? .skipped("not known yet") }
     }
 
     func withSurvey(_ symptoms: (Survey) -> [Symptom]) -> Check.Outcome {
@@ -95,7 +91,7 @@ public struct Facts: Sendable {
 
 extension StatusDocument {
     /// Nil unless nodeos answers, because the values would be old.
-    public var liveChain: Chain? { nodeos?.reachable == true ? evidence?.chain : nil }
+    public var liveChain: Chain? { nodeos?.reachable == true ? evidence.chain : nil }
 }
 
 extension [StatusDocument] {
@@ -106,9 +102,8 @@ extension [StatusDocument] {
         let highest = compactMap(\.nodeos?.usableHead?.blockNum).max()
         return contains { status in
             let lag = highest.map { Int64($0) - Int64(status.nodeos?.usableHead?.blockNum ?? 0) } ?? 0
-            // A peer of 0.1.0 has no evidence.
             return lag <= Margin.schedule
-                && (status.evidence?.chain?.amongOthers ?? (status.nodeos?.scheduled == false))
+                && status.evidence.chain?.amongOthers == true
         }
     }
 }

@@ -46,7 +46,7 @@ extension Facts {
     ///   A nodeos that cannot start does not show that in the status.
     public func finalBranch(withStoredOrphans hasStoredOrphans: Bool) -> FinalBranch? {
         let statuses = regions.flatMap(\.all)
-        guard !statuses.isAmongOthers, statuses.contains(where: { $0.evidence?.chain?.finalizerPolicy != nil }),
+        guard !statuses.isAmongOthers, statuses.contains(where: { $0.evidence.chain?.finalizerPolicy != nil }),
             let latest = LatestActivation(latestOf: statuses)
         else { return nil }
         let continued = regions.first { $0.status.peer.region == latest.region }
@@ -79,7 +79,7 @@ extension Facts {
 
     /// A region that has taken a switch back still names the block at which it first began, so the later of both beginnings counts.
     private func fork(from latest: LatestActivation) -> UInt32 {
-        max(latest.base, status.production.inheritedBlockNum ?? latest.bases[status.peer.region] ?? 0)
+        max(latest.base, status.production.inheritedBlockNum ?? 0)
     }
 
     /// Nil unless a nodeos of this region is on a branch that the activation has left.
@@ -89,7 +89,7 @@ extension Facts {
         let (production, fork) = (status.production, fork(from: latest))
         let wasLeft =
             production.superseded != nil
-            || latest.epoch.includesForcedSwitch(after: production.activatedEpoch ?? .unset)
+            || latest.epoch.includesForcedSwitch(after: production.activatedEpoch)
         guard wasLeft, holdsLastBlock, production.head?.blockNum ?? 0 > fork else { return nil }
         return Self.progress(of: peersOnOwnBranch, beyond: fork)
     }
@@ -97,14 +97,14 @@ extension Facts {
     /// The nodeos of a standby follow the better branch by themselves, if they can.
     private var peersOnOwnBranch: [StatusDocument] {
         all.filter {
-            $0.production.holdsLastBlock == true
+            $0.production.holdsLastBlock
                 || $0.production.regionActive && ![.diverged, .wrongChain].contains($0.nodeos?.condition)
         }
     }
 
     private static func progress(of peers: [StatusDocument], beyond fork: UInt32) -> FinalBranch.Progress {
         let irreversible = peers.compactMap(\.nodeos?.lastIrreversibleBlockNum).max()
-        let certified = peers.compactMap(\.evidence?.chain?.finalizerPolicy?.certifiedBlockNum).max() ?? 0
+        let certified = peers.compactMap(\.evidence.chain?.finalizerPolicy?.certifiedBlockNum).max() ?? 0
         if irreversible ?? 0 > fork { return .irreversible }
         // A block becomes irreversible by the certificate of a later one. A nodeos that has restarted shows only that.
         return certified > fork || irreversible == fork ? .certified : .uncertified
@@ -116,7 +116,7 @@ private struct LatestActivation {
     let epoch: Epoch
     /// The height of the last block that the region has taken over.
     let base: UInt32
-    /// The same for each region, from its reports to the others. The status of version 0.5.0 does not have its own.
+    /// The same for each region of which these peers know.
     var bases: [String: UInt32] = [:]
 }
 
@@ -127,12 +127,12 @@ extension LatestActivation {
         for status in statuses {
             let own = status.production
             known.append(
-                .init(region: status.peer.region, epoch: own.activatedEpoch ?? .unset, base: own.inheritedBlockNum ?? 0)
+                .init(region: status.peer.region, epoch: own.activatedEpoch, base: own.inheritedBlockNum ?? 0)
             )
             if let loss = own.superseded {
                 known.append(.init(region: loss.by, epoch: loss.epoch, base: loss.base?.blockNum ?? 0))
             }
-            for report in status.regions?.compactMap(\.report) ?? [] {
+            for report in status.regions.compactMap(\.report) {
                 known.append(
                     .init(region: report.region, epoch: report.activatedEpoch, base: report.inherited?.blockNum ?? 0))
             }

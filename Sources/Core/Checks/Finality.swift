@@ -36,7 +36,7 @@ extension Check {
 extension Facts {
     fileprivate var remedyOfMissingVotes: String {
         if let final = finalBranch, final.isAbandoned { return final.remedy }
-        let wasForced = status.production.activatedEpoch?.isForced == true
+        let wasForced = status.production.activatedEpoch.isForced
         return "start the finalizers that are down, and link them to this region; if their machines are lost, "
             + Check.finalityRunbook
             + (wasForced

@@ -18,8 +18,8 @@ extension Check {
             "choose the group that continues; stop the other one's peers, empty their data directories, and start them again",
         alert: Alert("ProdhaTwoGroups", "critical", after: "30s"), explainedBy: [.anywhere("group_current")]
     ) { facts in
-        let reporter = facts.all.first { $0.evidence?.peersOfOtherGroups?.isEmpty == false }
-        guard let reporter, let others = reporter.evidence?.peersOfOtherGroups else { return .passed }
+        guard let reporter = facts.all.first(where: { !$0.evidence.peersOfOtherGroups.isEmpty }) else { return .passed }
+        let others: [Int] = reporter.evidence.peersOfOtherGroups
         let chain = reporter.nodeos?.chainID
         let foreign = others.filter { chain != nil && facts.status(of: $0)?.nodeos?.chainID ?? chain != chain }
         guard foreign.isEmpty else {
@@ -155,31 +155,30 @@ extension Check {
         remedy: "when no other nodeos produces with the key: prodha activate{region}",
         alert: Alert("ProdhaNothingProduces", "critical")
     ) { facts in
-        facts.withEvidence { evidence in
-            let production = facts.status.production
-            if production.regionActive { return .passed }
-            guard production.epoch.isSet else { return .skipped("the group has not begun yet") }
-            if production.reason == .groupSuperseded { return .skipped("a survivor continues the group") }
-            let others = facts.status.regions ?? []
-            let takeOver = facts.all.takeOver(with: "prodha activate{region}")
-            if let reason = evidence.standbyReason, others.allSatisfy({ $0.report?.state != .active }) {
-                return .failed(
-                    Symptom("prodha has made the region standby, so nothing produces: \(reason)", remedy: takeOver))
-            }
-            if let choice = facts.choiceOfBranch { return .failed(choice) }
-            if facts.survey?.hasOtherRegions == true { return .skipped("other regions were asked") }
-            let start = takeOver ?? (facts.isNew ? firstActivation("prodha activate") : nil)
-            if others.isEmpty {
-                return .failed(
-                    Symptom(
-                        "the only region is standby, so nothing produces", remedy: start,
-                        isExpected: facts.isNew))
-            }
-            return others.allSatisfy {
-                $0.report?.state == .standby && $0.isRecent
-            }
-                ? .failed(Symptom("no region is active, so nothing produces", remedy: start)) : .passed
+        let evidence: StatusDocument.Evidence = facts.status.evidence
+        let production = facts.status.production
+        if production.regionActive { return .passed }
+        guard production.epoch.isSet else { return .skipped("the group has not begun yet") }
+        if production.reason == .groupSuperseded { return .skipped("a survivor continues the group") }
+        let others = facts.status.regions
+        let takeOver = facts.all.takeOver(with: "prodha activate{region}")
+        if let reason = evidence.standbyReason, others.allSatisfy({ $0.report?.state != .active }) {
+            return .failed(
+                Symptom("prodha has made the region standby, so nothing produces: \(reason)", remedy: takeOver))
         }
+        if let choice = facts.choiceOfBranch { return .failed(choice) }
+        if facts.survey?.hasOtherRegions == true { return .skipped("other regions were asked") }
+        let start = takeOver ?? (facts.isNew ? firstActivation("prodha activate") : nil)
+        if others.isEmpty {
+            return .failed(
+                Symptom(
+                    "the only region is standby, so nothing produces", remedy: start,
+                    isExpected: facts.isNew))
+        }
+        return others.allSatisfy {
+            $0.report?.state == .standby && $0.isRecent
+        }
+            ? .failed(Symptom("no region is active, so nothing produces", remedy: start)) : .passed
     }
 
     public static let blocksMade = Check(
@@ -273,7 +272,7 @@ extension Check {
             "hand_over", .warning, label: "leader stays", promise: "a leader that fails hands over",
             remedy: "prodha transfer{region}", alert: nil
         ) { facts in
-            guard let leader = facts.status(of: facts.status.raft.leaderID), let stay = leader.evidence?.stay else {
+            guard let leader = facts.status(of: facts.status.raft.leaderID), let stay = leader.evidence.stay else {
                 return .passed
             }
             let text = "peer \(leader.peer.id) \(printable(stay.text, limit: 600))"
@@ -285,22 +284,20 @@ extension Check {
             alert: Alert("ProdhaNoSuccessor", "critical"),
             explainedBy: [.eachInvolved("snapshot_pause"), Cause(scope: .eachInvolved, checks: nil)]
         ) { facts in
-            facts.withEvidence { _ in
-                let leader = facts.status.raft.leaderID
-                guard leader >= 0 else { return .skipped("nobody leads") }
-                let isAnyReady = facts.ofEachPeer.contains {
-                    $0.status.peer.id != leader && $0.status.peer.witness != true && $0.peerResults.obstacle == nil
-                }
-                if isAnyReady { return .passed }
-                guard facts.members.count > facts.status.raft.quorumSize else {
-                    return .failed(
-                        "no peer can take over in a group of \(facts.members.count)",
-                        remedy: "add a machine: prodha member add ID ADDRESS{region}")
-                }
-                let witnesses = facts.all.flatMap(\.peers).filter { $0.witness == true }.map(\.id)
-                let spares = facts.members.filter { $0 != leader && !witnesses.contains($0) }
-                return .failed(Symptom("no peer is ready to take over", involving: spares))
+            let leader = facts.status.raft.leaderID
+            guard leader >= 0 else { return .skipped("nobody leads") }
+            let isAnyReady = facts.ofEachPeer.contains {
+                $0.status.peer.id != leader && !$0.status.peer.isWitness && $0.peerResults.obstacle == nil
             }
+            if isAnyReady { return .passed }
+            guard facts.members.count > facts.status.raft.quorumSize else {
+                return .failed(
+                    "no peer can take over in a group of \(facts.members.count)",
+                    remedy: "add a machine: prodha member add ID ADDRESS{region}")
+            }
+            let witnesses = facts.all.flatMap(\.peers).filter(\.witness).map(\.id)
+            let spares = facts.members.filter { $0 != leader && !witnesses.contains($0) }
+            return .failed(Symptom("no peer is ready to take over", involving: spares))
         },
         Check(
             "independent", .warning, label: "single point of failure",
@@ -346,7 +343,7 @@ extension Facts {
     fileprivate func problem(of finalizer: StatusDocument.ActiveFinalizer) -> String? {
         guard let key = finalizer.publicKey else { return "the finalizer policy has no key of \(finalizer.producer)" }
         let votesHere = all.compactMap(\.nodeos).contains { nodeos in
-            guard nodeos.reachable, let vote = nodeos.finalizers?.first(where: { $0.publicKey == key }) else {
+            guard nodeos.reachable, let vote = nodeos.finalizers.first(where: { $0.publicKey == key }) else {
                 return false
             }
             let head = nodeos.head?.blockNum ?? 0

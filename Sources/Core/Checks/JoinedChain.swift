@@ -10,9 +10,9 @@ extension Facts {
     public var activeRegion: (name: String, chainID: String)? {
         guard !status.production.regionActive else { return nil }
         let asked = regionsThatMatter.compactMap { other in
-            other.all.lazy.compactMap(\.chainOfGroup).first.map { (other.name, $0) }
+            other.all.lazy.compactMap(\.production.chainID).first.map { (other.name, $0) }
         }
-        let heard = all.flatMap { $0.regions ?? [] }.compactMap(\.report).filter { $0.state == .active }
+        let heard = all.flatMap(\.regions).compactMap(\.report).filter { $0.state == .active }
             .compactMap { report in report.chainID.map { (printable(report.region, limit: 64), $0) } }
         return asked.first ?? heard.first
     }
@@ -23,7 +23,7 @@ extension Facts {
     /// A new region hears no other before that is updated, but the p2p links already show a wrong chain. One wrong entry
     /// in the list proves nothing against a nodeos that has blocks.
     func isTurnedAway(_ status: StatusDocument) -> Bool {
-        guard isNew, status.regions?.isEmpty == false, let nodeos = status.nodeos else { return false }
+        guard isNew, !status.regions.isEmpty, let nodeos = status.nodeos else { return false }
         let refusing = Set(status.liveChain?.peersOfOtherChains ?? [])
         let others = (nodeos.p2p?.peers ?? []).filter {
             !refusing.contains($0.address) && peers(at: $0.address).isEmpty
@@ -45,9 +45,8 @@ extension Facts {
                 + "then: systemctl restart {service}"
             return isRefused ? Symptom(.its, "nodeos is on another chain", remedy: remedy) : nil
         }
-        // An older peer shows the chain of its log only by accepting or refusing its nodeos.
         let isOfActive = nodeos.chainID ?? active.chainID == active.chainID
-        let isLogWrong = status.chainOfGroup.map { $0 != active.chainID } ?? (isRefused && isOfActive)
+        let isLogWrong = status.production.chainID ?? active.chainID != active.chainID
         guard isLogWrong else {
             return isOfActive && !isRefused
                 ? nil
@@ -55,19 +54,9 @@ extension Facts {
                     .its, "nodeos is on another chain than \(active.name)", remedy: "on {host}: prodha reinit{config}")
         }
         let remedy =
-            status.production.activatedEpoch?.isSet == true
+            status.production.activatedEpoch.isSet
             ? "if \(active.name) has the right chain, empty this region: see \"A test network was reset\" in operations.md"
-            : "it takes that chain once all its peers run and hear \(active.name), and both regions have a prodha after 0.4.0; "
-                + "then, on {host}: prodha reinit{config}"
+            : "it takes that chain once its leader hears \(active.name); then, on {host}: prodha reinit{config}"
         return Symptom(.its, "region is on another chain than \(active.name)", remedy: remedy)
-    }
-}
-
-extension StatusDocument {
-    /// The chain in the group's log, as far as this peer shows it.
-    public var chainOfGroup: String? {
-        guard production.chainID == nil else { return production.chainID }
-        return production.epoch.isSet && nodeos?.reachable == true && nodeos?.condition != .wrongChain
-            ? nodeos?.chainID : nil
     }
 }

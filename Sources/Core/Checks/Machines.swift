@@ -28,14 +28,14 @@ extension Facts {
 
     /// What the other peers have seen of this one.
     func links(to peer: Int) -> [StatusDocument.PeerLink] {
-        all.flatMap { $0.evidence?.links ?? [] }.filter { $0.peer == peer }
+        all.flatMap(\.evidence.links).filter { $0.peer == peer }
     }
 
     /// The host of this address, and the IP addresses that this region's peers have found for it.
     func hosts(of address: String) -> Set<String> {
         let name = host(of: address)
         guard name != "localhost" else { return ["127.0.0.1"] }
-        return Set([name] + all.flatMap { $0.evidence?.hosts ?? [] }.filter { $0.name == name }.flatMap(\.addresses))
+        return Set([name] + all.flatMap { $0.evidence.hosts ?? [] }.filter { $0.name == name }.flatMap(\.addresses))
     }
 
     /// The peers on the machine that has this address.
@@ -55,17 +55,17 @@ extension Facts {
     }
 
     /// The p2p node ids of the group's own nodeos.
-    var ownNodes: Set<String> { Set(all.compactMap(\.evidence?.chain?.nodeID)) }
+    var ownNodes: Set<String> { Set(all.compactMap(\.evidence.chain?.nodeID)) }
 
     public func whereabouts(of peer: Int) -> Whereabouts {
         let evidence = status(of: peer)?.evidence
         // A unit is named after its peer, or on all machines after the group.
-        let groupsUnit = status.evidence.flatMap { $0.service == "prodha@\(status.peer.id)" ? nil : $0.service }
+        let groupsUnit = status.evidence.service == "prodha@\(status.peer.id)" ? nil : status.evidence.service
         var whereabouts = Whereabouts(
             peer: "\(peer)", host: address(of: peer).map(host), service: evidence?.service ?? groupsUnit)
         whereabouts.address = address(of: peer)
         whereabouts.file = evidence?.file
-        if survey?.hasOtherRegions == true || status.regions?.isEmpty == false {
+        if survey?.hasOtherRegions == true || !status.regions.isEmpty {
             whereabouts.region = status.peer.region
         }
         return whereabouts

@@ -21,7 +21,7 @@ public enum MaintenancePurpose: String, CaseIterable, Sendable {
 extension Facts {
     /// Nil unless a command has this peer in maintenance. Ending that by hand would let the next machine restart too early.
     var remedyForUnfinishedCommand: String? {
-        let own = status.maintenance?.first { $0.peer == status.peer.id }
+        let own = status.maintenance.first { $0.peer == status.peer.id }
         return own.flatMap(MaintenancePurpose.init).map {
             "on {host}, wait for the command; if it has ended, repeat it with the same options: "
                 + "\($0.command)\($0 == .keyAdd ? " KEY_FILE" : ""){config}"

@@ -43,5 +43,5 @@ extension Facts {
 }
 
 extension StatusDocument {
-    fileprivate func hasVoted(with key: String) -> Bool { nodeos?.finalizers?.contains { $0.publicKey == key } == true }
+    fileprivate func hasVoted(with key: String) -> Bool { nodeos?.finalizers.contains { $0.publicKey == key } == true }
 }

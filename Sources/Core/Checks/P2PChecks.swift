@@ -40,7 +40,7 @@ extension Check {
         facts.withGate { p2p, chain in
             let leadsOutside = facts.leadsOutside
             // A private chain may consist of the group alone.
-            let hasOutside = chain.amongOthers || facts.all.compactMap(\.evidence?.chain).contains(where: leadsOutside)
+            let hasOutside = chain.amongOthers || facts.all.compactMap(\.evidence.chain).contains(where: leadsOutside)
             let isAlone = chain.linkedNodes.isEmpty && (chain.expectsLinks || chain.amongOthers)
             guard isAlone || hasOutside && !leadsOutside(chain) else { return .passed }
             let text = "nodeos has no p2p link" + (isAlone ? "" : " to a node outside the group")
@@ -156,7 +156,7 @@ extension Check {
                             + "nodeos's file and command line. This note ends when nodeos restarts",
                         severity: .note))
             }
-            // A peer of version 0.6.0 or earlier only reports such links.
+            // A peer of version 0.6.0 only reports such links.
             let result = chain.obstacle == .nodeosLinkPastGate ? ", and gets no signatures" : ""
             return .its("nodeos has a link past the gate, to \(enumeration(links))\(result)")
         }

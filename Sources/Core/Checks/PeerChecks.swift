@@ -13,7 +13,7 @@ extension Check {
         Check(
             "running", .fault, label: "shutting down", promise: "the peer is not shutting down",
             remedy: "on {host}: systemctl start {service}", alert: Alert("ProdhaPeerStopping"), bearing: .observed
-        ) { $0.withEvidence { $0.shuttingDown ? .it("is shutting down") : .passed } },
+        ) { $0.status.evidence.shuttingDown ? .it("is shutting down") : .passed },
         Check(
             "group_current", .fault, label: "superseded",
             promise: "no survivor has continued the group without the peer",
@@ -26,7 +26,7 @@ extension Check {
             "disk_writes", .fault, label: "disk blocked", promise: "the disk takes writes",
             remedy: "on {host}, free some space or repair the disk of data_dir; the peer then continues by itself",
             alert: Alert("ProdhaDiskFull", "critical", after: "0s"), explainedBy: [.own("disk_space")]
-        ) { $0.withEvidence { $0.diskBlocked ? .its("disk is full or hangs") : .passed } },
+        ) { $0.status.evidence.diskBlocked ? .its("disk is full or hangs") : .passed },
         Check(
             "vote", .fault, label: "no vote", promise: "the peer's vote counts",
             remedy:
@@ -34,11 +34,9 @@ extension Check {
             alert: Alert("ProdhaNoVote", after: "10m"), explainedBy: [.own("one_process", "in_quorum", "disk_writes")],
             bearing: .observed
         ) { facts in
-            facts.withEvidence {
-                $0.voter
-                    ? .passed
-                    : .failed(Symptom(.it, "has no vote yet, because it started without data", isExpected: true))
-            }
+            facts.status.evidence.voter
+                ? .passed
+                : .failed(Symptom(.it, "has no vote yet, because it started without data", isExpected: true))
         },
         Check(
             "in_quorum", .fault, label: "cut off", promise: "the peer follows a leader, or leads a quorum",
@@ -46,19 +44,15 @@ extension Check {
             explainedBy: [.split, .own("running", "disk_writes", "peer_links"), .anywhere("quorum", "production")],
             bearing: .observed
         ) { facts in
-            facts.withEvidence {
-                if $0.inQuorum { return .passed }
-                return .it(facts.status.raft.role == .leader ? "hears no quorum" : "knows no leader")
-            }
+            if facts.status.evidence.inQuorum { return .passed }
+            return .it(facts.status.raft.role == .leader ? "hears no quorum" : "knows no leader")
         },
         Check(
             "file_allows", .fault, label: "file says false", promise: "the peer's file lets it produce",
             remedy: "on {host}, write is_active_raft_cluster: true into {file}, then: systemctl reload {service}",
             alert: Alert("ProdhaForbiddenByFile"), bearing: .observed
         ) { facts in
-            facts.withEvidence {
-                $0.forbiddenByFile ? .its("file says is_active_raft_cluster: false") : .passed
-            }
+            facts.status.evidence.forbiddenByFile ? .its("file says is_active_raft_cluster: false") : .passed
         },
         maintenance, spareQuorum, peerLinks,
         Check(
@@ -92,7 +86,7 @@ extension Check {
         let ids = missing.map(\.id)
         // The peer with the higher id dials, so it has seen the error.
         let (dialled, dialler) = (min(ids[0], facts.status.peer.id), max(ids[0], facts.status.peer.id))
-        let link = facts.status(of: dialler)?.evidence?.links?.first { $0.peer == dialled }
+        let link = facts.status(of: dialler)?.evidence.links.first { $0.peer == dialled }
         let problem = link?.problem.map { " (from peer \(dialler): \($0))" } ?? ""
         return .failed(
             Symptom(
@@ -118,16 +112,14 @@ extension Check {
         explainedBy: [.split, .own("peer_links"), .oneInvolved("peers_answer", "vote"), .anywhere("successor")],
         bearing: .irrelevant
     ) { facts in
-        facts.withEvidence { _ in
-            let raft = facts.status.raft
-            if raft.role == .leader { return .skipped("it leads") }
-            if facts.status.peer.witness == true { return .skipped("a witness does not take over") }
-            guard raft.leaderID >= 0 else { return .skipped("it knows no leader") }
-            let linked = facts.status.peers.count { $0.connected && $0.joining != true && $0.id != raft.leaderID }
-            let missing = facts.status.peers.filter { !$0.connected || $0.joining == true }.map(\.id)
-            return linked + 1 >= raft.quorumSize
-                ? .passed : .failed(Symptom(.it, "has no links to a quorum without the leader", involving: missing))
-        }
+        let raft = facts.status.raft
+        if raft.role == .leader { return .skipped("it leads") }
+        if facts.status.peer.isWitness { return .skipped("a witness does not take over") }
+        guard raft.leaderID >= 0 else { return .skipped("it knows no leader") }
+        let linked = facts.status.peers.count { $0.connected && !$0.joining && $0.id != raft.leaderID }
+        let missing = facts.status.peers.filter { !$0.connected || $0.joining }.map(\.id)
+        return linked + 1 >= raft.quorumSize
+            ? .passed : .failed(Symptom(.it, "has no links to a quorum without the leader", involving: missing))
     }
 
     // MARK: - nodeos
@@ -145,7 +137,7 @@ extension Check {
             "add the section nodeos to {file}; if another program asks can_produce before each block, start it, or write external_producer_control: true",
         alert: Alert("ProdhaProducerUnguarded", after: "10m")
     ) { facts in
-        guard facts.status.peer.witness != true else { return .skipped("it is a witness") }
+        guard !facts.status.peer.isWitness else { return .skipped("it is a witness") }
         let isUnguarded: Bool =
             facts.status.production.control == .nobody && !facts.all.contains { $0.production.control == .external }
         return isUnguarded ? .it("has no nodeos, and no producer has called") : .passed
@@ -184,7 +176,7 @@ extension Check {
         facts.withChain { nodeos, chain in
             guard nodeos.condition == .diverged, !chain.steady else { return .passed }
             // Its last block may only be waiting for a commit.
-            if facts.status.evidence?.inQuorum == false { return .skipped("the peer has no quorum") }
+            if !facts.status.evidence.inQuorum { return .skipped("the peer has no quorum") }
             // It may only hold the group's next block, and its data may be the last copy of the chain.
             let keep = "keep its data, because no other nodeos of the group works; repair another one first"
             return .its(
@@ -268,10 +260,10 @@ extension Check {
             alert: Alert("ProdhaSignerFails")
         ) { facts in
             guard facts.status.nodeos?.signer != nil else { return .skipped("there is no signature gate") }
-            if let empty = facts.status.evidence?.chain?.emptySlots, empty.requests == .unknownKey {
+            if let empty = facts.status.evidence.chain?.emptySlots, empty.requests == .unknownKey {
                 return .failed(empty.symptom)
             }
-            guard let test = facts.status.evidence?.chain?.signerTest else { return .skipped("not tested yet") }
+            guard let test = facts.status.evidence.chain?.signerTest else { return .skipped("not tested yet") }
             guard let problem = test.problem else { return .passed }
             return .failed(
                 Symptom(
@@ -309,7 +301,7 @@ extension Check {
             alert: Alert("ProdhaFinalizerKey"), explainedBy: [.own("nodeos_fits", "one_process")]
         ) { facts in
             facts.withChain { nodeos, chain in
-                if let shared = nodeos.finalizers?.filter(\.shared), !shared.isEmpty {
+                if case let shared = nodeos.finalizers.filter(\.shared), !shared.isEmpty {
                     return .failed("another nodeos votes with its finalizer key").from(shared.map(\.publicKey))
                 }
                 guard let activation = nodeos.finalizerActivation else {
@@ -347,16 +339,15 @@ extension Check {
             "clock", .fault, label: "clock off", promise: "the clock is within 250 ms of most peers' clocks",
             remedy: "on {host}: timedatectl set-ntp true", alert: Alert("ProdhaClockOff"), bearing: .observed
         ) { facts in
-            facts.withEvidence { evidence in
-                func text(_ offset: Double) -> String { "\(span(abs(offset))) \(offset > 0 ? "ahead of" : "behind")" }
-                if let offset = evidence.clockOffsetMS?.value, abs(offset) > Margin.clock.value {
-                    return .its("clock is \(text(offset)) the other peers'")
-                }
-                if let offset = facts.status.nodeos?.clockOffsetMS?.value, !Margin.nodeosClock.contains(offset) {
-                    return .its("nodeos's clock is \(text(offset)) the machine's")
-                }
-                return evidence.chain?.obstacle == .nodeosClockOff ? .its("nodeos's clock is off") : .passed
+            let evidence: StatusDocument.Evidence = facts.status.evidence
+            func text(_ offset: Double) -> String { "\(span(abs(offset))) \(offset > 0 ? "ahead of" : "behind")" }
+            if let offset = evidence.clockOffsetMS?.value, abs(offset) > Margin.clock.value {
+                return .its("clock is \(text(offset)) the other peers'")
             }
+            if let offset = facts.status.nodeos?.clockOffsetMS?.value, !Margin.nodeosClock.contains(offset) {
+                return .its("nodeos's clock is \(text(offset)) the machine's")
+            }
+            return evidence.chain?.obstacle == .nodeosClockOff ? .its("nodeos's clock is off") : .passed
         },
         Check(
             "nodeos_obeys", .fault, label: "nodeos stuck", promise: "nodeos pauses and produces on request",
@@ -381,8 +372,8 @@ extension Check {
             remedy: "make new ones with prodha certificate, install them on {host}, then: systemctl reload {service}",
             alert: Alert("ProdhaCertificateExpires", after: "0s")
         ) { facts in
-            let own = (facts.status.peer.certificates ?? []).map { ("certificate", $0) }
-            let all = own + (facts.status.evidence?.authorities ?? []).map { ("certificate authority", $0) }
+            let own = facts.status.peer.certificates.map { ("certificate", $0) }
+            let all = own + facts.status.evidence.authorities.map { ("certificate authority", $0) }
             guard !all.isEmpty else { return .skipped("there is no TLS") }
             let due = all.filter {
                 Double($1.expiresAt.unixMilliseconds - facts.now.unixMilliseconds) < Margin.certificate.value
@@ -406,14 +397,13 @@ extension Check {
                 "on {host}, set Unattended-Upgrade::Automatic-Reboot to false in /etc/apt, and reboot one machine at a time yourself",
             alert: Alert("ProdhaAutomaticReboot", after: "10m")
         ) { facts in
-            facts.withEvidence { evidence in
-                guard let file = evidence.automaticReboot else {
-                    guard let path = evidence.unreadable?.apt else { return .passed }
-                    return .failed(.unreadable(path, hiding: "whether its machine reboots by itself"))
-                }
-                return .its(
-                    "machine reboots by itself after updates, perhaps together with the others: \(file) says so")
+            let evidence: StatusDocument.Evidence = facts.status.evidence
+            guard let file = evidence.automaticReboot else {
+                guard let path = evidence.unreadable?.apt else { return .passed }
+                return .failed(.unreadable(path, hiding: "whether its machine reboots by itself"))
             }
+            return .its(
+                "machine reboots by itself after updates, perhaps together with the others: \(file) says so")
         },
         files,
         Check(
@@ -442,21 +432,20 @@ extension Check {
         remedy: "prodha validate, then systemctl reload {service}, or restart where the finding says so",
         alert: Alert("ProdhaFilesDiffer", after: "10m")
     ) { facts in
-        facts.withEvidence { evidence in
-            guard let files = evidence.files else { return .skipped("not read yet") }
-            if let problem = files.problem {
-                return .it(
-                    "would not start with its files: \(problem)",
-                    remedy:
-                        "on {host}, correct that, and check it: prodha validate {file}; then: systemctl reload {service}"
-                )
-            }
-            guard !files.changed.isEmpty else { return .passed }
-            let step = files.needsRestart ? "restart" : "reload"
+        let evidence: StatusDocument.Evidence = facts.status.evidence
+        guard let files = evidence.files else { return .skipped("not read yet") }
+        if let problem = files.problem {
             return .it(
-                "needs a \(step) to apply the changes to \(enumeration(files.changed))",
-                remedy: "on {host}: systemctl \(step) {service}")
+                "would not start with its files: \(problem)",
+                remedy:
+                    "on {host}, correct that, and check it: prodha validate {file}; then: systemctl reload {service}"
+            )
         }
+        guard !files.changed.isEmpty else { return .passed }
+        let step = files.needsRestart ? "restart" : "reload"
+        return .it(
+            "needs a \(step) to apply the changes to \(enumeration(files.changed))",
+            remedy: "on {host}: systemctl \(step) {service}")
     }
 
     /// The outcome for one peer, whatever the others say.
@@ -467,7 +456,7 @@ extension Check {
 
 extension StatusDocument {
     fileprivate var remoteKeosds: [String] {
-        Set((evidence?.services ?? []).filter { $0.kind == .keosd }.map(\.address)).sorted()
+        Set(evidence.services.filter { $0.kind == .keosd }.map(\.address)).sorted()
     }
 }
 
@@ -475,7 +464,7 @@ extension Facts {
     fileprivate var rejectedBlock: Symptom? {
         guard let number = status.liveChain?.rejectedBlockNum else { return nil }
         // With a slow clock, nodeos rejects blocks as too early.
-        let offsets = [status.evidence?.clockOffsetMS, status.nodeos?.clockOffsetMS].compactMap(\.self?.value)
+        let offsets = [status.evidence.clockOffsetMS, status.nodeos?.clockOffsetMS].compactMap(\.self?.value)
         guard offsets.allSatisfy({ $0 >= Margin.nodeosClock.lowerBound }) else { return nil }
         return Symptom(
             .its, "nodeos rejects block \(number) of the chain, and closes each link that brings it",
@@ -494,7 +483,7 @@ extension Facts {
     /// Leadership then goes round, so the lost turns follow from no single peer's finding for long.
     fileprivate var losesTurnsForLackOfSigner: Bool {
         isInService && status.nodeos?.scheduled != false && all.count == members.count
-            && all.allSatisfy { $0.peer.witness == true || $0.evidence?.chain?.signerTest?.problem != nil }
+            && all.allSatisfy { $0.peer.isWitness || $0.evidence.chain?.signerTest?.problem != nil }
     }
 
     /// A peer does not report a keosd on loopback. It may be the one that other peers call on this machine, or one that

@@ -60,6 +60,6 @@ extension Check {
 
 extension Facts {
     fileprivate func withProductionTest(_ check: (StatusDocument.ProductionTest) -> Check.Outcome) -> Check.Outcome {
-        withChain { $1.productionTest.map(check) ?? .skipped("this version of prodha does not report it") }
+        withChain { $1.productionTest.map(check) ?? .skipped("not known yet") }
     }
 }

@@ -28,7 +28,7 @@ extension Check {
 extension Facts {
     fileprivate var peersByQueueSize: [Int: [Int]] {
         var peers: [Int: [Int]] = [:]
-        for status in all where status.peer.witness != true {
+        for status in all where !status.peer.isWitness {
             if let size = status.transactions?.queue?.queueSize { peers[size, default: []].append(status.peer.id) }
         }
         return peers

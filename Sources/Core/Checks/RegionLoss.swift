@@ -19,7 +19,7 @@ extension Check {
                 // The faults of its own peers are findings of their own.
                 guard facts.isComplete else { return [Symptom]() }
                 let needs = facts.dependencies(
-                    of: facts.all.filter { $0.peer.witness != true }, in: Outage(region: other))
+                    of: facts.all.filter { !$0.peer.isWitness }, in: Outage(region: other))
                 return needs.map { need in
                     let verdict: Survival =
                         need.duty.map { .impaired([$0], because: need.text) } ?? .stops(because: need.text)
@@ -99,11 +99,9 @@ extension Facts {
 
     private var hasHadTimeToHear: Bool { all.contains { $0.peer.uptimeMS > Margin.regionReport } }
 
-    /// Nil if a peer has heard that region lately, and from versions that do not report it.
+    /// Nil if a peer has heard that region lately.
     public func troubleHearing(_ other: String) -> Finding? {
-        let lists = all.compactMap(\.regions)
-        guard !lists.isEmpty else { return nil }
-        let entries = lists.joined().filter { $0.name == other }
+        let entries = all.flatMap(\.regions).filter { $0.name == other }
         guard !entries.isEmpty else {
             let text = "the peers of \(name) do not know of \(other)"
             return Finding(

@@ -23,14 +23,14 @@ extension Facts {
     /// Nil unless the region is standby, and the active one has just answered or been heard.
     public var replicationLag: ReplicationLag? {
         guard !status.production.regionActive else { return nil }
-        let heard = all.flatMap { $0.regions ?? [] }.filter { $0.ageMS.map { $0 <= Margin.regionReport } == true }
+        let heard = all.flatMap(\.regions).filter { $0.ageMS.map { $0 <= Margin.regionReport } == true }
         let reported = heard.compactMap(\.report).filter { $0.state == .active }.map { ($0.region, $0.head?.blockNum) }
         let asked = regionsThatMatter.map { ($0.status.peer.region, $0.status.production.head?.blockNum) }
         guard case (let region, let goal?)? = (asked + reported).max(by: { $0.1 ?? 0 < $1.1 ?? 0 }) else { return nil }
         let heads: [(height: UInt32, age: Milliseconds?)] = all.compactMap { peer in
             guard let nodeos = peer.nodeos else {
                 // Without nodeos, peers fetch the active region's last block.
-                return peer.regions?.first { $0.name == region }?.held.flatMap { hasNodeos ? nil : ($0.blockNum, nil) }
+                return peer.regions.first { $0.name == region }?.held.flatMap { hasNodeos ? nil : ($0.blockNum, nil) }
             }
             return peer.isAtOrphanedBlock ? nil : nodeos.usableHead.map { ($0.blockNum, peer.liveChain?.headAgeMS) }
         }
@@ -41,7 +41,7 @@ extension Facts {
             time: blocks == 0 ? 0 : best.age ?? Milliseconds(Double(blocks) * slotMS))
     }
 
-    private var hasNodeos: Bool { all.contains { $0.nodeos != nil } || status.peer.witness == true }
+    private var hasNodeos: Bool { all.contains { $0.nodeos != nil } || status.peer.isWitness }
 
     fileprivate var lagOutcome: Check.Outcome {
         guard hasNodeos, let lag = replicationLag else { return .skipped("no nodeos follows an active region") }
@@ -67,7 +67,7 @@ extension StatusDocument {
     /// Its nodeos stands at the region's last block, which another region has orphaned. With Savanna, that block need not be
     /// irreversible, so nodeos has not diverged.
     public var isAtOrphanedBlock: Bool {
-        guard let loss = production.superseded, loss.hasOrphans, production.holdsLastBlock == true else {
+        guard let loss = production.superseded, loss.hasOrphans, production.holdsLastBlock else {
             return false
         }
         return loss.head?.blockNum == nodeos?.usableHead?.blockNum

@@ -16,7 +16,7 @@ extension Check {
 
 extension Facts {
     /// A peer could make the block after the region's last one.
-    public var holdsLastBlock: Bool { all.contains { $0.production.holdsLastBlock == true } }
+    public var holdsLastBlock: Bool { all.contains { $0.production.holdsLastBlock } }
 
     /// Another region has left out blocks of this one, from which this one could still continue.
     public var hasOrphanedBranch: Bool {
@@ -39,12 +39,12 @@ extension Facts {
 
     private var isAnyRegionActive: Bool {
         regions.contains(where: \.status.production.regionActive)
-            || (status.regions ?? []).contains { $0.isRecent && $0.report?.state == .active }
+            || status.regions.contains { $0.isRecent && $0.report?.state == .active }
     }
 
     /// Nil unless all regions are known to have stopped, and one of them has an orphaned branch.
     var choiceOfBranch: Symptom? {
-        let areAllKnown = (status.regions ?? []).allSatisfy { other in
+        let areAllKnown = status.regions.allSatisfy { other in
             other.isRecent || regions.contains { $0.name == other.name }
         }
         guard areAllKnown, !isAnyRegionActive, let orphaned = regions.first(where: \.hasOrphanedBranch),

@@ -11,7 +11,7 @@ public struct SecondSigner: Sendable {
 
     public init?(seenBy statuses: [StatusDocument], at now: UTCInstant) {
         guard let own = statuses.max(by: { $0.production.epoch < $1.production.epoch }) else { return nil }
-        let reports = statuses.flatMap { $0.regions ?? [] }
+        let reports = statuses.flatMap(\.regions)
         let others = reports.grouped(by: \.name).compactMap { _, reports in
             reports.min { $0.ageMS?.value ?? .infinity < $1.ageMS?.value ?? .infinity }
         }.sorted { $0.name < $1.name }
@@ -69,7 +69,7 @@ public struct SecondSigner: Sendable {
     private static func wasActivatedLater(
         _ own: StatusDocument, than rival: StatusDocument.OtherRegion, at now: UTCInstant
     ) -> Bool {
-        let epoch = own.production.activatedEpoch ?? .unset
+        let epoch = own.production.activatedEpoch
         guard let report = rival.report else { return epoch.isForced }
         let heardAt = now.unixMilliseconds - Int64(min(max(rival.ageMS?.value ?? 0, 0), 1e15))
         if epoch.isForced, !rival.isRecent, epoch > Epoch.unset.forced(at: heardAt) { return true }

@@ -42,7 +42,7 @@ extension Facts {
     /// Too few peers are within reach, and none of them follows a leader.
     var lacksQuorum: Bool {
         members.count - silentPeers.count < status.raft.quorumSize
-            && !all.contains { $0.evidence?.inQuorum ?? ($0.raft.leaderID >= 0) }
+            && !all.contains { $0.evidence.inQuorum }
     }
 
     private func entries(of peer: Int) -> [StatusDocument.OtherPeer] { all.flatMap(\.peers).filter { $0.id == peer } }
@@ -54,7 +54,7 @@ extension Facts {
     }
 
     func symptom(of peer: SilentPeer) -> Symptom {
-        let isJoining = entries(of: peer.id).contains { $0.joining == true }
+        let isJoining = entries(of: peer.id).contains { $0.joining }
         switch peer.kind {
         case .unasked(let remedy):
             return Symptom(
@@ -63,7 +63,7 @@ extension Facts {
         // A peer that returns to a survivor has no link until it rejoins.
         case .unlinked where !isJoining:
             // Only the peers with a higher id dial it.
-            let dialled = all.filter { $0.peer.id > peer.id }.flatMap { $0.evidence?.links ?? [] }
+            let dialled = all.filter { $0.peer.id > peer.id }.flatMap { $0.evidence.links }
             let problem = dialled.first { $0.peer == peer.id }?.problem.map { " (\($0))" } ?? ""
             return Symptom(
                 .it, "listens on its peer port, but has no link to the peers that answer\(problem)",
@@ -83,7 +83,7 @@ extension Facts {
                 isExpected: true)
         }
         let isContinuedElsewhere = all.contains {
-            $0.production.reason == .groupSuperseded || $0.evidence?.peersOfOtherGroups?.isEmpty == false
+            $0.production.reason == .groupSuperseded || !$0.evidence.peersOfOtherGroups.isEmpty
         }
         var remedy = remedy(forSilent: peer)
         if lacksQuorum, let arriving = all.arrivingBlocksText {
@@ -96,7 +96,7 @@ extension Facts {
                     "machines are certainly off, and not only cut off"
                 }
             remedy += "; if the missing \(condition): prodha survive{region}"
-        } else if members.count.isMultiple(of: 2), status.raft.membersIndex ?? 0 > 0 {
+        } else if members.count.isMultiple(of: 2), status.raft.membersIndex > 0 {
             // A replacement adds the new machine first, which makes the number even.
             remedy += "; if it was replaced: prodha member remove {peer}{region}"
         }

@@ -11,7 +11,7 @@ extension Check {
         remedy: "prodha snapshot makes one on a follower's machine, and its manual page describes a timer for that",
         alert: nil
     ) { facts in
-        let kept = facts.all.compactMap { status in status.evidence?.snapshots.map { (status.peer.id, $0) } }
+        let kept = facts.all.compactMap { status in status.evidence.snapshots.map { (status.peer.id, $0) } }
         guard !kept.isEmpty, !facts.isNew else { return .skipped("no peer reports snapshots, or the group is new") }
         let times = kept.compactMap { peer, own in own.newest.map { (peer: peer, time: $0, block: own.newestBlockNum) }
         }
@@ -42,17 +42,17 @@ extension Check {
         func isRecent(_ time: UTCInstant?) -> Bool {
             time.map { Double(facts.now.unixMilliseconds - $0.unixMilliseconds) < Margin.snapshotRuns.value } ?? false
         }
-        let isCovered = facts.all.contains { isRecent($0.evidence?.snapshots?.newest) }
+        let isCovered = facts.all.contains { isRecent($0.evidence.snapshots?.newest) }
         return Outcome(
             facts.all.sorted { $0.peer.id < $1.peer.id }.compactMap { status -> Symptom? in
-                if let folder = status.evidence?.unreadable?.snapshots {
+                if let folder = status.evidence.unreadable?.snapshots {
                     return Symptom(
                         "peer \(status.peer.id) may not read \(folder), so no restore finds the snapshots there",
                         remedy: facts.whereabouts(of: status.peer.id).fill(
                             "on {host}, let the user prodha read that folder; " + Symptom.sandboxRemedy),
                         relation: .unrelated)
                 }
-                guard let failure = status.evidence?.snapshots?.failure, isRecent(failure.at) else { return nil }
+                guard let failure = status.evidence.snapshots?.failure, isRecent(failure.at) else { return nil }
                 let lasted = Double(failure.at.unixMilliseconds - failure.since.unixMilliseconds)
                 guard !failure.refused || !isCovered && lasted >= Margin.snapshotRuns.value else { return nil }
                 let what =
@@ -94,15 +94,15 @@ extension Check {
 extension Facts {
     /// In milliseconds: for how long this peer's nodeos has been making a snapshot, or catching up after it.
     fileprivate var snapshotTime: Double? {
-        status.evidence?.snapshots?.writingSince.map { Double(now.unixMilliseconds - $0.unixMilliseconds) }
+        status.evidence.snapshots?.writingSince.map { Double(now.unixMilliseconds - $0.unixMilliseconds) }
     }
 
     /// False only if that is known. Other producers keep the chain, too.
     fileprivate func mayHaveBlocks(after number: UInt32) -> Bool {
         isAmongOthers || all.count < members.count
             || (all + (survey?.otherRegions.flatMap(\.all) ?? [])).contains { status in
-                let ofNodeos = status.nodeos == nil ? nil : status.evidence?.chain?.earliestBlockNum ?? 0
-                return [ofNodeos, status.evidence?.snapshots?.earliestBlockNumInLog].contains {
+                let ofNodeos = status.nodeos == nil ? nil : status.evidence.chain?.earliestBlockNum ?? 0
+                return [ofNodeos, status.evidence.snapshots?.earliestBlockNumInLog].contains {
                     $0.map { UInt64($0) <= UInt64(number) + 1 } ?? false
                 }
             }

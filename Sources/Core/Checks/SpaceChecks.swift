@@ -12,23 +12,22 @@ extension Check {
             "the disks of data_dir and of nodeos are more than five percentage points below the share at which nodeos stops, or as far from its absolute limit as nodeos demands",
         remedy: "free some space on that disk", alert: Alert("ProdhaDiskNearlyFull")
     ) { facts in
-        facts.withEvidence { evidence in
-            guard let own = evidence.disk else { return .skipped("not measured yet") }
-            let ofNodeos = evidence.nodeosDisks ?? []
-            // Unless the file says otherwise, nodeos is taken to share prodha's disk.
-            let isShared = ofNodeos.isEmpty || ofNodeos.contains(where: own.looksLike)
-            let others = ofNodeos.filter { $0.totalBytes > 0 && !own.looksLike($0) }.map {
-                facts.symptom(of: $0, holdsStore: false, holdsChain: true)
-            }
-            let unmeasured = ofNodeos.filter { $0.totalBytes == 0 }.map(\.path) + [evidence.unreadable?.nodeosData]
-            let symptoms =
-                ([facts.symptom(of: own, holdsStore: true, holdsChain: isShared)] + others).compactMap(\.self)
-                + unmeasured.compactMap(\.self).uniqued().map(Symptom.unmeasuredDisk)
-            if symptoms.isEmpty, evidence.nodeosDisks == [], facts.status.nodeos != nil {
-                return .skipped("data_dir has room, but nodeos's disks are unknown: set nodeos.data_dirs")
-            }
-            return Outcome(symptoms)
+        let evidence: StatusDocument.Evidence = facts.status.evidence
+        guard let own = evidence.disk else { return .skipped("not measured yet") }
+        let ofNodeos = evidence.nodeosDisks ?? []
+        // Unless the file says otherwise, nodeos is taken to share prodha's disk.
+        let isShared = ofNodeos.isEmpty || ofNodeos.contains(where: own.looksLike)
+        let others = ofNodeos.filter { $0.totalBytes > 0 && !own.looksLike($0) }.map {
+            facts.symptom(of: $0, holdsStore: false, holdsChain: true)
         }
+        let unmeasured = ofNodeos.filter { $0.totalBytes == 0 }.map(\.path) + [evidence.unreadable?.nodeosData]
+        let symptoms =
+            ([facts.symptom(of: own, holdsStore: true, holdsChain: isShared)] + others).compactMap(\.self)
+            + unmeasured.compactMap(\.self).uniqued().map(Symptom.unmeasuredDisk)
+        if symptoms.isEmpty, evidence.nodeosDisks == [], facts.status.nodeos != nil {
+            return .skipped("data_dir has room, but nodeos's disks are unknown: set nodeos.data_dirs")
+        }
+        return Outcome(symptoms)
     }
 
     static let stateSpace = Check(
@@ -38,7 +37,7 @@ extension Check {
         alert: Alert("ProdhaStateNearlyFull")
     ) { facts in
         guard let nodeos = facts.status.nodeos else { return .skipped("no nodeos is attached") }
-        guard let state = facts.status.evidence?.chain?.stateDatabase else {
+        guard let state = facts.status.evidence.chain?.stateDatabase else {
             return .skipped("nodeos reports it only with db_size_api_plugin")
         }
         // nodeos does not report its guard, and a small database cannot have the default one.
@@ -48,7 +47,7 @@ extension Check {
         return .failed(
             Symptom(
                 .its,
-                "nodeos has only \(size(state.freeBytes)) of \(size(state.totalBytes)) free in its state database, and stops itself at chain-state-db-guard-size-mb",
+                "nodeos has only \(sizeText(state.freeBytes)) of \(sizeText(state.totalBytes)) free in its state database, and stops itself at chain-state-db-guard-size-mb",
                 relation: hasStopped ? .usual : .harmless
             ).from(["the chain's state"]))
     }
@@ -59,18 +58,17 @@ extension Check {
         remedy: "on {host}, set TimeoutStopSec=infinity in nodeos's unit",
         alert: Alert("ProdhaStopTimeoutShort", after: "10m")
     ) { facts in
-        facts.withEvidence { evidence in
-            if let path = evidence.unreadable?.unit {
-                return .failed(.unreadable(path, hiding: "how long nodeos may take to stop"))
-            }
-            guard let limit = evidence.stopLimit else { return .skipped("no unit with a limit is known") }
-            let used = evidence.chain?.stateDatabase.map(\.usedBytes) ?? evidence.stateFile?.bytes ?? 0
-            guard let shortage = limit.shortage(forWriting: evidence.stateFile?.inMemory == true ? 0 : used) else {
-                return .passed
-            }
-            return .failed(
-                Symptom(shortage, remedy: "as root (sudo -s) on {host}: \(limit.remedy)", relation: .harmless))
+        let evidence: StatusDocument.Evidence = facts.status.evidence
+        if let path = evidence.unreadable?.unit {
+            return .failed(.unreadable(path, hiding: "how long nodeos may take to stop"))
         }
+        guard let limit = evidence.stopLimit else { return .skipped("no unit with a limit is known") }
+        let used = evidence.chain?.stateDatabase.map(\.usedBytes) ?? evidence.stateFile?.bytes ?? 0
+        guard let shortage = limit.shortage(forWriting: evidence.stateFile?.inMemory == true ? 0 : used) else {
+            return .passed
+        }
+        return .failed(
+            Symptom(shortage, remedy: "as root (sudo -s) on {host}: \(limit.remedy)", relation: .harmless))
     }
 }
 
@@ -95,8 +93,6 @@ extension Symptom {
         "restart the peer, after adding the drop-in for its unit if this prints one: sudo prodha validate {file}"
 }
 
-private func size(_ bytes: UInt64) -> String { bytes < 10 << 30 ? "\(bytes >> 20) MiB" : "\(bytes >> 30) GiB" }
-
 extension StatusDocument.Disk {
     public var usedBytes: UInt64 { totalBytes - min(freeBytes, totalBytes) }
 
@@ -115,16 +111,16 @@ extension Facts {
         let path = disk.path.map { shell("\($0)") } ?? "data_dir"
         let stopsNodeos = holdsChain && status.nodeos != nil
         let limit = DiskLimit(
-            percent: status.evidence?.diskThreshold,
-            gibibytes: stopsNodeos ? status.evidence?.diskReserveGibibytes : nil)
+            percent: status.evidence.diskThreshold,
+            gibibytes: stopsNodeos ? status.evidence.diskReserveGibibytes : nil)
         guard disk.hasReached(limit.warning) else { return nil }
         let hasStoppedNodeos = stopsNodeos && disk.hasReached(limit) && status.nodeos?.reachable == false
         let goal =
             if case .percent = limit { "is less than \(limit.warning.text) full" } else { "has \(limit.warning.text)" }
-        let hasStoppedProdha = holdsStore && disk.share >= 99 && status.evidence?.diskBlocked == true
+        let hasStoppedProdha = holdsStore && disk.share >= 99 && status.evidence.diskBlocked
         return Symptom(
             .its,
-            "disk of \(path) is \(disk.share) % full, with \(size(disk.freeBytes)) free"
+            "disk of \(path) is \(disk.share) % full, with \(sizeText(disk.freeBytes)) free"
                 + (stopsNodeos ? "; nodeos stops itself at \(limit.text)" : ""),
             remedy: "on {host}, free space on that disk until it \(goal)"
                 + (holdsStore ? ", but remove nothing in \(path)" : "")

@@ -91,7 +91,7 @@ extension Facts {
         let voters = Set(left.map(\.status).filter(\.canVote).map(\.peer.id))
         let quorum = status.raft.quorumSize
         if let lack = lackOfQuorum(without: outage.peers) { return .stops(because: lack) }
-        let candidates = left.filter { $0.status.peer.witness != true }
+        let candidates = left.filter { !$0.status.peer.isWitness }
         guard !candidates.isEmpty else { return .stops(because: "only witnesses would be left") }
         // A peer in maintenance leads if no other can, and the links that matter are counted here.
         let harmless = [Check.maintenance.name, Check.spareQuorum.name]
@@ -122,5 +122,5 @@ extension Facts {
 }
 
 extension StatusDocument {
-    fileprivate var canVote: Bool { peer.joining != true && evidence.map { $0.voter && !$0.diskBlocked } ?? true }
+    fileprivate var canVote: Bool { !peer.joining && evidence.voter && !evidence.diskBlocked }
 }

@@ -72,7 +72,7 @@ extension RegionReport {
         func id(_ block: BlockReference?) -> BlockID? { block.flatMap { BlockID(hex: $0.blockID) } }
         let base = id(document.base)
         // If this region also has the other region's base (both inherited it, or it is this region's head), they share
-        // the chain up to it, even where the other region produced those blocks. Older versions report only the base.
+        // the chain up to it, even where the other region produced those blocks.
         let isShared = base != nil && (base == own.inherited || base == head)
         self.init(
             name: document.region, epoch: document.epoch, activity: document.state,

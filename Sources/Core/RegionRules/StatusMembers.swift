@@ -30,7 +30,7 @@ extension StatusDocument.Production {
     ) {
         let region = replica.state.region
         self.init(
-            regionActive: region.activity == .active, state: region.activity, activatedEpoch: region.activatedEpoch,
+            state: region.activity, activatedEpoch: region.activatedEpoch,
             switch: region.openSwitch, lastDrill: region.lastDrill, superseded: region.superseded.map { .init($0) },
             epoch: region.epoch, paused: region.isPaused, pause: region.pause, canProduce: obstacle == nil,
             reason: obstacle,

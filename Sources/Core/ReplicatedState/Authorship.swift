@@ -6,7 +6,8 @@ import Vocabulary
 /// Who has changed the region. `FileFlags` decides by it whether an edit of `is_active_raft_cluster` counts, so it must
 /// outlive the history's items.
 ///
-/// No entry is accepted or refused because of it. Versions without it therefore apply every log in the same way.
+/// No entry is accepted or refused because of it. So peers agree on every log, even if a snapshot has left one of them
+/// with less of it.
 struct Authorship: Hashable, Sendable {
     /// The region is active, and edited files made it so. An activation by a command leaves the files saying `false`.
     var isActiveByFiles = false

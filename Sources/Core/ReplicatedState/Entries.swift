@@ -145,7 +145,8 @@ public struct RegionChange: BinaryCodable, Hashable, Sendable {
     /// orphaned then.
     private var followsForcedSwitch: Bool { switchID != nil && epoch.includesForcedSwitch(after: expects) }
 
-    /// The oldest format that can hold this change. Version 2 added the operator, and version 3 other regions.
+    /// The lowest form that holds this change. Form 1 has the state and the base, form 2 also the operator's act, and form 3
+    /// also what concerns other regions.
     private var version: UInt8 {
         if switchID != nil || renews || superseder != nil || isForced || givenUp != nil { return 3 }
         return act == nil ? 1 : 2

@@ -63,7 +63,7 @@ extension Replica {
     /// Whether a group that this peer begins at this moment is active.
     var beginsActive: Bool { options.startsActive && missingFounders.isEmpty }
 
-    /// The mark of `GroupState.awaitsFirstActivation`, for a group that this peer begins at this moment. Older versions read
+    /// The mark of `GroupState.awaitsFirstActivation`, for a group that this peer begins at this moment. Version 0.6.0 reads
     /// it as any other change by the files.
     func markOfMissingFounders(at now: Instant) -> OperatorAct? {
         guard options.startsActive, !beginsActive else { return nil }

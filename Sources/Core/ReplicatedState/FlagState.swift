@@ -30,13 +30,13 @@ public struct FlagRecord: Hashable, Sendable {
     }
 }
 
-// MARK: - The released encodings
+// MARK: - The encodings
 
 extension FlagState {
-    /// The store and the peers' reports hold a flag and a number, which older versions read as an edit and its epoch.
+    /// The store and the peers' reports hold a flag and a number: an edit and its epoch, or one of the pairs below.
     public typealias Encoded = (flag: Bool, number: UInt64)
 
-    /// Older versions count both as edits, because they are above every epoch.
+    /// Both are above every epoch.
     private static let (pendingNumber, unnoticedNumber) = (UInt64.max, UInt64.max - 1)
 
     public var reported: Encoded {
@@ -44,7 +44,7 @@ extension FlagState {
         case .edited(let isActive, let epoch): (isActive, epoch.number)
         case .pending(let isActive): (isActive, Self.pendingNumber)
         case .doubtful(let mayBeEdited): (false, mayBeEdited ? Self.unnoticedNumber : 0)
-        // The file says false. This is the one pair that older versions ignore.
+        // The file says false. No edit has the epoch 0.
         case .leftover: (true, 0)
         }
     }
@@ -58,7 +58,7 @@ extension FlagState {
         }
     }
 
-    /// After a downgrade, a leftover must read as a `false` that was never edited.
+    /// The store holds a leftover as a `false` that was never edited.
     public var stored: Encoded { self == .leftover ? (false, 0) : reported }
 
     public init(stored: Encoded) { self = stored == Self.leftover.stored ? .leftover : Self(edit: stored) }

@@ -68,8 +68,8 @@ public struct GroupMembers: Hashable, Sendable {
     public enum Step: UInt8, Hashable, Sendable, CaseIterable {
         /// A new member gets the log, and has no vote yet.
         case join = 1
-        /// It has caught up, and gets its vote. With an operator's act, its site or witness changes instead: released
-        /// versions refuse unknown steps, and take the members from any known one.
+        /// It has caught up, and gets its vote. With an operator's act, its site or witness changes instead: peers of
+        /// wire version 8 refuse any further step, and take the members from any known one.
         case vote
         case leave
         /// A quorum knows that it has left, so it stops.

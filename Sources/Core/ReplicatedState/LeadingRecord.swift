@@ -9,7 +9,7 @@ public struct LeadingRecord: Hashable, Sendable {
     public var failedInTerm: Term?
     /// How many blocks of a turn it would lose now, as far as that is known.
     public var expectedLoss: UInt8
-    /// Its status says that it is not ready, for a reason that `NodeosFitness` does not show. Versions up to 0.5.0 never report it.
+    /// Its status says that it is not ready, for a reason that `NodeosFitness` does not show.
     public var failsCheck: Bool
 
     public init(failedInTerm: Term? = nil, expectedLoss: UInt8 = 0, failsCheck: Bool = false) {

@@ -49,7 +49,7 @@ extension Replica {
             if let index = blocks.index(ofHeight: block.number) { return .compareWithEntry(index, block) }
             return .refused(.stale)
         }
-        // Callers of the released versions know to send the block again after this reason.
+        // The manual tells a producer to send its block again after this reason.
         if checksReturn(at: now), obstacle(at: now) == .askingMembers { return .refused(.init(.termNotApplied)) }
         if let obstacle = obstacle(at: now) { return .refused(.init(obstacle)) }
         guard let next = proposed else { return .refused(.init(.termNotApplied)) }
@@ -163,8 +163,7 @@ extension Replica {
             payload: proposal.payload)
     }
 
-    /// Changes a group that held all blocks of its chain into one among other producers. Version 0.1.0 would refuse
-    /// the entry and derive another state, so the caller must know that no member runs it.
+    /// Changes a group that held all blocks of its chain into one among other producers.
     public mutating func admitOtherProducers(at now: Instant) -> [Action] {
         guard let proposed, let groupID = proposed.groupID, proposed.producers == .sole else { return [] }
         let settings = GroupSettings(groupID: groupID, producers: .several, chainID: proposed.chainID)
@@ -175,12 +174,9 @@ extension Replica {
     /// Gives a region that has never been active the chain of the active one. Say west is added on empty machines, whose nodeos
     /// begin the built-in chain, and its peers start before east can be asked. If west kept that chain, it would refuse every nodeos
     /// that is restored from east.
-    ///
-    /// Versions up to 0.4.0 would refuse the entry and derive another state. They never report that they may change the chain.
     mutating func joinChainOfActiveRegion(at now: Instant) {
         guard let proposed, proposed.mayChangeChain, let groupID = proposed.groupID,
-            let chain = regions.chainOfActiveRegion(at: now), chain != proposed.chainID,
-            peersThatMayChangeChain.isSuperset(of: raft.members.others(than: raft.id))
+            let chain = regions.chainOfActiveRegion(at: now), chain != proposed.chainID
         else { return }
         let settings = GroupSettings(groupID: groupID, producers: proposed.producers, chainID: chain)
         propose(Proposal(kind: .settings, payload: settings.encoded()), at: now)

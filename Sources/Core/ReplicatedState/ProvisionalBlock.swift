@@ -57,8 +57,8 @@ extension GroupState {
     /// The provisional block was committed late. Any base ends the doubt about it.
     public var hasLateBlock: Bool { lastShownIndex < index }
 
-    /// The state with the provisional block as its head. Entries are applied to this form, which is also the one that
-    /// older versions have, so all peers and versions accept the same entries.
+    /// The state with the provisional block as its head. Entries are applied to this form, so all peers accept the same
+    /// entries, whether or not they doubt that block.
     var settled: GroupState {
         var state = self
         state.settle()

@@ -5,8 +5,7 @@ import Antelope
 /// The latest messages of the queue that the group has refused for good. No leader executes them again:
 /// `Core/Queue/QueueRefusals.swift` says why, and why a bounded number is enough.
 ///
-/// The same form holds the additions of one log entry. They are the payload of a `noop`, which every version accepts and
-/// older ones ignore. So a leader can record refusals without knowing the version of a peer that is down.
+/// The same form holds the additions of one log entry. They are the payload of a `noop`.
 public struct RefusedMessages: BinaryCodable, Hashable, Sendable {
     /// Twice the largest `queue_size`.
     public static let largestCapacity = 2 * Int(UInt16.max)

@@ -172,7 +172,7 @@ public struct RegionWatch: Sendable {
         activatedLast(where: state.isOrphaned)
     }
 
-    /// The same for a region with an equal epoch. Older peers accept no `leftBehind` for it, so a fence records the loss.
+    /// The same for a region with an equal epoch. The log accepts no `leftBehind` for it, so a fence records the loss.
     /// That raises the epoch, which an open switch expects to stay.
     func winnerOfTie(with state: GroupState) -> RegionReport? {
         guard state.region.superseded == nil, state.region.openSwitch == nil else { return nil }

@@ -58,8 +58,6 @@ public struct Replica: Sendable {
     public var nodeosFitness: [PeerID: NodeosFitness] = [:]
     /// What the linked peers report of their results.
     public var leadingRecords: [PeerID: LeadingRecord] = [:]
-    /// The linked peers that report `GroupState.mayChangeChain`.
-    public var peersThatMayChangeChain: Set<PeerID> = []
     /// New members that must not get their vote yet, because they lack links.
     public var poorlyLinkedLearners: Set<PeerID> = []
     public var returnCheck = ReturnCheck()
@@ -537,8 +535,6 @@ public struct Replica: Sendable {
     /// Rule "stored at once": each change of the provisional block is stored as a snapshot, in the same transaction as
     /// the commit index, because the log does not show that a block is provisional. Say peer 1 commits 51e late, and
     /// restarts. With the commit index alone, it would replay 51e as a committed block and publish it.
-    ///
-    /// The snapshot at the end of the doubt also returns the store to a form that older versions can read.
     private mutating func keepSnapshotIfDue(at now: Instant) {
         let isLarge = bytesSinceSnapshot >= options.snapshotBytes
         let isDue = isLarge || state.index >= snapshotIndex + options.snapshotDistance

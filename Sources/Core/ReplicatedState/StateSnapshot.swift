@@ -4,15 +4,20 @@ import Antelope
 import Raft
 import Vocabulary
 
-// The binary form of the replicated state in snapshots. Version 2 added the chain id, version 3 operators and the
-// history, version 4 other regions, version 5 the members, version 6 the region's `Authorship`, and version 7 a
-// provisional block. A state is written in the lowest version from 4 on that holds it, so that older programs
-// can read it whenever possible. Version 8 has the `RefusedMessages`, followed by a whole snapshot of a lower version.
+// The binary form of the replicated state in snapshots. The first byte is the version:
+//
+//   4  the group, the region, the head, maintenance and the history
+//   5  those, and the members
+//   6  those of 4, the region's `Authorship`, and the members if there are any
+//   7  those of 6, with a provisional block before the members
+//   8  the `RefusedMessages`, followed by a whole snapshot of a lower version
+//
+// A state is written in the lowest version that holds it, because peers of wire version 8 refuse any other.
 
 extension Snapshot {
     fileprivate static let versionWithRefusals: UInt8 = 8
 
-    /// The part that programs which know versions up to 7 can read, and the bytes before it. Those are empty below version 8.
+    /// The two parts that the store keeps in a table each. The first is empty below version 8.
     public func splittingOffRefusals() -> (refusals: [UInt8], rest: Snapshot) {
         var input = BinaryDecoder(rest: state[...])
         guard (try? input.byte()) == Self.versionWithRefusals, (try? input.bytes()) != nil else { return ([], self) }
@@ -21,7 +26,7 @@ extension Snapshot {
 }
 
 extension GroupState: BinaryCodable {
-    private static let snapshotVersion: UInt8 = 7
+    private static let snapshotVersions: ClosedRange<UInt8> = 4...7
 
     public func snapshot() -> Snapshot { Snapshot(index: index, term: term, state: encoded()) }
 
@@ -30,17 +35,6 @@ extension GroupState: BinaryCodable {
         self.init(encoded: snapshot.state)
         index = snapshot.index
         term = snapshot.term
-    }
-
-    /// A snapshot for a peer that reads versions up to 6. Such a peer has a provisional block as its head, and so makes
-    /// no rival of it.
-    public func snapshotWithoutProvisionalBlock() -> Snapshot { settled.snapshot().splittingOffRefusals().rest }
-
-    /// A snapshot for a peer that reads versions up to 5. It lacks only what that peer would not have kept either.
-    public func snapshotWithoutAuthorship() -> Snapshot {
-        var state = settled
-        state.region.authorship = authorshipInHistory
-        return state.snapshotWithoutProvisionalBlock()
     }
 
     private var lowestVersion: UInt8 {
@@ -62,7 +56,7 @@ extension GroupState: BinaryCodable {
         out.value(region.epoch)
         out.value(region.activity)
         out.flags(region.isPaused)
-        // Versions before 4 have the number of the base block here.
+        // An unused field.
         out.number(0)
         out.number(UInt64(refused.count))
         for index in refused { out.number(index) }
@@ -92,33 +86,26 @@ extension GroupState: BinaryCodable {
         if version == Snapshot.versionWithRefusals {
             refusedMessages = try require(RefusedMessages(encoded: input.bytes()))
             version = try input.byte()
-            try require(!refusedMessages.isEmpty && version >= 4)
+            try require(!refusedMessages.isEmpty)
         }
-        try require((1...Self.snapshotVersion).contains(version))
+        try require(Self.snapshotVersions.contains(version))
         let group = try input.bytes()
         groupID = GroupID(bytes: group)
         try require(group.isEmpty || group.count == 16)
         producers = try require(ChainProducers(rawValue: input.byte()))
-        if version >= 2 { chainID = try input.blockID()?.checksum }
+        chainID = try input.blockID()?.checksum
         region = try RegionState(epoch: input.value(), activity: input.value(), isPaused: input.flag())
-        try require(input.number() == 0 || version < 4)
+        try require(input.number() == 0)
         for _ in try 0..<input.count(atMost: Self.refusedKept) { try refused.append(input.number()) }
         head = try input.optional()
-        if version >= 3 {
-            region.pause = try input.optional()
-            for _ in try 0..<input.count(atMost: Self.mostInMaintenance) {
-                let peer: PeerID = try input.value()
-                try require(maintenance.keys.allSatisfy { $0 < peer })
-                maintenance[peer] = try input.value()
-            }
-            history = try input.value()
+        region.pause = try input.optional()
+        for _ in try 0..<input.count(atMost: Self.mostInMaintenance) {
+            let peer: PeerID = try input.value()
+            try require(maintenance.keys.allSatisfy { $0 < peer })
+            maintenance[peer] = try input.value()
         }
-        if version >= 4 {
-            try region.decodeVersion4Fields(from: &input)
-        } else if region.activity == .active {
-            // Older versions did not record it. Assume that the last change of the epoch was the activation.
-            region.activatedEpoch = region.epoch
-        }
+        history = try input.value()
+        try region.decodeVersion4Fields(from: &input)
         var hasMembers = version == 5
         region.authorship = authorshipInHistory
         if version >= 6 {

@@ -7,7 +7,7 @@ import Raft
 /// A stored watermark may lag, but is never ahead of the disk that it describes. So it can miss the loss of the last
 /// writes, and never accuses a disk that has lost none.
 public struct StoredWatermarks: Hashable, Sendable {
-    /// The watermarks mean nothing in another group. An older version leaves them in the store when it survives alone.
+    /// The watermarks mean nothing in another group. Version 0.6.0 leaves them in the store when it survives alone.
     public var group: GroupID
     public var peers: [PeerID: Watermark]
 

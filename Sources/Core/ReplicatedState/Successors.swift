@@ -5,7 +5,7 @@ import Raft
 /// How well a peer's nodeos would do as the producer, by that peer's report. Successors are ranked by it. The raw value is
 /// sent in reports.
 public enum NodeosFitness: UInt8, Comparable, Sendable {
-    /// It does not answer, or its peer's file forbids production. Versions up to 0.3.0 say this of all but a healthy one.
+    /// It does not answer, or its peer's file forbids production.
     case unusable
     /// It answers, but something is known to keep it from producing.
     case faulty

@@ -2,7 +2,8 @@
 //
 // API declares the JSON documents of the HTTP API. It knows nothing about sockets, Raft or the chain. A member without
 // a value is written as null. Decoding is tolerant because different versions talk to each other: it skips unknown
-// members, preserves unknown names (see `Word`), and accepts that newer members are missing. Errors have the same form
+// members, preserves unknown names (see `Word`), and accepts that members are missing
+// which version 0.6.0 lacks. Errors have the same form
 // as those of nodeos, and `ErrorKind` lists them all.
 //
 // The module imports only FoundationEssentials, because all of Foundation would add 44 MB to a static binary.
@@ -11,7 +12,7 @@ import FoundationEssentials
 import Vocabulary
 
 /// A JSON object that the HTTP API sends or receives. The property `uptimeMS` becomes the member `uptime_ms`. A new
-/// property must be optional, because older peers do not send it and decoding ignores default values.
+/// property must be optional, because peers of version 0.6.0 do not send it and decoding ignores default values.
 public protocol Document: Codable, Hashable, Sendable {
     /// JSON with its keys sorted, on one line. A document for which the general encoder is too slow writes the same bytes.
     func json() -> [UInt8]

@@ -16,7 +16,7 @@ extension StatusDocument {
         /// The store takes no writes: its disk is full or hangs.
         public var diskBlocked = false
         /// The peers that run with the data of another group than this peer's.
-        @Nullable public var peersOfOtherGroups: [Int]?
+        public var peersOfOtherGroups: [Int] = []
         @Nullable public var disk: Disk?
         /// The disks of `nodeos.data_dirs`. One that cannot be measured has the size 0.
         @Nullable public var nodeosDisks: [Disk]?
@@ -30,9 +30,9 @@ extension StatusDocument {
         public var stateFile: StateFile?
         /// The path of the configuration file, for remedies.
         @Nullable public var file: String?
-        @Nullable public var links: [PeerLink]?
+        public var links: [PeerLink] = []
         /// The programs that this peer calls at another address than loopback.
-        @Nullable public var services: [Service]?
+        public var services: [Service] = []
         /// Where the names of the members and of `services` lead. Absent if there are none.
         public var hosts: [Host]?
         /// By how much this machine's clock is ahead of most peers' clocks, at least.
@@ -40,11 +40,11 @@ extension StatusDocument {
         /// The authorities that have issued this peer's certificates.
         public var authorities: [Certificate] = []
         @Nullable public var files: Files?
-        /// Null when no nodeos is attached, and from peers up to version 0.3.0.
+        /// Null when no nodeos is attached.
         @Nullable public var snapshots: Snapshots?
         /// Null when no nodeos is attached.
         @Nullable public var chain: Chain?
-        /// Null unless this peer leads although its nodeos fails, and from peers up to version 0.3.0.
+        /// Null unless this peer leads although its nodeos fails.
         @Nullable public var stay: Stay?
         /// Why prodha itself has made the region standby, with the way out. Absent if an operator has.
         public var standbyReason: String?
@@ -158,7 +158,7 @@ extension StatusDocument {
             public var keyStart: String
             public var weight: UInt64
             /// By how many blocks the last vote of this key that the chain has recorded is older than the newest of any key.
-            /// The largest number if it has none; absent if nodeos knows no votes, and up to version 0.3.0.
+            /// The largest number if it has none; absent if nodeos knows no votes.
             public var voteLagBlocks: UInt32?
 
             public init(publicKey: String, weight: UInt64, voteLagBlocks: UInt32? = nil) {
@@ -170,7 +170,7 @@ extension StatusDocument {
 
         public var threshold: UInt64
         public var finalizers: [Entry]
-        /// The latest block for which nodeos has seen a quorum certificate since its start. Absent up to version 0.5.0.
+        /// The latest block for which nodeos has seen a quorum certificate since its start.
         public var certifiedBlockNum: UInt32?
 
         public init(threshold: UInt64, finalizers: [Entry], certifiedBlockNum: UInt32? = nil) {
@@ -244,7 +244,7 @@ extension StatusDocument {
         public var forkedNodes: [String]?
         /// Only present while nodeos closes each link that brings the block after its head.
         public var rejectedBlockNum: UInt32?
-        /// The oldest block that nodeos has. Absent up to version 0.5.0.
+        /// The oldest block that nodeos has.
         public var earliestBlockNum: UInt32?
         /// `nodeos.p2p.node`, while the gate cannot connect to it.
         @Nullable public var unreachedNode: String?

@@ -4,14 +4,14 @@ import Vocabulary
 
 /// The answer of `history`: the most recent operator actions and leaders, oldest first.
 public struct HistoryDocument: Document {
-    /// Every version keeps this many leaders, other entries, and gaps.
+    /// A peer keeps this many leaders, other entries, and gaps.
     public static let kept = 100
 
     public var schemaVersion = SchemaVersion.current
     public var region: String
     public var entries: [HistoryEntry]
     /// Recent time slots in which the group failed to produce. Each entry has the index of the next block, and its
-    /// `outcome` gives the cause. Null from older versions.
+    /// `outcome` gives the cause. Null at a witness among other producers, which cannot count them.
     @Nullable public var missedSlots: [HistoryEntry]?
 
     public init(region: String, entries: [HistoryEntry], missedSlots: [HistoryEntry]? = nil) {
@@ -23,10 +23,10 @@ public struct HistoryDocument: Document {
     /// Both lists, in log order.
     public var all: [HistoryEntry] { (entries + (missedSlots ?? [])).sorted { $0.index < $1.index } }
 
-    /// How many slots were missed between the block of this entry and the group's block before it. Nil if the peer's
-    /// version does not count them.
+    /// How many slots were missed between the block of this entry and the group's block before it. Nil if the peer
+    /// does not count them.
     public func missedSlots(before entry: LogEntryDocument) -> Int? {
-        missedSlots?.filter { $0.ends(at: entry) }.compactMap(\.slotCount).reduce(0, +)
+        missedSlots?.filter { $0.ends(at: entry) }.compactMap(\.slots).reduce(0) { $0 + Int(UInt32(clamping: $1)) }
     }
 }
 
@@ -46,7 +46,7 @@ public struct HistoryEntry: Codable, Hashable, Sendable {
     @Nullable public var givenUp: GivenUpRegion?
     /// For a switch, a text like "east to west, planned". For `left_behind`, which region continued from which block.
     @Nullable public var about: String?
-    /// For `missed_slots`, how many. Null from versions before 0.3.0: read `slotCount`.
+    /// For `missed_slots`, how many.
     @Nullable public var slots: Int?
     /// Null if no operator requested it.
     @Nullable public var act: OperatorAct?
@@ -81,11 +81,6 @@ public struct HistoryEntry: Codable, Hashable, Sendable {
     /// Whether the entry's block ended these missed slots. Dropped blocks may have the same index, but an earlier height.
     public func ends(at entry: LogEntryDocument) -> Bool {
         index == entry.index && base != nil && base == entry.block?.number
-    }
-
-    /// The number of missed slots, at most as many as a chain has. Released versions write it only at the start of `about`.
-    public var slotCount: Int? {
-        (slots ?? about.flatMap { Int($0.prefix(while: \.isNumber)) }).map { Int(UInt32(clamping: $0)) }
     }
 }
 

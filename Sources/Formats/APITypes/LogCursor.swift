@@ -16,7 +16,6 @@ public struct LogCursor: Hashable, Sendable {
     public let order: Order
     /// Nil when the reader has every entry of the range that the log still holds.
     public private(set) var unread: ClosedRange<UInt64>?
-    private var pageSize = LogCursor.largestPage
 
     /// - Parameter range: nil is the empty range.
     public init(_ range: ClosedRange<UInt64>?, _ order: Order = .oldestFirst) {
@@ -27,7 +26,7 @@ public struct LogCursor: Hashable, Sendable {
     /// The entries to ask for next.
     public var nextPage: ClosedRange<UInt64>? {
         guard let unread else { return nil }
-        let span = min(unread.upperBound - unread.lowerBound, pageSize - 1)
+        let span = min(unread.upperBound - unread.lowerBound, Self.largestPage - 1)
         switch order {
         case .oldestFirst: return unread.lowerBound...unread.lowerBound + span
         case .newestFirst: return unread.upperBound - span...unread.upperBound
@@ -38,7 +37,7 @@ public struct LogCursor: Hashable, Sendable {
     /// - Parameters:
     ///   - page: oldest first, in either order of reading.
     ///   - oldestKept: the first entry that the log still holds. Older ones are skipped.
-    /// - Returns: the consecutive entries that come next, oldest first; there may be none yet. Nil if the source has none of
+    /// - Returns: the consecutive entries that come next, oldest first; none if the log has dropped them. Nil if the source has none of
     ///   the entries that it should have, so that the same request would get the same answer.
     public mutating func take<Entry>(_ page: [Entry], oldestKept: UInt64, index: (Entry) -> UInt64) -> [Entry]? {
         guard let asked = nextPage, let before = unread else { return [] }
@@ -54,11 +53,7 @@ public struct LogCursor: Hashable, Sendable {
             guard first == unread.lowerBound else { return nil }
             self.unread = last < unread.upperBound ? last + 1...unread.upperBound : nil
         case .newestFirst:
-            guard last == unread.upperBound else {
-                // Peers up to 0.3.0 cut a page at its newest end. Ask for as many entries as have fitted.
-                pageSize = UInt64(found.count)
-                return []
-            }
+            guard last == unread.upperBound else { return nil }
             self.unread = first > unread.lowerBound ? unread.lowerBound...first - 1 : nil
         }
         return found

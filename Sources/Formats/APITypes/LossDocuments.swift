@@ -15,10 +15,10 @@ public struct LossDocument: Document {
     public var forkKnown: Bool
     /// True if the list reached its limit, or if some blocks are no longer in the log.
     public var truncated: Bool
-    /// The losses that this peer keeps, oldest first. Null from versions up to 0.3.0, which keep none.
-    @Nullable public var records: [LossRecordDocument]?
+    /// The losses that this peer keeps, oldest first.
+    public var records: [LossRecordDocument]
     /// What else the operator must know, such as a record that was discarded or cannot be read.
-    @Nullable public var notes: [String]?
+    public var notes: [String]
 
     /// The region that overtook this one.
     public struct Superseded: Codable, Hashable, Sendable {
@@ -57,7 +57,7 @@ public struct LossDocument: Document {
 
     public init(
         region: String, superseded: Superseded? = nil, blocks: [Block] = [], forkKnown: Bool = true,
-        truncated: Bool = false, records: [LossRecordDocument]? = nil, notes: [String]? = nil
+        truncated: Bool = false, records: [LossRecordDocument] = [], notes: [String] = []
     ) {
         self.region = region
         self.superseded = superseded

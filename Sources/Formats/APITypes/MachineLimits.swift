@@ -87,7 +87,7 @@ public struct NodeosServiceFacts: Sendable {
 
     public init() {}
 
-    /// Up to version 0.5.0, setup left a data directory in a home folder out of `nodeos.data_dirs`.
+    /// A file may lack `nodeos.data_dirs`. The data directory in nodeos's unit then stands in.
     public func dataDirectories(listed: [String]) -> [String] {
         listed.isEmpty ? [dataFolder].compactMap(\.self) : listed
     }

@@ -103,15 +103,15 @@ extension MembersDocument {
     public init(_ status: StatusDocument) {
         let itself = Member(
             id: status.peer.id, address: status.peer.address, api: status.peer.api, site: status.peer.site,
-            witness: status.peer.witness ?? false, voter: status.peer.joining != true)
+            witness: status.peer.isWitness, voter: !status.peer.joining)
         let others = status.peers.map { peer in
             Member(
                 id: peer.id, address: peer.address, api: peer.api ?? "", site: peer.site,
-                witness: peer.witness ?? false, voter: peer.joining != true)
+                witness: peer.witness, voter: !peer.joining)
         }
         // A peer that was removed has no address in its group.
         self.init(
-            index: status.raft.membersIndex ?? 0, quorumSize: status.raft.quorumSize, leaderID: status.raft.leaderID,
+            index: status.raft.membersIndex, quorumSize: status.raft.quorumSize, leaderID: status.raft.leaderID,
             members: (itself.address.isEmpty ? others : [itself] + others).sorted { $0.id < $1.id })
     }
 }

@@ -25,8 +25,8 @@ extension StatusDocument {
         @Nullable public var signer: Signer?
         /// Null when no p2p gate is configured.
         @Nullable public var p2p: P2P?
-        /// The keys that nodeos has voted with. Null from peers of version 0.1.0.
-        @Nullable public var finalizers: [Finalizer]?
+        /// The keys that nodeos has voted with.
+        public var finalizers: [Finalizer] = []
         /// Null unless `nodeos.finalizer` is configured.
         @Nullable public var finalizerActivation: FinalizerActivation?
         /// Whether one of `nodeos.producers` is in the active schedule. Null without that key, or if it is not known.
@@ -37,11 +37,11 @@ extension StatusDocument {
         /// group did not commit it.
         @Nullable public var signedElsewhere: BlockReference?
         /// The highest head that a node of `nodeos.p2p.peers` has announced lately, if nodeos is below it; among other
-        /// producers, by more than three blocks. Null from peers up to version 0.3.0.
+        /// producers, by more than three blocks.
         @Nullable public var announcedHead: AnnouncedBlock?
-        /// Only present while the producer is scheduled and this region is not active, and not up to version 0.4.0.
+        /// Only present while the producer is scheduled and this region is not active.
         public var arrivals: Arrivals?
-        /// Only present while blocks of the producer arrive that this peer's log lacks, and not up to version 0.5.0. The peer
+        /// Only present while blocks of the producer arrive that this peer's log lacks. The peer
         /// would then refuse to let its region begin.
         public var arrivingBlockNum: UInt32?
         /// Only present at the leader of a sole producer that does not start: the outside nodes that are silent, or the one
@@ -50,7 +50,7 @@ extension StatusDocument {
         /// Only present at a leader that does not start because nodeos's chain ends before the producer's last turn.
         public var lacksLastTurn: Bool?
         /// The region that has continued without a block that is irreversible for this nodeos, whose condition is then `diverged`.
-        /// Only present in that case, and not up to version 0.5.0.
+        /// Only present in that case.
         public var orphanedBy: String?
 
         public init(http: String, reachable: Bool, condition: NodeosCondition = .well, production: String = "unknown") {
@@ -137,17 +137,16 @@ extension StatusDocument {
     public struct Signer: Codable, Hashable, Sendable {
         /// The first one of `publicKeys`.
         public var publicKey: String
-        /// All keys that the gate signs for. Null from peers of version 0.1.0.
-        @Nullable public var publicKeys: [String]?
-        public var keys: [String] { publicKeys ?? [publicKey] }
+        /// All keys that the gate signs for.
+        public var publicKeys: [String]
         public var signed: UInt64 = 0
         /// Requests for a digest that was signed just before.
         public var repeated: UInt64 = 0
         /// Refused requests, by reason.
         public var refused: [String: UInt64] = [:]
         public var malformed: UInt64 = 0
-        /// Signatures that were seen in no block of the local nodeos. Null from older peers.
-        @Nullable public var unused: UInt64?
+        /// Signatures that were seen in no block of the local nodeos.
+        public var unused: UInt64 = 0
         /// The gate has signed a block that is not committed yet.
         public var outstanding = false
 

@@ -150,23 +150,23 @@ public struct RegionDocument: Document {
     public var changed: Bool
     public var epoch: Epoch
     public var regionActive: Bool
-    @Nullable public var state: RegionActivity?
+    public var state: RegionActivity
     public var paused: Bool
-    /// See `RegionReportDocument`. Null from older versions.
-    @Nullable public var activatedEpoch: Epoch?
+    /// See `RegionReportDocument`.
+    public var activatedEpoch: Epoch
     /// The entry that made the change. Null if nothing changed.
     @Nullable public var index: UInt64?
     @Nullable public var head: BlockReference?
     @Nullable public var `switch`: OpenSwitch?
 
     public init(
-        changed: Bool, epoch: Epoch, regionActive: Bool, state: RegionActivity? = nil, paused: Bool,
-        activatedEpoch: Epoch? = nil, index: UInt64? = nil, head: BlockReference? = nil,
+        changed: Bool, epoch: Epoch, state: RegionActivity, paused: Bool,
+        activatedEpoch: Epoch, index: UInt64? = nil, head: BlockReference? = nil,
         switch: OpenSwitch? = nil
     ) {
         self.changed = changed
         self.epoch = epoch
-        self.regionActive = regionActive
+        self.regionActive = state == .active
         self.state = state
         self.paused = paused
         self.activatedEpoch = activatedEpoch

@@ -30,7 +30,7 @@ public struct RegionReportDocument: Document {
     public var unconfirmed: Bool?
     /// Only present if a survivor has continued the group: when it last did.
     public var survivedAt: UTCInstant?
-    /// The chain in the region's log. Absent without nodeos, and up to version 0.4.0.
+    /// The chain in the region's log. Absent without nodeos.
     public var chainID: String?
 
     public init(

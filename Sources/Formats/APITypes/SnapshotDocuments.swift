@@ -47,7 +47,7 @@ public struct SnapshotsDocument: Document {
         @Nullable public var blockID: String?
         /// Set when it has failed.
         @Nullable public var problem: String?
-        /// Up to version 0.4.0: the file that nodeos has written, if the peer was not permitted to delete it.
+        /// Always null. The API reference shows the member.
         @Nullable public var leftOver: String?
 
         public init() {}
@@ -61,12 +61,15 @@ public struct SnapshotsDocument: Document {
     /// The newest first.
     public var snapshots: [KeptSnapshot]
     @Nullable public var creation: Creation?
-    /// Whether `prodha snapshot` is making one on the peer's machine. Absent up to version 0.4.0.
-    public var claimed: Bool?
-    /// The number of the user that the peer runs as. Absent up to version 0.4.0.
-    public var user: UInt32?
+    /// Whether `prodha snapshot` is making one on the peer's machine.
+    public var claimed: Bool
+    /// The number of the user that the peer runs as.
+    public var user: UInt32
 
-    public init(folder: String, chainID: String?, snapshots: [KeptSnapshot], creation: Creation?) {
+    public init(
+        folder: String, chainID: String?, snapshots: [KeptSnapshot], creation: Creation?, claimed: Bool, user: UInt32
+    ) {
+        (self.claimed, self.user) = (claimed, user)
         self.folder = folder
         self.chainID = chainID
         self.snapshots = snapshots
@@ -131,7 +134,7 @@ extension StatusDocument {
         public var count: Int
         /// The time of the newest one's block.
         @Nullable public var newest: UTCInstant?
-        /// Its number, and that of the oldest block in this peer's log. Both are absent up to version 0.5.0.
+        /// Its number, and that of the oldest block in this peer's log.
         public var newestBlockNum: UInt32?
         public var earliestBlockNumInLog: UInt32?
         /// When `prodha snapshot` asked nodeos. Present until that command has ended.

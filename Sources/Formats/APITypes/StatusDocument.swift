@@ -2,7 +2,7 @@
 
 import Vocabulary
 
-/// A peer's report about itself, its group and its region. Members that an older peer does not know are null.
+/// A peer's report about itself, its group and its region.
 public struct StatusDocument: Document {
     public var schemaVersion = SchemaVersion.current
     public var peer: Peer
@@ -10,22 +10,22 @@ public struct StatusDocument: Document {
     public var peers: [OtherPeer]
     public var production: Production
     /// Peers that lead only if no other can.
-    @Nullable public var maintenance: [Maintenance]?
+    public var maintenance: [Maintenance]
     /// The other regions, as this peer heard of them last.
-    @Nullable public var regions: [OtherRegion]?
+    public var regions: [OtherRegion]
     /// Null when no nodeos is attached.
     @Nullable public var nodeos: Nodeos?
     @Nullable public var transactions: Transactions?
-    /// Null from peers of version 0.1.0.
-    @Nullable public var evidence: Evidence?
+    public var evidence: Evidence
     /// The last known status of the other peers. Null unless requested with `group=true`.
     @Nullable public var group: [KnownStatus]?
 
     public init(
-        peer: Peer, raft: Raft, peers: [OtherPeer], production: Production, maintenance: [Maintenance]? = nil,
-        regions: [OtherRegion]? = nil, nodeos: Nodeos? = nil, transactions: Transactions? = nil,
-        group: [KnownStatus]? = nil
+        peer: Peer, raft: Raft, peers: [OtherPeer], production: Production, maintenance: [Maintenance] = [],
+        regions: [OtherRegion] = [], nodeos: Nodeos? = nil, transactions: Transactions? = nil,
+        evidence: Evidence, group: [KnownStatus]? = nil
     ) {
+        self.evidence = evidence
         self.group = group
         self.maintenance = maintenance
         self.regions = regions
@@ -47,19 +47,20 @@ public struct StatusDocument: Document {
         public var api: String
         public var version: String
         public var uptimeMS: Milliseconds
-        @Nullable public var time: UTCInstant?
+        public var time: UTCInstant
         /// Empty without TLS.
-        @Nullable public var certificates: [Certificate]?
+        public var certificates: [Certificate]
         @Nullable public var site: String?
-        /// A witness votes and stores, and has no nodeos.
+        /// A witness votes and stores, and has no nodeos. Null while the peer is not a member.
         @Nullable public var witness: Bool?
+        public var isWitness: Bool { witness == true }
         /// The peer is new and has no vote yet.
-        @Nullable public var joining: Bool?
+        public var joining: Bool
 
         public init(
             id: Int, region: String, address: String, api: String, version: String, uptimeMS: Milliseconds,
-            time: UTCInstant? = nil, certificates: [Certificate]? = nil, site: String? = nil, witness: Bool? = nil,
-            joining: Bool? = nil
+            time: UTCInstant, certificates: [Certificate] = [], site: String? = nil, witness: Bool? = false,
+            joining: Bool = false
         ) {
             self.joining = joining
             self.site = site
@@ -103,14 +104,14 @@ public struct StatusDocument: Document {
         /// The site to which leadership returns by itself; null without one.
         @Nullable public var preferredSite: String?
         /// The entry that changed the members last; 0: they are still those of the files.
-        @Nullable public var membersIndex: UInt64?
+        public var membersIndex: UInt64
         /// How the members in this peer's configuration file differ from the group's; null if they do not.
         @Nullable public var outdatedFile: String?
 
         public init(
             role: RaftRole, term: UInt64, leaderID: Int, commitIndex: UInt64, appliedIndex: UInt64,
             lastIndex: UInt64, snapshotIndex: UInt64, quorumSize: Int, lease: Lease, preferredSite: String? = nil,
-            membersIndex: UInt64? = nil, outdatedFile: String? = nil
+            membersIndex: UInt64 = 0, outdatedFile: String? = nil
         ) {
             self.outdatedFile = outdatedFile
             self.membersIndex = membersIndex
@@ -157,13 +158,13 @@ public struct StatusDocument: Document {
         @Nullable public var rttMS: Milliseconds?
         public var state: PeerLinkState
         @Nullable public var site: String?
-        @Nullable public var witness: Bool?
-        @Nullable public var joining: Bool?
+        public var witness: Bool
+        public var joining: Bool
 
         public init(
             id: Int, address: String, api: String? = nil, connected: Bool, lastContactMS: Milliseconds? = nil,
             matchIndex: UInt64? = nil, rttMS: Milliseconds? = nil, state: PeerLinkState, site: String? = nil,
-            witness: Bool? = nil, joining: Bool? = nil
+            witness: Bool = false, joining: Bool = false
         ) {
             self.joining = joining
             self.site = site
@@ -191,7 +192,7 @@ public struct StatusDocument: Document {
         public var forked: Bool?
         /// That region's last block, if this peer has fetched it to continue from it. Null with an attached nodeos.
         @Nullable public var held: BlockReference?
-        @Nullable public var peers: [Contact]?
+        public var peers: [Contact]
 
         /// The result of polling a peer of another region.
         public struct Contact: Codable, Hashable, Sendable {
@@ -210,7 +211,7 @@ public struct StatusDocument: Document {
 
         public init(
             name: String, ageMS: Milliseconds? = nil, report: RegionReportDocument? = nil,
-            held: BlockReference? = nil, peers: [Contact]? = nil
+            held: BlockReference? = nil, peers: [Contact] = []
         ) {
             self.name = name
             self.ageMS = ageMS
@@ -223,9 +224,9 @@ public struct StatusDocument: Document {
     /// Whether this peer may produce, and the state of its region.
     public struct Production: Codable, Hashable, Sendable {
         public var regionActive: Bool
-        @Nullable public var state: RegionActivity?
+        public var state: RegionActivity
         /// The epoch at which the region last became active.
-        @Nullable public var activatedEpoch: Epoch?
+        public var activatedEpoch: Epoch
         /// A switch that has begun and not ended.
         @Nullable public var `switch`: OpenSwitch?
         @Nullable public var lastDrill: Drill?
@@ -243,28 +244,27 @@ public struct StatusDocument: Document {
         @Nullable public var reason: CanProduceReason?
         /// The committed head; null before the first block.
         @Nullable public var head: Head?
-        @Nullable public var control: ProducerControl?
+        public var control: ProducerControl
         /// The group's time slots without a block since this peer started, by cause.
-        @Nullable public var missedSlots: [String: UInt64]?
+        public var missedSlots: [String: UInt64]
         /// On a chain with several producers: how long the leader must wait to hand over without an empty time slot; 0
         /// between its producer's turns. Null where no wait applies.
         @Nullable public var turnEndsInMS: Milliseconds?
-        /// This peer leads a region that has returned, and has not ruled out that somebody continued the chain without it. Absent
-        /// up to version 0.4.0, as is the next member.
-        public var looksForSurvivor: Bool?
+        /// This peer leads a region that has returned, and has not ruled out that somebody continued the chain without it.
+        public var looksForSurvivor: Bool = false
         /// The group makes all blocks, and this peer could make the one after `head`, even if another region has left that out.
-        public var holdsLastBlock: Bool?
-        /// The height of the last block that the region has taken over from another one. Absent up to version 0.5.0.
+        public var holdsLastBlock: Bool = false
+        /// The height of the last block that the region has taken over from another one. Absent if there is none.
         public var inheritedBlockNum: UInt32?
-        /// The chain in the group's log. Absent without nodeos, and up to version 0.4.0.
+        /// The chain in the group's log. Absent without nodeos.
         public var chainID: String?
 
         public init(
-            regionActive: Bool, state: RegionActivity? = nil, activatedEpoch: Epoch? = nil,
+            state: RegionActivity, activatedEpoch: Epoch,
             switch: OpenSwitch? = nil, lastDrill: Drill? = nil, superseded: LossDocument.Superseded? = nil,
             epoch: Epoch, paused: Bool, pause: OperatorAct? = nil, canProduce: Bool,
-            reason: CanProduceReason? = nil, head: Head? = nil, control: ProducerControl? = nil,
-            missedSlots: [String: UInt64]? = nil, turnEndsInMS: Milliseconds? = nil, keptLosses: [Epoch]? = nil
+            reason: CanProduceReason? = nil, head: Head? = nil, control: ProducerControl = .nobody,
+            missedSlots: [String: UInt64] = [:], turnEndsInMS: Milliseconds? = nil, keptLosses: [Epoch]? = nil
         ) {
             self.keptLosses = keptLosses
             self.turnEndsInMS = turnEndsInMS
@@ -276,7 +276,7 @@ public struct StatusDocument: Document {
             self.lastDrill = lastDrill
             self.superseded = superseded
             self.pause = pause
-            self.regionActive = regionActive
+            self.regionActive = state == .active
             self.epoch = epoch
             self.paused = paused
             self.canProduce = canProduce

@@ -94,8 +94,8 @@ extension StatusDocument {
         public var broker = ""
         /// `received`, `executed` or `in_block`.
         public var ackMode = ""
-        /// The key `queue_size`. Absent at a peer of version 0.4.0 or earlier.
-        public var queueSize: Int?
+        /// The key `queue_size`.
+        public var queueSize: Int = 0
         public var state = State.idle
         /// Why it is not consumed, if it is failing or an operator has stopped it. While consuming: why it may stand.
         @Nullable public var reason: String?

@@ -69,9 +69,3 @@ extension [DiskNeed] {
         return nil
     }
 }
-
-/// "12 MiB", rounded up.
-public func sizeText(_ bytes: UInt64) -> String {
-    let (shift, unit) = bytes < 10 << 30 ? (20, "MiB") : (30, "GiB")
-    return "\(bytes == 0 ? 0 : (bytes - 1) >> shift + 1) \(unit)"
-}

@@ -2,6 +2,7 @@
 
 import APITypes
 import Glibc
+import POSIX
 
 /// The folders of a nodeos and the limit for their disks, derived from its options as Leap 4, Leap 5 and Spring do that.
 ///
@@ -28,10 +29,7 @@ public struct NodeosLayout: Hashable, Sendable {
     ///   - option: the effective value of an option, as it is written.
     public init(data: String, plugins: Set<String>, option: (String) -> String?) {
         func path(_ name: String, default usual: String, in base: String) -> String {
-            let value = Self.path(writtenAs: option(name) ?? usual)
-            let whole = value.hasPrefix("/") || base.isEmpty ? value : "\(base)/\(value)"
-            return (whole.hasPrefix("/") ? "/" : "")
-                + whole.split(separator: "/").filter { $0 != "." }.joined(separator: "/")
+            Self.path(writtenAs: option(name) ?? usual).opened(in: base)
         }
         self.data = data
         state = path("state-dir", default: "state", in: data)

@@ -112,17 +112,3 @@ public final class OpenFile: Sendable {
         guard ftruncate(descriptor, off_t(size)) == 0 else { throw .cannot("write", path) }
     }
 }
-
-/// The names in a folder, sorted. Empty if it cannot be read.
-public func fileNames(in folder: String) -> [String] {
-    guard let stream = opendir(folder) else { return [] }
-    defer { closedir(stream) }
-    var names: [String] = []
-    while let entry = readdir(stream) {
-        let name = withUnsafeBytes(of: entry.pointee.d_name) { bytes in
-            String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-        }
-        if name != ".", name != ".." { names.append(name) }
-    }
-    return names.sorted()
-}

@@ -51,14 +51,12 @@ public struct SnapshotStore: Sendable {
         }
     }
 
-    /// Copies a file that nodeos has written.
+    /// Copies a file that nodeos has written. Only the holder of the claim may call this.
     public func add(
         _ source: OpenFile, chain: Checksum256, isRequested: Bool, progress: (UInt64) -> Void = { _ in }
     ) throws(ChainFileError) -> KeptSnapshot {
         let content = try SnapshotFile(source)
         guard content.isOf(chain: chain) else { throw ChainFileError("\(source.path) is of another chain") }
-        let lock = try lock()
-        defer { close(lock) }
         let target = path(of: content.block)
         unlink(partPath)
         defer { unlink(partPath) }
@@ -94,13 +92,12 @@ public struct SnapshotStore: Sendable {
         }
     }
 
-    /// Deletes all but the newest `count` of those that `isCounted` selects, and any file that never got its record.
+    /// Deletes all but the newest `count` of those that `isCounted` selects, and any file that never got its record. Only the
+    /// holder of the claim may call this.
     @discardableResult
     public func keepNewest(_ count: Int, where isCounted: (KeptSnapshot) -> Bool = { _ in true })
         throws(ChainFileError) -> [KeptSnapshot]
     {
-        let lock = try lock()
-        defer { close(lock) }
         let old = Array(snapshots.filter(isCounted).dropFirst(count))
         for block in blocks {
             let (file, record) = (path(of: block), Self.recordPath(of: path(of: block)))
@@ -156,17 +153,5 @@ public struct SnapshotStore: Sendable {
             evidence.failure = attempt?.failure
         }
         return evidence
-    }
-
-    /// A peer of version 0.4.0 writes here without a claim.
-    private func lock() throws(ChainFileError) -> Int32 {
-        guard mkdir(folder, 0o750) == 0 || errno == EEXIST else { throw .cannot("write", folder) }
-        let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw .cannot("open", folder) }
-        guard lockFile(descriptor) else {
-            close(descriptor)
-            throw ChainFileError("another snapshot is being written to \(folder); wait for its end")
-        }
-        return descriptor
     }
 }

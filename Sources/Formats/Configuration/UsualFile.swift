@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Glibc
+import POSIX
 
 /// The configuration file that is used when none is named: the one of the systemd unit.
 public enum UsualFile {
@@ -21,15 +22,18 @@ public enum UsualFile {
 
     /// Whether the systemd unit runs with this file, for a group with or without a name.
     public static func isUsual(_ file: String) -> Bool {
-        let name = file.split(separator: "/").dropLast().last.map(String.init).flatMap { isGroupName($0) ? $0 : nil }
-        return (files(in: folder) + files(in: groupFolder(name))).contains(file)
+        (files(in: folder) + files(in: groupFolder(groupName(of: file)))).contains(file)
     }
 
     /// The systemd unit that runs a peer with this file.
     public static func service(of file: String, peer: Int) -> String {
-        let name = file.split(separator: "/").dropLast().last.map(String.init)
-        return "prodha@"
-            + (name.flatMap { file.hasPrefix(groupFolder($0) + "/") && isGroupName($0) ? $0 : nil } ?? "\(peer)")
+        "prodha@" + (groupName(of: file) ?? "\(peer)")
+    }
+
+    /// Nil unless the file lies in the folder of a group that has a name.
+    private static func groupName(of file: String) -> String? {
+        let name: String = file.parentFolder.lastPathPart
+        return isGroupName(name) && file.hasPrefix(groupFolder(name) + "/") ? name : nil
     }
 
     /// Both files exist.

@@ -3,7 +3,7 @@
 /// The fencing token of a region's state. Every change raises it, and each request names the epoch that it expects. Of two
 /// active regions, the one that was activated at the higher epoch wins.
 ///
-/// Logs, snapshots and JSON hold the plain number. Released versions also read meaning into the size of a step, so all
+/// Logs, snapshots and JSON hold the plain number. Peers also read meaning into the size of a step, so all
 /// arithmetic is here.
 public struct Epoch: Hashable, Comparable, Sendable {
     public let number: UInt64

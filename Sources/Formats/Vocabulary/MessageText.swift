@@ -32,6 +32,12 @@ public func span(_ duration: Double) -> String {
     }
 }
 
+/// "12 MiB", rounded up.
+public func sizeText(_ bytes: UInt64) -> String {
+    let (shift, unit) = bytes < 10 << 30 ? (20, "MiB") : (30, "GiB")
+    return "\(bytes == 0 ? 0 : (bytes - 1) >> shift + 1) \(unit)"
+}
+
 /// A number that is not negative, with leading zeros up to `width` digits.
 public func padded(_ number: some BinaryInteger, _ width: Int, radix: Int = 10) -> String {
     let digits = String(number, radix: radix)

@@ -1,4 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import FoundationEssentials
 import NIOCore
 import NIOHTTP1
 import Networking
@@ -73,16 +74,10 @@ public struct Query: Hashable, Sendable {
 
     /// The query with its question mark, percent-encoded; empty if there are no items.
     public var suffix: String {
-        func encoded(_ text: String) -> String {
-            text.utf8.map { byte in
-                let character = Character(Unicode.Scalar(byte))
-                let isUnreserved = character.isLetter || character.isNumber || "-._~".contains(character)
-                if character.isASCII, isUnreserved { return String(character) }
-                return "%" + padded(byte, 2, radix: 16).uppercased()
-            }.joined()
-        }
-        let pairs = items.map { "\(encoded($0.name))=\(encoded($0.value))" }
-        return pairs.isEmpty ? "" : "?" + pairs.joined(separator: "&")
+        var url: URLComponents = URLComponents()
+        url.queryItems = items.isEmpty ? nil : items.map { URLQueryItem(name: $0.name, value: $0.value) }
+        // The library leaves a plus sign as it is, and the receiver would read a space.
+        return url.percentEncodedQuery.map { "?" + $0.replacing("+", with: "%2B") } ?? ""
     }
 }
 

@@ -34,7 +34,7 @@ public final class DataDirectory {
 
     /// Makes the absolute path `link` lead to this directory, unless something is there already.
     public func link(from link: String) throws(StoreError) {
-        let parent: String = "/" + link.split(separator: "/").dropLast().joined(separator: "/")
+        let parent: String = link.parentFolder
         try Self.make(parent)
         guard symlink(path, link) == 0 || errno == EEXIST else { throw .fromErrno(link) }
         do { try syncFolder(parent) } catch { throw .cannotOpen(path: parent, reason: "\(error)") }

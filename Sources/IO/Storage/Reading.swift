@@ -63,7 +63,7 @@ extension Store {
     /// The newest snapshot; nil if there is none.
     public func snapshot() throws(StoreError) -> Snapshot? {
         guard let rest = try partOfSnapshot(in: "snapshot") else { return nil }
-        // An older version replaces only the other part.
+        // A snapshot without refusals leaves the row of an earlier one in place.
         guard try database.hasTable("refusals"), let refusals = try partOfSnapshot(in: "refusals"),
             (refusals.index, refusals.term) == (rest.index, rest.term)
         else { return rest }

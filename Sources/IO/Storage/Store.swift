@@ -44,8 +44,6 @@ public final class Store {
     /// Locked while the store is open; nil for a store on its own VFS.
     private let directory: DataDirectory?
     let database: Database
-    /// The newest format that this program knows.
-    let format: Int
     private let insert, truncate, drop, droppable, setPeer, setSnapshot: Statement
     /// Nil until they are needed, because their tables may not exist.
     private var setRefusals, setWatermarks: Statement?
@@ -87,7 +85,6 @@ public final class Store {
     ) throws(StoreError) {
         self.directory = directory
         self.database = database
-        self.format = format
         try database.execute(
             """
             PRAGMA page_size=4096; PRAGMA locking_mode=EXCLUSIVE; PRAGMA temp_store=MEMORY; PRAGMA cache_size=-1024;
@@ -178,7 +175,6 @@ public final class Store {
             // `dropSome` deletes the entries below the snapshot.
             try cut(from: snapshot.index + 1)
             try save(snapshot)
-            if GroupState(snapshot)?.members != nil { try lockOutOlderVersions() }
             peer.base = (snapshot.index, snapshot.term)
         }
         if let first = persist.entries.first { try cut(from: first.index) }
@@ -189,7 +185,6 @@ public final class Store {
                 Int64(bitPattern: persist.hardState.commit), Int64(bitPattern: persist.hardState.writes),
             ]
             try insert.run(values + [Checksum.of(values)], blob: entry.payload)
-            if entry.kind == .members { try lockOutOlderVersions() }
             newest = entry.index
         }
     }
@@ -200,7 +195,7 @@ public final class Store {
         newest = first - 1
     }
 
-    /// The queue's refusals go into a table that older versions ignore, so that those can still read the snapshot.
+    /// In format 4, the queue's refusals have a table of their own.
     private func save(_ snapshot: Snapshot) throws(StoreError) {
         func save(_ part: [UInt8], by statement: Statement) throws(StoreError) {
             let values: [Int64?] = [
@@ -218,7 +213,6 @@ public final class Store {
         if let setRefusals { try save(refusals, by: setRefusals) }
     }
 
-    /// Older versions ignore this table, too.
     private func save(_ watermarks: StoredWatermarks) throws(StoreError) {
         try database.execute("CREATE TABLE IF NOT EXISTS watermarks (\(Self.watermarkColumns))")
         if setWatermarks == nil {

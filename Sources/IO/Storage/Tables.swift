@@ -5,11 +5,10 @@ import ReplicatedState
 
 /// The schema, its format version, and the check that the data belongs to this peer.
 extension Store {
-    /// The newest format that this version knows. An older version refuses data of a newer format.
+    /// The format that is written. Data of a later one is refused.
     public static let currentFormat = 4
-    /// Data has this format until the members change, so an upgrade can be rolled back until then. Format 4 has the
-    /// same tables.
-    static let formatBeforeMemberChanges = 3
+    /// It has the same tables, and no change of the members in its log. So its migration only changes the number.
+    private static let oldestFormat: Int = 3
 
     /// Those of the tables `snapshot` and `refusals`. The latter is created with its first row.
     static let snapshotColumns = """
@@ -21,24 +20,20 @@ extension Store {
     static let watermarkColumns: String =
         "one INTEGER PRIMARY KEY CHECK (one = 1), sum INTEGER NOT NULL, peers BLOB NOT NULL"
 
-    /// A version that knows no changes of members would ignore them, and count quorums among the peers of its file.
-    func lockOutOlderVersions() throws(StoreError) { try database.execute("PRAGMA user_version = \(format)") }
-
     static func makeTables(_ database: Database, format: Int = currentFormat) throws(StoreError) {
         let sql = "SELECT user_version, EXISTS (SELECT 1 FROM sqlite_schema) FROM pragma_user_version"
         let (found, hasTables) = try database.firstRow(sql) { ($0.signed(0) ?? 0, $0.number(1) != 0) } ?? (0, false)
         guard found <= format else {
             throw .newerFormat(path: database.path, found: Int(found), known: format)
         }
-        if found >= formatBeforeMemberChanges {
-            guard format > currentFormat, found < format else { return }
-            // Only in tests of upgrades: the later format differs in its number alone.
+        if found >= oldestFormat {
+            guard found < format else { return }
             return try database.transaction { () throws(StoreError) in
                 try database.execute("PRAGMA user_version = \(format)")
             }
         }
         guard found == 0 && !hasTables else {
-            let known = "this version of prodha knows formats \(formatBeforeMemberChanges) to \(format)"
+            let known = "this version of prodha knows formats \(oldestFormat) to \(format)"
             throw .damaged(path: database.path, reason: "it has format \(found); \(known)")
         }
         try database.transaction { () throws(StoreError) in
@@ -62,7 +57,7 @@ extension Store {
             let values = PeerRow().values
             try database.prepare("INSERT INTO peer VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)")
                 .run(values + [Checksum.of(values)])
-            try database.execute("PRAGMA user_version = \(format > currentFormat ? format : formatBeforeMemberChanges)")
+            try database.execute("PRAGMA user_version = \(format)")
         }
     }
 

@@ -37,14 +37,9 @@ extension WireFormat {
 
 /// Reads a frame's body, little endian. It never reads or allocates more than the body has.
 struct BodyReader {
-    /// The wire version of the link; 0 before it is known.
-    let version: UInt16
     private var bytes: ByteBuffer
 
-    init(_ bytes: ByteBuffer, version: UInt16 = 0) {
-        self.bytes = bytes
-        self.version = version
-    }
+    init(_ bytes: ByteBuffer) { self.bytes = bytes }
 
     var remaining: Int { bytes.readableBytes }
 

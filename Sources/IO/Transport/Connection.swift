@@ -194,7 +194,10 @@ final class Connection: ChannelInboundHandler {
         var reader = BodyReader(body)
         let head = try GreetingHead(reading: &reader)
         if role == .accepted { peer = head.sender }
-        guard let version = head.commonWireVersion(with: links.settings.wireVersions) else {
+        if let outdated: OutdatedVersion = OutdatedVersion(head.softwareVersion) {
+            return refuse("peer \(head.sender) \(outdated): \(OutdatedVersion.remedy)")
+        }
+        guard let version = head.commonWireVersion(with: links.settings.wire.versions) else {
             return refuse(links.settings.noCommonVersion(with: head))
         }
         wireVersion = version

@@ -62,7 +62,6 @@ extension PeerLinks {
         noteMembersAddresses()
         remote.unreachedSince = nil
         remote.status.connectedSince = wallClock()
-        remote.status.wireVersion = connection.wireVersion
         remote.status.lastRefusal = nil
         remote.metOtherGroupAt = nil
         remote.status.linksMade += 1

@@ -11,7 +11,7 @@ public struct Greeting: Hashable, Sendable {
     public var sender: PeerID
     /// The peer that the sender wants to reach.
     public var receiver: PeerID
-    /// Only for logs; at most 255 bytes.
+    /// At most 255 bytes. See `OutdatedVersion`.
     public var softwareVersion: String
     public var region: String
     public var peers: [PeerID]
@@ -33,8 +33,8 @@ public struct Greeting: Hashable, Sendable {
         to receiver: PeerID, settings: LinkSettings, softwareVersion: String, group: GroupID?, emptyDisk: Bool,
         lastIndex: LogIndex, lastTerm: Term, session: UInt64, remembers: Watermark = .none
     ) {
-        self.wireVersion = settings.wireVersions.upperBound
-        self.lowestWireVersion = settings.wireVersions.lowerBound
+        self.wireVersion = settings.wire.versions.upperBound
+        self.lowestWireVersion = settings.wire.versions.lowerBound
         self.membersAt = settings.membersAt
         self.sender = settings.id
         self.receiver = receiver
@@ -59,6 +59,7 @@ struct GreetingHead: Equatable {
     var lowestWireVersion: UInt16
     var sender: PeerID
     var receiver: PeerID
+    var softwareVersion: String
 
     init(reading reader: inout BodyReader) throws(FrameError) {
         guard try reader.integer(UInt32.self) == Self.magic else { throw .notAPeer }
@@ -67,6 +68,7 @@ struct GreetingHead: Equatable {
         guard lowestWireVersion <= wireVersion else { throw .invalid(field: "wire version") }
         sender = try reader.peer()
         receiver = try reader.peer()
+        softwareVersion = try reader.text("software version")
     }
 
     /// The version that the link speaks; nil if there is none that both sides know.
@@ -87,7 +89,7 @@ extension Greeting {
         lowestWireVersion = head.lowestWireVersion
         sender = head.sender
         receiver = head.receiver
-        softwareVersion = try reader.text("software version")
+        softwareVersion = head.softwareVersion
         region = try reader.text("region")
         let count = Int(try reader.integer(UInt8.self))
         guard count <= LinkLimits.maxPeers else { throw .invalid(field: "number of peers") }
@@ -100,7 +102,7 @@ extension Greeting {
         lastTerm = try reader.counter("term")
         session = try reader.integer()
         remembers = try reader.watermark()
-        membersAt = head.wireVersion >= LinkSettings.firstWithMembers ? try reader.counter("index of the members") : 0
+        membersAt = try reader.counter("index of the members")
         if head.wireVersion <= WireFormat.current.versions.upperBound { try reader.end() }
     }
 }
@@ -120,10 +122,7 @@ extension ByteBuffer {
             if let group = greeting.group { $0.writeBytes(group.bytes) }
             $0.writeMultipleIntegers(
                 UInt8(greeting.emptyDisk ? 1 : 0), greeting.lastIndex, greeting.lastTerm, greeting.session,
-                greeting.remembers.voterSince, greeting.remembers.writes, endianness: .little)
-            if greeting.wireVersion >= LinkSettings.firstWithMembers {
-                $0.writeInteger(greeting.membersAt, endianness: .little)
-            }
+                greeting.remembers.voterSince, greeting.remembers.writes, greeting.membersAt, endianness: .little)
         }
     }
 }
@@ -139,7 +138,7 @@ extension LinkSettings {
     func noCommonVersion(with head: GreetingHead) -> String {
         let theirs = list(head.lowestWireVersion...head.wireVersion)
         return
-            "peer \(head.sender) speaks wire version \(theirs) and peer \(id) \(list(wireVersions)): update the older one"
+            "peer \(head.sender) speaks wire version \(theirs) and peer \(id) \(list(wire.versions)): update the older one"
     }
 
     /// Nil if these two belong together.

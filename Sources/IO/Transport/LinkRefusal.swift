@@ -20,11 +20,11 @@ public enum LinkRefusal: Hashable, Sendable {
     case other(String)
 }
 
-// MARK: - The released encoding
+// MARK: - The encoding in wire version 8
 
 extension LinkRefusal {
-    /// The body of the frame. It is a sentence, so that a version which does not know the case can still log it. Released
-    /// peers decode these forms, so they never change.
+    /// The body of the frame. It is a sentence, so that a version which does not know the case can still log it. Other
+    /// peers decode these forms, so they change only with the wire version.
     public var encoded: String {
         switch self {
         case .removed(let peer): "peer \(peer) was removed from the group"

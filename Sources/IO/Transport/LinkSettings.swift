@@ -24,8 +24,6 @@ public struct LinkSettings: Sendable {
     public var membersAt: LogIndex = 0
     /// The highest id that a member had up to that entry; nil before the first change of the members.
     public var highestID: PeerID?
-    /// The first wire version whose peers know that members change.
-    public static let firstWithMembers: UInt16 = 5
     public var limits: LinkLimits
     public var wire = WireFormat.current
     /// Without TLS, links are not encrypted, and `PlainLinks` decides who may have one.
@@ -57,13 +55,6 @@ public struct LinkSettings: Sendable {
     }
 
     func wasRemoved(_ peer: PeerID) -> Bool { peers[peer] == nil && highestID.map { peer <= $0 } ?? false }
-
-    /// The versions that this peer offers. Once the members have changed, older versions cannot take part.
-    var wireVersions: ClosedRange<UInt16> {
-        let known = wire.versions
-        guard membersAt > 0 else { return known }
-        return max(known.lowerBound, min(Self.firstWithMembers, known.upperBound))...known.upperBound
-    }
 }
 
 /// The bounds of everything that the links keep, wait for or send.

@@ -4,8 +4,6 @@
 public struct LinkStatus: Hashable, Sendable {
     /// In milliseconds since 1970; nil without a link.
     public var connectedSince: Int64?
-    /// The wire version on the last link.
-    public var wireVersion: UInt16 = 0
     public var roundTrip: Duration?
     /// The peer's time of day minus this peer's, with an error of up to half a round trip.
     public var clockOffset: Duration?

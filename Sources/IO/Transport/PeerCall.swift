@@ -42,7 +42,7 @@ public enum PeerCall: Hashable, Sendable {
     /// The response to a request: a `ForwardedAnswer`.
     public static func encodedAnswer(_ answer: [UInt8]) -> [UInt8] { [answerCode] + answer }
 
-    /// Nil: the other peer's version does not know requests.
+    /// Nil if the bytes are no such response.
     public static func answer(to encoded: [UInt8]) -> ArraySlice<UInt8>? {
         encoded.first == answerCode ? encoded.dropFirst() : nil
     }
@@ -63,7 +63,7 @@ public enum HandOverReply: Hashable, Sendable {
         }
     }
 
-    /// Nil: the other peer's version does not know the call. The reason is cut to 1024 bytes.
+    /// Nil if the bytes are no such response. The reason is cut to 1024 bytes.
     public init?(encoded: [UInt8]) {
         switch encoded.first {
         case Self.doneCode where encoded.count == 1: self = .done

@@ -11,7 +11,7 @@ import Vocabulary
 /// other machines usually listen on loopback only.
 ///
 /// The inquiry takes the place of a greeting, so it passes the same TLS check as a peer, never becomes a link, and
-/// cannot disturb one. A peer of version 0.1.0 closes the connection.
+/// cannot disturb one.
 public enum StatusInquiry {
     public enum Failure: Error, Sendable {
         case refused
@@ -83,7 +83,7 @@ public enum StatusInquiry {
         }
 
         func channelInactive(context: ChannelHandlerContext) {
-            answer.fail(Failure.declined("it closed the connection, as version 0.1.0 does"))
+            answer.fail(Failure.declined("it closed the connection"))
         }
 
         func errorCaught(context: ChannelHandlerContext, error: any Error) {

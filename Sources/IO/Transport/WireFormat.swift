@@ -16,11 +16,9 @@ public struct WireFormat: Sendable {
     package var write: @Sendable (_ message: Message, _ version: UInt16, _ body: inout ByteBuffer) -> Void
     package var read: @Sendable (_ type: FrameType, _ body: ByteBuffer, _ version: UInt16) throws(FrameError) -> Message
 
-    /// Versions 1 and 2 were never released. Version 4 says how long an earlier leader's lease may still run when
-    /// leadership is handed over. Version 5 knows that members change: its greetings say since when, and pre-votes may
-    /// end with a `CommitHint`. Versions 6 to 8 have the same messages, and their peers read snapshots of that version.
     public static let current = WireFormat(
-        versions: 3...8, write: { $2.write($0, version: $1) }, read: Message.init(type:body:version:))
+        versions: 8...8, write: { message, _, body in body.write(message) },
+        read: { (type, body, _) throws(FrameError) in try Message(type: type, body: body) })
 }
 
 extension Message {
@@ -40,20 +38,20 @@ extension Message {
 }
 
 extension ByteBuffer {
-    private mutating func write(_ hint: CommitHint?, version: UInt16) {
-        guard let hint, version >= LinkSettings.firstWithMembers else { return }
+    private mutating func write(_ hint: CommitHint?) {
+        guard let hint else { return }
         writeMultipleIntegers(hint.index, hint.term, endianness: .little)
     }
 
     /// Writes the body of a message's frame.
-    fileprivate mutating func write(_ message: Message, version: UInt16) {
+    fileprivate mutating func write(_ message: Message) {
         switch message {
         case .preVoteRequest(let request), .voteRequest(let request):
             writeMultipleIntegers(request.term, request.lastIndex, request.lastTerm, endianness: .little)
-            write(request.committed, version: version)
+            write(request.committed)
         case .preVoteResponse(let response):
             writeMultipleIntegers(response.term, UInt8(response.granted ? 1 : 0), endianness: .little)
-            write(response.committed, version: version)
+            write(response.committed)
         case .voteResponse(let response):
             writeMultipleIntegers(
                 response.term, UInt8(response.granted ? 1 : 0), response.grantRemaining.inNanoseconds,
@@ -86,10 +84,9 @@ extension ByteBuffer {
                 endianness: .little)
             writeBytes(install.snapshot.state)
         case .timeoutNow(let message):
-            // Version 3 can only say that no earlier lease is running.
-            let isKnown = version >= 4 ? message.earlierLease != nil : message.earlierLease == .zero
-            writeMultipleIntegers(message.term, UInt8(isKnown ? 1 : 0), endianness: .little)
-            if version >= 4 { writeInteger(message.earlierLease?.inNanoseconds ?? 0, endianness: .little) }
+            writeMultipleIntegers(
+                message.term, UInt8(message.earlierLease == nil ? 0 : 1), message.earlierLease?.inNanoseconds ?? 0,
+                endianness: .little)
         case .transferRequest(let term):
             writeInteger(term, endianness: .little)
         }
@@ -98,8 +95,8 @@ extension ByteBuffer {
 
 extension Message {
     /// Reads the body of a message's frame.
-    fileprivate init(type: FrameType, body: ByteBuffer, version: UInt16) throws(FrameError) {
-        var reader = BodyReader(body, version: version)
+    fileprivate init(type: FrameType, body: ByteBuffer) throws(FrameError) {
+        var reader = BodyReader(body)
         switch type {
         case .greeting, .refusal, .ping, .pong, .report, .call, .callAnswer: throw .unexpected(type)
         case .preVoteRequest: self = .preVoteRequest(try reader.voteRequest())
@@ -126,7 +123,7 @@ extension Message {
         case .timeoutNow:
             let term = try reader.counter("term")
             let isKnown = try reader.flag("lease release")
-            let rest = version >= 4 ? try reader.nanoseconds("earlier lease") : 0
+            let rest = try reader.nanoseconds("earlier lease")
             guard isKnown || rest == 0 else { throw .invalid(field: "earlier lease") }
             self = .timeoutNow(TimeoutNow(term: term, earlierLease: isKnown ? .nanoseconds(rest) : nil))
         case .transferRequest: self = .transferRequest(term: try reader.counter("term"))
@@ -158,7 +155,7 @@ extension BodyReader {
     }
 
     fileprivate mutating func commitHint() throws(FrameError) -> CommitHint? {
-        guard version >= LinkSettings.firstWithMembers, remaining >= Self.hintBytes else { return nil }
+        guard remaining >= Self.hintBytes else { return nil }
         return CommitHint(index: try counter("log index"), term: try counter("term"))
     }
 

@@ -1,5 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-import Glibc
+import FoundationEssentials
 
 /// The folder for files that outlive a session: `$XDG_STATE_HOME/prodha`, else `~/.local/state/prodha`.
 enum StateFolder {
@@ -9,11 +9,8 @@ enum StateFolder {
         let home = environment["HOME"].flatMap { $0.hasPrefix("/") ? $0 + "/.local/state" : nil }
         guard let base = given ?? home else { return nil }
         let folder = base + "/prodha"
-        var path = ""
-        for part in folder.split(separator: "/") {
-            path += "/" + part
-            if mkdir(path, 0o700) != 0, errno != EEXIST { return nil }
-        }
-        return path
+        let made: Void? = try? FileManager.default.createDirectory(
+            atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+        return made.map { folder }
     }
 }

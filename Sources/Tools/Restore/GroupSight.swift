@@ -130,7 +130,7 @@ struct GroupSight {
     /// Nil unless another region is active, and names its chain.
     var otherActiveRegion: (name: String, chainID: String)? {
         let asked = members.filter { $0.peer.distance == 2 && $0.status.production.regionActive && isAuthority($0) }
-            .compactMap { member in member.status.chainOfGroup.map { (member.region.label, $0) } }
+            .compactMap { member in member.status.production.chainID.map { (member.region.label, $0) } }
         return asked.first ?? Facts(own.status, others: [], now: .now).activeRegion
     }
 

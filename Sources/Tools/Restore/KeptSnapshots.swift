@@ -64,10 +64,7 @@ public struct KeptSnapshots {
         let own = try GroupSight(inspector, configuration).own
         let list = try inspector.snapshots(of: own.peer.target)
         let store = SnapshotStore(folder: list.folder)
-        guard let account = list.user.map(Account.init(user:)) ?? Account(owning: list.folder.parentFolder) else {
-            throw .cannotWrite(
-                "cannot find \(list.folder.parentFolder); run this as root (sudo), on the peer's machine")
-        }
+        let account: Account = Account(user: list.user)
         let claim: Int32
         do {
             claim = try awaitClaim(on: store, as: account, isForced: isForced, configuration, inspector)

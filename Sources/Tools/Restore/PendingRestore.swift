@@ -5,7 +5,7 @@ import FoundationEssentials
 import Glibc
 import Setup
 
-/// `reinit.pending` beside the peer's file: a restore that has begun to change nodeos. Version 0.4.0 wrote only `launch`
+/// `reinit.pending` beside the peer's file: a restore that has begun to change nodeos. A stored one may have only `launch`
 /// and `isLoaded`.
 struct PendingRestore: Codable {
     /// A nodeos that loads the snapshot, and what it must have afterwards.

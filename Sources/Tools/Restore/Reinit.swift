@@ -159,7 +159,7 @@ public struct Reinit {
             guard let confirm else { return ReinitReport(outcome: .wouldBegin, plan: plan, lines: [heading] + lines) }
             try confirm([heading] + lines)
             try MachineShell.run(commands.precondition)
-            let fetched: (offer: RestoreFacts.Offer, note: String?)
+            let fetched: RestoreFacts.Offer
             do throws(CommandError) {
                 defer { waiting.end() }
                 fetched = try fetch(plan.source, of: stock.chain, site)
@@ -175,9 +175,9 @@ public struct Reinit {
                 failure = error
                 continue
             }
-            let done = try replace(with: fetched.offer, of: stock.chain, site, commands, confirmed: plan)
+            let done = try replace(with: fetched, of: stock.chain, site, commands, confirmed: plan)
             let summary =
-                ["Restored nodeos with \(fetched.offer.text)."] + done.fateLines + [fetched.note].compactMap(\.self)
+                ["Restored nodeos with \(fetched.text)."] + done.fateLines
             return try finish(site, commands, ReinitReport(outcome: .done, plan: done, lines: summary))
         }
         throw failure ?? .refused("no source has delivered a snapshot")
@@ -215,7 +215,7 @@ public struct Reinit {
                 .ended(site.state)
             } else if status.production.canProduce || isResumed && own.nodeosFault == nil {
                 .producing
-            } else if status.evidence?.snapshots?.writingSince != nil {
+            } else if status.evidence.snapshots?.writingSince != nil {
                 .writingSnapshot
             } else {
                 own.nodeosFault.map { .faulty($0) } ?? .healthy
@@ -326,25 +326,25 @@ public struct Reinit {
     }
 
     private func fetch(_ source: RestorePlan.Source, of chain: Checksum256, _ site: Site) throws(CommandError)
-        -> (offer: RestoreFacts.Offer, note: String?)
+        -> RestoreFacts.Offer
     {
-        var fetched: (offer: RestoreFacts.Offer, note: String?)
+        var fetched: RestoreFacts.Offer
         switch source {
-        case .existing(let offer): fetched = (offer, nil)
+        case .existing(let offer): fetched = offer
         case .new(let maker):
             fetched = try supply.order(from: maker)
             waiting.end()
             let sight = try sight()
             var facts = facts(sight, site)
-            facts.offers = [fetched.offer]
+            facts.offers = [fetched]
             _ = try decide(facts, sight, site)
         }
         // Without a checksum there is nothing by which to verify the copy again.
-        if !fetched.offer.isCopied || fetched.offer.sha256 != nil {
-            try supply.copy(fetched.offer, of: chain, to: try site.folder.open(for: fetched.offer))
-            try site.folder.noteVerified(fetched.offer, from: namedFile)
+        if !fetched.isCopied || fetched.sha256 != nil {
+            try supply.copy(fetched, of: chain, to: try site.folder.open(for: fetched))
+            try site.folder.noteVerified(fetched, from: namedFile)
         }
-        fetched.offer.copiedBytes = fetched.offer.bytes
+        fetched.copiedBytes = fetched.bytes
         return fetched
     }
 }

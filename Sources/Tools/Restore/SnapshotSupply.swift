@@ -32,7 +32,6 @@ struct SnapshotSupply {
     ///   - outside: a nodeos that the operator trusts.
     func stock(_ sight: GroupSight, from origin: String?, outside: ServiceURL?) throws(CommandError) -> Stock {
         let own = try inspector.snapshots(of: sight.own.peer.target)
-        // A peer of version 0.3.0 has no snapshots.
         let lists = zip(sight.members, inspector.ask(Endpoints.snapshots, of: sight.members.map(\.peer.target)))
             .compactMap { member, answer in (try? answer.get()).map { (member, $0) } }
         let active = sight.otherActiveRegion
@@ -91,9 +90,8 @@ struct SnapshotSupply {
             format: content.format, sha256: SnapshotStore.record(of: file.path)?.sha256)
     }
 
-    /// Has a peer make one, and waits for as long as that peer is at it. `note` is about the file that the nodeos of a peer
-    /// of version 0.4.0 has written.
-    func order(from maker: RestoreFacts.Maker) throws(CommandError) -> (offer: RestoreFacts.Offer, note: String?) {
+    /// Has a peer make one, and waits for as long as that peer is at it.
+    func order(from maker: RestoreFacts.Maker) throws(CommandError) -> RestoreFacts.Offer {
         let peer = maker.peer
         var list = try inspector.call(
             Endpoints.createSnapshot, SnapshotRequest(allowLeader: maker.isProducer), at: peer.target, who: who)
@@ -115,10 +113,7 @@ struct SnapshotSupply {
             throw .refused(
                 "\(peer.name) has made no snapshot: \(list.creation?.problem ?? "it has restarted")")
         }
-        let note = list.creation?.leftOver.map {
-            "\(peer.name) keeps a copy, so on its machine you can: \(shell("rm \($0)"))"
-        }
-        return (offer, note)
+        return offer
     }
 
     /// Fails unless the copy has the checksum, the chain and the block that were offered.

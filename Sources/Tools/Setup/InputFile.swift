@@ -4,6 +4,7 @@ import CommandKit
 import Configuration
 import FoundationEssentials
 import Glibc
+import POSIX
 
 /// One of the operator's files. It is read once, because it may be a pipe.
 public struct InputFile: Hashable, Sendable {
@@ -41,24 +42,7 @@ package func contents(ofFile path: String) -> [UInt8]? {
     (try? Data(contentsOf: URL(filePath: path.literalPath))).map(Array.init)
 }
 
-/// Paths as text, because they are of another machine.
 extension String {
-    package var lastPathPart: String { String(split(separator: "/").last ?? "") }
-    package var parentFolder: String { "/" + split(separator: "/").dropLast().joined(separator: "/") }
     /// `/home/NAME`, if the path is below that.
     var homeFolder: String? { hasPrefix("/home/") ? "/" + split(separator: "/").prefix(2).joined(separator: "/") : nil }
-
-    package func isWithin(_ folder: String) -> Bool {
-        hasPrefix("/") && split(separator: "/").starts(with: folder.split(separator: "/"))
-    }
-
-    /// The absolute path, without `.` and `..`. Nil if it is relative to an unknown folder.
-    package func resolved(in folder: String?) -> String? {
-        guard let whole = hasPrefix("/") ? self : folder.map({ "\($0)/\(self)" }) else { return nil }
-        var parts: [Substring] = []
-        for part in whole.split(separator: "/") where part != "." {
-            if part == ".." { _ = parts.popLast() } else { parts.append(part) }
-        }
-        return "/" + parts.joined(separator: "/")
-    }
 }

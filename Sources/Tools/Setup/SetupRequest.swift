@@ -4,6 +4,7 @@ import Checks
 import Configuration
 import Crypto
 import FoundationEssentials
+import POSIX
 import Vocabulary
 
 /// Everything that the operator gives `prodha setup` for a new group.
@@ -30,7 +31,7 @@ public struct SetupRequest: Sendable {
             "--accept open-api": ["\(choices.accepted.contains(.openAPI))"],
             "--accept all-keys": ["\(choices.accepted.contains(.allKeys))"],
         ]
-        // The records of earlier versions lack these.
+        // A stored record may lack these.
         texts["--remote-clients"] = plan.servesRemoteClients && plan.regions.count > 1 ? ["true"] : nil
         texts["--queue"] = plan.queue?.identity
         texts["--p2p-peer"] = choices.outsideNodes.isEmpty ? nil : choices.outsideNodes.map(\.description)
@@ -99,7 +100,7 @@ public struct SetupRequest: Sendable {
         guard var old = record.services[plan.guarded[index].name] else { return false }
         old.movedOptions = nil
         var new = (try? NodeosStart(script: choices.scripts[index], configFile: files.first?.name ?? ""))?.service
-        // The records of earlier versions lack these.
+        // A stored record may lack these.
         if old.mounts == nil { new?.mounts = nil }
         if old.isConfined == nil { new?.isConfined = nil }
         return new == old

@@ -92,7 +92,7 @@ struct ReloadCommand: Command, SessionCommand {
         // Other programs have a subcommand `run`, too, and may not survive SIGHUP.
         func name(_ process: String) -> Data? { try? Data(contentsOf: URL(filePath: "/proc/\(process)/comm")) }
         guard let wanted = identity(file), let ownName = name("self") else { return [] }
-        let processes = ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap { Int32($0) }
+        let processes = fileNames(in: "/proc").compactMap { Int32($0) }
         return processes.sorted().filter { process in
             guard name("\(process)") == ownName, let words = ProgramArguments.read(from: "/proc/\(process)/cmdline"),
                 words.first == "run", let command = try? Prodha.parseAsRoot(words) as? RunCommand,

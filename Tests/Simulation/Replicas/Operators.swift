@@ -35,7 +35,7 @@ extension TwoRegions {
         }
         let known = worlds.flatMap { world in world.leading.compactMap { world.hosts[$0].replica } }
             .flatMap { $0.regions.heard.values.map(\.report.epoch) }.max()
-        // A command without a clock is one of a released version, whose forced switches can tie.
+        // Without a clock, two forced switches can tie.
         let timeOfDay = plan.seed.isMultiple(of: 2) ? worlds[0].timeOfDay : 0
         commands[started] = Command(
             engine: RegionSwitch(

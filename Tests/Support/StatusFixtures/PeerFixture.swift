@@ -15,8 +15,8 @@ struct PeerFixture {
     var applied: UInt64?
     var quorum = 2
     var members = [1, 2, 3]
-    /// The index of the entry that last changed the members. Nil if the peer does not report it.
-    var membersIndex: UInt64?
+    /// The index of the entry that last changed the members.
+    var membersIndex: UInt64 = 0
     /// Members without a vote.
     var joining: Set<Int> = []
     /// Peers that it has no link to.
@@ -24,6 +24,7 @@ struct PeerFixture {
     var active = true
     var epoch: Epoch = 3
     var paused = false
+    var isForbiddenByFile = false
     var can = false
     var reason: CanProduceReason? = .notLeader
     var lease: Bool?
@@ -33,11 +34,11 @@ struct PeerFixture {
     /// Nil: the peer has applied none since it started.
     var headAge: Int64? = 400
     var uptime: Milliseconds = 93_000
-    var version = "0.1.0"
-    /// How far the peer's clock is ahead, in milliseconds. Nil if the peer does not report it.
-    var clock: Int64?
+    var version = "0.6.0"
+    /// How far the peer's clock is ahead, in milliseconds.
+    var clock: Int64 = 0
     var pause: OperatorAct?
-    var maintenance: [StatusDocument.Maintenance]?
+    var maintenance: [StatusDocument.Maintenance] = []
     var leaseExpiry: Milliseconds = 750
     var nodeos: StatusDocument.Nodeos?
     /// Why the message queue cannot be consumed.
@@ -46,13 +47,15 @@ struct PeerFixture {
     var knows: [KnownStatus] = []
     /// How much later than the first answer this one arrived.
     var later: Int64 = 0
+    /// Nil stands for what `active` says.
     var state: RegionActivity?
+    /// Nil stands for `epoch` in an active region, and otherwise for none.
     var activatedEpoch: Epoch?
     var openSwitch: OpenSwitch?
     var lastDrill: Drill?
     var superseded: LossDocument.Superseded?
-    /// The peer's view of the other regions. Nil if it does not report one.
-    var hears: [StatusDocument.OtherRegion]?
+    /// The peer's view of the other regions.
+    var hears: [StatusDocument.OtherRegion] = []
 
     static let now: Int64 = 1_790_000_000_000
 
@@ -75,8 +78,8 @@ struct PeerFixture {
         return StatusDocument(
             peer: .init(
                 id: id, region: region, address: "10.0.0.\(id):8988", api: "http://10.0.0.\(id):9988", version: version,
-                uptimeMS: uptime, time: clock.map { UTCInstant(unixMilliseconds: at + $0) },
-                joining: membersIndex.map { _ in joining.contains(id) }),
+                uptimeMS: uptime, time: UTCInstant(unixMilliseconds: at + clock),
+                joining: joining.contains(id)),
             raft: .init(
                 role: role, term: term, leaderID: leader, commitIndex: commit, appliedIndex: applied ?? commit,
                 lastIndex: commit, snapshotIndex: 0, quorumSize: quorum,
@@ -87,18 +90,37 @@ struct PeerFixture {
                     id: other, address: "10.0.0.\(other):8988", connected: !cutOff.contains(other),
                     lastContactMS: cutOff.contains(other) ? 5200 : 13, matchIndex: nil, rttMS: 0.4,
                     state: cutOff.contains(other) ? .unreachable : .replicating,
-                    joining: membersIndex.map { _ in joining.contains(other) })
+                    joining: joining.contains(other))
             },
             production: .init(
-                regionActive: active, state: state, activatedEpoch: activatedEpoch, switch: openSwitch,
+                state: state ?? (active ? .active : .standby),
+                activatedEpoch: activatedEpoch ?? (active ? epoch : .unset), switch: openSwitch,
                 lastDrill: lastDrill, superseded: superseded, epoch: epoch, paused: paused, pause: pause,
                 canProduce: can, reason: reason,
                 head: head.map { number in
                     .init(
                         blockNum: number, blockID: headID,
                         committedAt: headAge.map { UTCInstant(unixMilliseconds: at - $0) })
-                }),
-            maintenance: maintenance, regions: hears, nodeos: nodeos, transactions: queueTrouble.map { .failing($0) })
+                }, control: nodeos == nil ? .external : .nodeos),
+            maintenance: maintenance, regions: hears, nodeos: nodeos, transactions: queueTrouble.map { .failing($0) },
+            evidence: evidence)
+    }
+
+    private var evidence: StatusDocument.Evidence {
+        var evidence = StatusDocument.Evidence(service: "prodha@\(id)")
+        evidence.file = "/etc/prodha/group.yaml"
+        evidence.inQuorum = leader >= 0 && reason != .noQuorum
+        evidence.disk = .init(freeBytes: 80 << 30, totalBytes: 100 << 30, path: "/var/lib/prodha")
+        (evidence.files, evidence.forbiddenByFile) = (.init(), isForbiddenByFile)
+        evidence.links = members.filter { $0 != id }.map {
+            .init(peer: $0, address: cutOff.contains($0) ? nil : "10.0.0.\($0):8988")
+        }
+        evidence.chain = nodeos.map { nodeos in
+            var chain = StatusDocument.Chain()
+            chain.amongOthers = nodeos.scheduled == false
+            return chain
+        }
+        return evidence
     }
 
     var report: StatusReply {
@@ -130,6 +152,25 @@ func standby(_ region: String) -> [StatusReply] {
 }
 
 func view(_ fixtures: PeerFixture...) -> ClusterView { ClusterView(Inspection(reports: fixtures.map(\.report))) }
+
+/// Regions of which the fixtures say nothing hear each other.
+func hearingEachOther(_ reports: [StatusReply]) -> [StatusReply] {
+    let leaders = reports.compactMap(\.answer?.status).filter { $0.raft.role == .leader }
+    let regions = leaders.uniqued { $0.peer.region }.map { status in
+        let own = status.production
+        let report = RegionReportDocument(
+            region: status.peer.region, peer: status.peer.id, epoch: own.epoch, state: own.state, paused: own.paused,
+            activatedEpoch: own.activatedEpoch, current: true, leaderID: status.peer.id, term: status.raft.term,
+            head: own.head.map { BlockReference(blockNum: $0.blockNum, blockID: $0.blockID) })
+        return StatusDocument.OtherRegion(name: status.peer.region, ageMS: 300, report: report)
+    }
+    return reports.map { report in
+        guard var answer = report.answer, answer.status.regions.isEmpty else { return report }
+        answer.status.regions = regions.filter { $0.name != answer.status.peer.region }
+        return StatusReply(target: report.target, outcome: .success(answer))
+    }
+}
+
 func view(_ reports: [StatusReply], quorumInFile: [String: Int] = [:]) -> ClusterView {
     ClusterView(Inspection(reports: reports, quorumInFile: quorumInFile))
 }

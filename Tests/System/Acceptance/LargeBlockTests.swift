@@ -6,7 +6,7 @@ import Testing
 
 @testable import Harness
 
-/// A log of large blocks. It has more than 4 MiB, which is where peers up to 0.3.0 end a page.
+/// A log of large blocks. It has more than 4 MiB, which is where the store ends a page.
 struct LargeLog: Sendable, CustomTestStringConvertible {
     let blockSize: Int
     let blocks: Int

@@ -63,11 +63,6 @@ struct InstallTests {
                 let made = folder == "Man" ? names.filter { !$0.contains("/") && $0 != "generate" } : names
                 sources += made.map { "\(folder)/\($0)" }
             }
-            let forwarding = project.appending(path: "Packaging/forwarding-pages.txt")
-            for line in try String(contentsOf: forwarding, encoding: .utf8).split(separator: "\n") {
-                let name = line.prefix { $0 != " " }
-                wanted.insert("usr/share/doc/prodha/\(name)")
-            }
             for source in sources {
                 let target = try place(of: source)
                 #expect(wanted.insert(target).inserted, "two files want to be \(target)")

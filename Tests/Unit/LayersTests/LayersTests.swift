@@ -97,7 +97,8 @@ func eachFormOfAnImportIsSeen(line: String) {
 @Test func theDecisionsAndTheirDataImportNoInputOrOutput() throws {
     let layers = try Layer.all()
     let pureFormats: [String: Set<String>] = [
-        "Vocabulary": [], "Antelope": ["Crypto", "Vocabulary"], "APITypes": ["FoundationEssentials", "Vocabulary"],
+        "Vocabulary": ["FoundationEssentials"], "Antelope": ["Crypto", "Vocabulary"],
+        "APITypes": ["FoundationEssentials", "Vocabulary"],
     ]
     let forCore = Set(layers.filter { $0.name == "Core" }.flatMap(\.modules).map(\.name))
         .union(pureFormats.keys).union(["CZlib", "DequeModule", "HeapModule", "Keys"])

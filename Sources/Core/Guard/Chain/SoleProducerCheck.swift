@@ -103,8 +103,8 @@ extension NodeosGuard {
         return "\(cause): write \"producers: [\(names)]\" under nodeos in every peer's file, and restart the peers"
     }
 
-    /// Lets the log take blocks with gaps once every member reports that its file has `nodeos.producers`. Versions that
-    /// would ignore the entry never send that report, so they keep it from being proposed.
+    /// Lets the log take blocks with gaps once every member reports that its file has `nodeos.producers`. A peer
+    /// whose file lacks it would go on as a sole producer.
     mutating func widenLogIfAllAgree(_ facts: Facts) {
         let isLogNarrowerThanFile = producers != .all && facts.state.producers == .sole
         guard facts.isLeader, isLogNarrowerThanFile else { return }

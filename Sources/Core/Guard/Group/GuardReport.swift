@@ -70,9 +70,7 @@ package struct GuardReport: Hashable, Sendable {
 
     /// nil until an attached nodeos has answered.
     package var nodeos: Nodeos?
-    /// nil from the released version 0.1.0.
     package var chain: Chain?
-    /// Versions up to 0.2.0 report none, and so seem never to have failed.
     package var record = LeadingRecord()
     /// See `AnnouncedHead`.
     package var announcedHeight: UInt32?
@@ -80,11 +78,11 @@ package struct GuardReport: Hashable, Sendable {
     package var isStalling = false
     /// Blocks may wait in its p2p gate, and later ones unread behind them: see `DeferredBlocks.swift`.
     package var defersBlocks = false
-    /// See `HeadInquiry`. Versions up to 0.3.0 never ask.
+    /// See `HeadInquiry`.
     package var isAskingForHeads = false
-    /// See `Replica.confirmedActivation`. Versions up to 0.3.0 report none.
+    /// See `Replica.confirmedActivation`.
     package var confirmedActivation: Epoch?
-    /// See `GroupState.mayChangeChain`. Versions up to 0.4.0 never report it.
+    /// See `GroupState.mayChangeChain`. Only sent: a leader of version 0.6.0 waits for it.
     package var mayChangeChain = false
     package var start: Start = Start()
 
@@ -178,8 +176,7 @@ extension NodeosGuard {
 }
 
 extension Replica {
-    /// Keeps what the choice of a successor, the return gate and a change of the chain need. A witness has no guard, and takes
-    /// part in all three.
+    /// Keeps what the choice of a successor and the return gate need. A witness has no guard, and takes part in both.
     /// - Parameter report: nil if the link to that peer is down.
     package mutating func keep(_ report: GuardReport?, of peer: PeerID, at now: Instant) {
         hear(confirmedActivation: report?.confirmedActivation, from: peer, at: now)
@@ -187,8 +184,6 @@ extension Replica {
         leadingRecords[peer] = report?.record
         nodeosFitness[peer] = report?.nodeos?.fitness
         noteBlocks(of: report?.nodeos, at: peer)
-        peersThatMayChangeChain.remove(peer)
-        if report?.mayChangeChain == true { peersThatMayChangeChain.insert(peer) }
     }
 
     /// Tells `LogRetention` of a peer's nodeos, which may be this peer's own. The height of one that does not answer, or is

@@ -25,7 +25,7 @@ struct GroupStatus {
     /// Ends a poll. `answer` is nil if it failed.
     mutating func take(_ answer: [UInt8]?, from peer: PeerID, at now: Instant) {
         asked.remove(peer)
-        // An answer that is not JSON is the refusal of an older peer that does not know this call.
+        // An answer that is not JSON is the other peer's refusal.
         guard let answer, answer.count <= Self.maxBytes, answer.first == UInt8(ascii: "{") else { return }
         known[peer] = Known(json: answer, at: now)
     }

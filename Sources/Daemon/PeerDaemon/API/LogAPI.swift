@@ -16,7 +16,7 @@ struct LogAPI: APISection {
 
     private static let usualLimit: UInt64 = 100
 
-    /// Answers with all the selected entries, however many pages of the store they fill. Commands up to 0.3.0 rely on that.
+    /// Answers with all the selected entries, however many pages of the store they fill.
     private func log(_ request: Request) throws -> Answer<LogDocument> {
         let range = LogRange(
             from: try request.number("from"), to: try request.number("to"),

@@ -15,7 +15,7 @@ struct LossAPI: APISection {
     let group: any Group
     let losses: LossKeeper
 
-    /// The limits of `LossDocument.blocks`. Commands up to 0.3.0 read no more than 16 MiB.
+    /// The limits of `LossDocument.blocks`. `Endpoints.orphanedBlocks` has all of them.
     fileprivate static let mostListedBlocks = 1000
     fileprivate static let mostListedTransactions = 20_000
     /// A page ends with the block that reaches one of these.

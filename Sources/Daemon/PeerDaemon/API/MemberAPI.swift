@@ -43,7 +43,6 @@ struct MemberAPI: APISection {
     }
 
     private func setMember(_ body: MemberSetRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
-        try requireCurrentVersions(except: nil)
         let peer = PeerID(body.id)
         guard let old = group.replica.groupMembers[peer] else {
             throw memberRefused(MemberRefusal.unknownPeer.message(about: peer))
@@ -57,7 +56,6 @@ struct MemberAPI: APISection {
 
     private func addMember(_ body: MemberAddRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
         let peer = try Peer(body, hasTLS: live.configuration.apiTLS != nil)
-        try requireCurrentVersions(except: nil)
         if let other = group.replica.groupMembers.members.first(where: { $0.address == peer.address.description }) {
             throw memberRefused(
                 """
@@ -69,19 +67,7 @@ struct MemberAPI: APISection {
     }
 
     private func removeMember(_ body: MemberRemoveRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
-        try requireCurrentVersions(except: body.id)
-        return try change(.remove(PeerID(body.id), isForced: body.force == true), act)
-    }
-
-    private func requireCurrentVersions(except leaving: Int?) throws {
-        let versions = group.links?.links.filter { $0.value.connectedSince != nil }.mapValues(\.wireVersion) ?? [:]
-        guard let old = Self.outdatedPeer(wireVersions: versions, except: leaving) else { return }
-        throw memberRefused("peer \(old) runs a version that knows no change of members: update it first")
-    }
-
-    /// A remaining peer that would not understand a membership change.
-    static func outdatedPeer(wireVersions: [PeerID: UInt16], except leaving: Int?) -> PeerID? {
-        wireVersions.filter { $0.key.value != leaving && $0.value < LinkSettings.firstWithMembers }.keys.min()
+        try change(.remove(PeerID(body.id), isForced: body.force == true), act)
     }
 
     private func change(_ request: MemberRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {

@@ -73,7 +73,7 @@ struct RegionAPI: APISection {
     private func regionResponse(changedAt index: LogIndex?) -> APIReply<RegionDocument> {
         .document(
             RegionDocument(
-                changed: index != nil, epoch: region.epoch, regionActive: region.activity == .active,
+                changed: index != nil, epoch: region.epoch,
                 state: region.activity, paused: region.isPaused, activatedEpoch: region.activatedEpoch, index: index,
                 head: group.replica.state.head.map { BlockReference($0.block.id) }, switch: region.openSwitch))
     }

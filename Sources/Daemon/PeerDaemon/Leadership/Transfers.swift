@@ -97,7 +97,7 @@ final class Transfers {
             switch (try? result.get()).flatMap(HandOverReply.init) {
             case .done: break
             case .refused(let why): leadershipWaiters.resume(with: .refused(by: leader, why: why))
-            // The leader did not answer, or runs an older version. Ask with a Raft message, which records nothing.
+            // The call or its answer was lost. Ask with a Raft message, which records nothing.
             case nil: group.handle(.requestLeadership)
             }
         }

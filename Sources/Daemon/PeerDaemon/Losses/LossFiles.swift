@@ -1,12 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import FoundationEssentials
 import Glibc
 import POSIX
 import Transactions
 import Vocabulary
 
-/// The records of losses in the folder `losses` of the data directory, which older versions ignore. All calls block.
+/// The records of losses in the folder `losses` of the data directory. All calls block.
 ///
 /// | file | content |
 /// |---|---|
@@ -28,19 +29,12 @@ struct LossFiles: Sendable {
 
     /// The names of the stored records.
     func names() throws -> [String] {
-        guard let directory = opendir(folder) else {
+        guard access(folder, R_OK) == 0 else {
             try require(errno == ENOENT, "read", "")
             return []
         }
-        defer { closedir(directory) }
-        var names: [String] = []
-        while let entry = readdir(directory) {
-            let name = withUnsafeBytes(of: &entry.pointee.d_name) {
-                String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            if name.hasSuffix(Self.recordSuffix) { names.append(String(name.dropLast(Self.recordSuffix.count))) }
-        }
-        return names
+        return try FileManager.default.contentsOfDirectory(atPath: folder).filter { $0.hasSuffix(Self.recordSuffix) }
+            .map { String($0.dropLast(Self.recordSuffix.count)) }
     }
 
     func record(_ name: String) throws -> LossRecord {

@@ -15,7 +15,7 @@ import Vocabulary
 
 /// Makes a record whenever another region supersedes this one, has it compared with the continued chain, and keeps it
 /// until an operator discards it. Each peer does this by itself: the replicated state forgets a loss at the next
-/// activation, and older versions must be able to read that state.
+/// activation, and a record can be too large for a snapshot.
 final class LossKeeper {
     /// No saved record ever gives way. A further one stays in memory, and is saved when one has been discarded.
     static let mostSaved = 8

@@ -119,16 +119,11 @@ final class Membership {
     // MARK: - Votes
 
     /// The voters that this peer reaches and the learner does not. With its vote, the group could depend on a link that
-    /// does not exist. Nil until the learner has reported; empty for versions that never do.
+    /// does not exist. Nil until the learner has reported.
     func missingLinks(of learner: PeerID) -> [PeerID]? {
-        guard let linked = news[learner]?.linked else {
-            let version = group.links?.links[learner]?.wireVersion ?? 0
-            return group.isLinked(to: learner) && version < Self.firstWireWithNews ? [] : nil
-        }
+        guard let linked = news[learner]?.linked else { return nil }
         return group.replica.raft.members.voters.filter { group.isLinked(to: $0) && !linked.contains($0) }
     }
-
-    private static let firstWireWithNews: UInt16 = 6
 
     /// Call this also when a learner is added.
     func holdBackLearners() {

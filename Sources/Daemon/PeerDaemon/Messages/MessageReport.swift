@@ -3,7 +3,7 @@
 import APITypes
 
 /// What each peer reports once a second, so that the group sends each message once. It travels like a `PeerReport`, as a
-/// version that no reader of those accepts, so older peers ignore it.
+/// version that no reader of those accepts.
 struct MessageReport: Document {
     private static let version: UInt8 = 1
 

@@ -58,7 +58,7 @@ extension NodeosAttachment {
         }
         document.finalizerActivation = nodeosGuard.finalizer.map { .init($0) }
         document.finalizers = p2p?.finalizers ?? []
-        if let shared = document.finalizers?.first(where: \.shared) {
+        if let shared = document.finalizers.first(where: \.shared) {
             document.problem =
                 "another nodeos votes with the finalizer key \(shared.publicKey), too: two nodes with one key can vote against each "
                 + "other; give each nodeos a key of its own"

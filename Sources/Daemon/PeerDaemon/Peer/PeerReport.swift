@@ -17,7 +17,7 @@ struct PeerReport {
     /// nil until an attached nodeos has answered.
     var nodeos: Nodeos?
     var regions: [SecondHandReport] = []
-    /// nil from the released version 0.1.0, which ends its report before it.
+    /// nil if the report ends before it.
     var chain: Chain?
     /// They follow `chain`.
     var departures: [Departures.Departure] = []
@@ -32,7 +32,7 @@ struct PeerReport {
     var confirmedActivation: Epoch?
     /// It follows `confirmedActivation`, unless it is empty and nothing follows it.
     var start: GuardReport.Start = GuardReport.Start()
-    /// It follows `start`. Versions up to 0.6.0 report none.
+    /// It follows `start`. Version 0.6.0 reports none.
     var watermark: Watermark = .none
 
     private static let (stallingBit, deferringBit, askingBit): (UInt8, UInt8, UInt8) = (1, 2, 4)
@@ -58,7 +58,7 @@ struct PeerReport {
         init(_ flag: Bool?) { self = flag.map { $0 ? .isTrue : .isFalse } ?? .absent }
     }
 
-    /// Version 1 had no source and age of second-hand reports.
+    /// The lower numbers mark `MemberNews` and `MessageReport`.
     private static let version: UInt8 = 2
     static let mostRegions = 16
 
@@ -75,7 +75,7 @@ struct PeerReport {
         for region in regions.prefix(Self.mostRegions) {
             let report = region.report.encoded()
             out.writeMultipleIntegers(Int64(region.sourcePeer.value), region.ageMS, endianness: .little)
-            // The released format has this one number in big-endian order.
+            // The format has this one number in big-endian order.
             out.writeInteger(UInt16(report.count), endianness: .big)
             out.writeBytes(report)
         }
@@ -95,7 +95,7 @@ struct PeerReport {
             // No leader has the term 0.
             out.writeMultipleIntegers(record.failedInTerm ?? 0, record.expectedLoss, endianness: .little)
             out.writeInteger(bits)
-            // No block has the number 0, and no version takes that for a sign of later blocks.
+            // No block has the number 0.
             if announcedHeight != nil || confirmedActivation != nil {
                 out.writeInteger(announcedHeight ?? 0, endianness: .little)
             }

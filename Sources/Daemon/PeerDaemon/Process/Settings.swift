@@ -55,7 +55,7 @@ struct NodeSettings: Sendable {
         links = LinkSettings(
             id: raft.id, region: configuration.regionName, peers: addresses, quorum: raft.quorum,
             tls: configuration.tls)
-        links.wire = versions.wire.convertingSnapshots
+        links.wire = versions.wire
     }
 }
 

@@ -2,6 +2,7 @@
 
 import ChainFiles
 import Glibc
+import POSIX
 
 /// The settings of apt, read as apt.conf(5) describes, but without `#include` and `#clear`.
 struct AptSettings {

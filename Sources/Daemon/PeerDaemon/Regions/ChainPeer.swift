@@ -47,8 +47,7 @@ struct ChainPeer: Sendable {
         nodeos.response(to: .info).flatMapThrowing { try Self.answer(in: $0).irreversible.blockNumber }.hop(to: loop)
     }
 
-    /// Only a sole producer's log is the chain. It needs no nodeos, but ends after two hours, and peers up to 0.3.0
-    /// serve no outlines.
+    /// Only a sole producer's log is the chain. It needs no nodeos, but ends after two hours.
     func block(at height: UInt32, triesLog: Bool) -> EventLoopFuture<ContinuedChain.Block> {
         let timeout = Self.blockTimeout
         @Sendable func checked(_ block: ContinuedChain.Block?) throws -> ContinuedChain.Block {

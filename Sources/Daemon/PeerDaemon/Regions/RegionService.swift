@@ -90,7 +90,7 @@ final class RegionService {
         group.replica.regions.others.map { name in
             var document = StatusDocument.OtherRegion(name, asHeardBy: group.replica, at: now)
             document.held = beacon?.held(of: name).map { BlockReference($0) }
-            document.peers = beacon?.contacts(with: name, at: now)
+            document.peers = beacon?.contacts(with: name, at: now) ?? []
             let (region, heardAt) = (beacon?.regions.first { $0.name == name }, group.replica.regions.heard[name]?.at)
             let forks = attachment?.p2p?.linkEvidence.forkPeriods ?? [:]
             if region?.hasForked(forks, heardAt: heardAt) == true { document.forked = true }

@@ -127,7 +127,7 @@ struct CheckGauges: MetricValue {
 }
 
 /// The alerts' remedies name the unit, which the peer's id does not show if the group has a name. It has a metric of its own, because
-/// a further label on a released one would break the queries that match it with others.
+/// a further label on another one would break the queries that match it with others.
 struct UnitInfo: MetricValue {
     static let labels = ["unit"]
 

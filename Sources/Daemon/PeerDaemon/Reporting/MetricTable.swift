@@ -37,7 +37,7 @@ extension Scrape {
                 "prodha_check_failed", "1 if the check has a finding of at least its own severity, which is the level."
             ) { CheckGauges(facts: $0) },
             Metric("prodha_unit_info", "1, with this peer's systemd unit as a label.") {
-                $0.status.evidence.map { UnitInfo(unit: $0.service) }
+                UnitInfo(unit: $0.status.evidence.service)
             },
             Metric(
                 "prodha_snapshot_pause", "1 while nodeos makes a snapshot, for two hours at most.", \.isInSnapshotPause),
@@ -45,7 +45,7 @@ extension Scrape {
                 "prodha_kept_snapshot_age_seconds",
                 "The age of the block of the newest snapshot of nodeos that this peer keeps."
             ) { facts in
-                facts.status.evidence?.snapshots?.newest.map {
+                facts.status.evidence.snapshots?.newest.map {
                     Duration.milliseconds(max(0, facts.now.unixMilliseconds - $0.unixMilliseconds))
                 }
             },

@@ -30,7 +30,7 @@ extension PeerSnapshot {
             case .preCandidate, .candidate: .candidate
             }
         let me = peers.first { $0.id == raft.id.value }
-        var status = StatusDocument(
+        return StatusDocument(
             peer: .init(
                 id: id.value, region: settings.region, address: me?.address.description ?? "",
                 api: me?.api.description ?? "", version: settings.versions.software,
@@ -46,10 +46,7 @@ extension PeerSnapshot {
             peers: peers.filter { $0.id != id.value }.map { other($0) },
             production: production,
             maintenance: maintenanceDocuments, regions: otherRegions, nodeos: nodeos?.document,
-            transactions: transactions.document
-        )
-        status.evidence = evidence
-        return status
+            transactions: transactions.document, evidence: evidence)
     }
 
     private var production: StatusDocument.Production {

@@ -45,10 +45,9 @@ struct SnapshotAPI: APISection {
         Workers.snapshotLoop.submit { [store] in (SnapshotMaker.Reading(of: store), store.snapshots) }
             .hop(to: group.eventLoop).assumeIsolated().map { reading, snapshots in
                 first(reading)
-                var list = SnapshotsDocument(
+                let list = SnapshotsDocument(
                     folder: store.folder, chainID: group.replica.state.chainID?.description, snapshots: snapshots,
-                    creation: maker.creation(after: reading))
-                (list.claimed, list.user) = (reading.isClaimed, geteuid())
+                    creation: maker.creation(after: reading), claimed: reading.isClaimed, user: geteuid())
                 return .document(list)
             }.nonisolated()
     }

@@ -55,8 +55,6 @@ final class SurvivorWatch {
 
     func refusal(of greeting: Greeting) -> LinkRefusal? {
         switch group.replica.refusal(ofGreetingFrom: greeting.sender, group: greeting.group) {
-        // The released version knows only this way to stop.
-        case .superseded where greeting.wireVersion == LinkSettings.firstWithMembers: .removed(greeting.sender)
         case .superseded(let successor, let takesAlong): .superseded(by: successor, takesAlong: takesAlong)
         case .joinsOtherGroup: .other("peer \(group.id) has no data yet, and follows the leader of another group")
         case .ownDataIsSuperseded:

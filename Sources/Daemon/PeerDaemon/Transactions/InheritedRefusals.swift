@@ -74,7 +74,7 @@ final class InheritedRefusals {
         for region in beacon.regions where !answeredRegions.contains(region.name) {
             beacon.group.logger.notice(
                 """
-                region \(region.name) is down or runs an older version, and has not said which messages of the queue it refused; \
+                region \(region.name) has not said which messages of the queue it refused; \
                 any that the broker still has are executed again
                 """)
         }
@@ -98,9 +98,6 @@ final class InheritedRefusals {
         {
             records[source] = record
             answeredRegions.insert(source.region)
-            inquiry?.answered(source)
-        } else if let answer, [401, 403, 404].contains(answer.status.code) {
-            // An older version lacks the route, and may ask for a token before it says so.
             inquiry?.answered(source)
         } else {
             inquiry?.failed(source, at: Clock.now())

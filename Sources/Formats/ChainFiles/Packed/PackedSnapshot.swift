@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// Snapshots as they are published: compressed with zstd or gzip, in a tar archive, or both.
 public enum PackedSnapshot {
     /// By the file's content, whatever its name.

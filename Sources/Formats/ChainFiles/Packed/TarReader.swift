@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// Finds the one snapshot in a tar archive of the ustar, pax or GNU format. It knows the snapshot by its first bytes, so no
 /// name in the archive is read or used.
 struct TarReader {

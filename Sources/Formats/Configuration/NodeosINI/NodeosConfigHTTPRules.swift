@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import POSIX
 import Vocabulary
 
 // Checks that nodeos serves every HTTP API that prodha calls, at the address where prodha expects it.
@@ -26,7 +27,7 @@ extension NodeosHTTPServer {
     fileprivate func serves(_ target: ServiceURL) -> Bool {
         guard let path = target.unixSocket else { return endpoint?.serves(target.endpoint) ?? false }
         guard isUnixSocket, !address.hasPrefix("/") else { return address == path }
-        return path.split(separator: "/").last == address.split(separator: "/").last
+        return path.lastPathPart == address.lastPathPart
     }
 }
 

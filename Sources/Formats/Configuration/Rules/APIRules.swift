@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import POSIX
 import Vocabulary
 
 // The rules for this peer's API, listening ports and data directory.
@@ -42,7 +43,7 @@ extension ConfigurationRules {
         }
         // systemd makes the folders in /run only when the service starts.
         if findings.checksFiles, let path = configuration.apiUnixSocket?.path, !path.hasPrefix("/run/"),
-            let slash = path.lastIndex(of: "/"), FileAccess.isMissing(String(path[...slash]))
+            FileAccess.isMissing(path.parentFolder)
         {
             findings.warn(
                 "api.unix_socket", "the folder of \(path.quoted) does not exist", "create it before the start")

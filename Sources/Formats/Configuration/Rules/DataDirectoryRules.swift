@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Glibc
+import POSIX
 
 /// Where a peer keeps its data if nobody says so. That depends on the place of its file, and not on the working directory
 /// or the user: a peer that is started in another way must not look like a new one.
@@ -12,14 +13,13 @@ struct DefaultDataDirectory {
 
     /// Where a new peer's data goes.
     let usual: String
-    /// The different folders that exist already. Versions up to 0.6.0 used `./data`.
+    /// The different folders that exist already. Version 0.6.0 used `./data`.
     let existing: [String]
 
     /// - Parameter name: of the peer's own folder, such as `east-1`.
     init(named name: String, file: String, workingDirectory: String = ".") {
         let current: String = Self.resolved(workingDirectory) ?? workingDirectory
-        let path: String = file.hasPrefix("/") ? file : "\(current)/\(file)"
-        let written: String = "/" + path.split(separator: "/").dropLast().joined(separator: "/")
+        let written: String = file.opened(in: current).parentFolder
         let folder: String = Self.resolved(written) ?? written
         func data(in parent: String) -> String { "\(parent == "/" ? "" : parent)/data/\(name)" }
         let isOfSystem: Bool = folder == "/dev" || Self.systemFolders.contains { (folder + "/").hasPrefix($0) }

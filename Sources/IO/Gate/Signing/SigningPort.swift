@@ -38,7 +38,6 @@ package final class SigningPort {
             eventLoop, signers, keepsQueueOrder, report
         )
         counters = .init(publicKeys: signers.map(\.publicKey.description))
-        counters.unused = 0
     }
 
     package func setSigners(_ signers: [any BlockSigner]) {
@@ -92,7 +91,7 @@ package final class SigningPort {
         case .wrongKey:
             http = refusal(
                 500, name: "wrong_key",
-                "this gate signs for \(counters.keys.joined(separator: " and ")), not for \(request.key): compare"
+                "this gate signs for \(counters.publicKeys.joined(separator: " and ")), not for \(request.key): compare"
                     + " nodeos's signature-provider with nodeos.signer")
         }
         http.closesConnection = response.closesConnection
@@ -115,7 +114,7 @@ package final class SigningPort {
     /// Counts a request that was refused before it reached this port.
     package func countRefusal(_ reason: String) { counters.refused[reason, default: 0] += 1 }
 
-    package func countUnusedSignature() { counters.unused? += 1 }
+    package func countUnusedSignature() { counters.unused += 1 }
 
     /// An error in nodeos's own format. nodeos writes the text to its log.
     private func refusal(_ code: Int, name: String, _ what: String) -> Response {

@@ -40,8 +40,7 @@ public enum NewFile {
 
     /// - Parameter body: writes to the descriptor.
     static func create(_ path: String, _ body: (Int32) throws(SystemError) -> Void) throws(CommandError) {
-        let slash = path.lastIndex(of: "/").map { path.index(after: $0) } ?? path.startIndex
-        let temporary = "\(path[..<slash]).prodha-\(String(UInt64.random(in: 0 ... .max), radix: 36)).part"
+        let temporary = ".prodha-\(String(UInt64.random(in: 0 ... .max), radix: 36)).part".opened(in: path.parentFolder)
         TemporaryFile.begin(temporary)
         defer { TemporaryFile.end() }
         do {

@@ -101,7 +101,7 @@ struct DemoScreen: Sendable {
     // MARK: - Peers without nodeos
 
     private func header(_ region: DemoRegion) -> ScreenLine {
-        let report = state.report(of: region).map { ", \($0.state?.rawValue ?? "unknown"), epoch \($0.epoch)" } ?? ""
+        let report = state.report(of: region).map { ", \($0.state.rawValue), epoch \($0.epoch)" } ?? ""
         let (title, width) = (region.name + report, region.sites.isEmpty ? 30 : 36)
         // A long title takes the place of the first heading.
         let isLong = title.count >= width

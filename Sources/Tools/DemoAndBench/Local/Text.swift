@@ -1,12 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import CommandKit
 import Vocabulary
 
 // Formatting of numbers and columns.
 
 extension Duration {
     /// `0.8 s`.
-    var tenths: String { decimal(self / .seconds(1), 1) + " s" }
+    var tenths: String { CommandKit.tenths(self / .milliseconds(1)) }
     /// `0.79 s`.
     var hundredths: String { decimal(self / .seconds(1), 2) + " s" }
 }

@@ -26,7 +26,7 @@ extension ClusterView {
     public func activeRegion(seenFrom region: RegionView) -> String? {
         if region.isActive == true { return region.name }
         if let active = regions.first(where: { $0.isActive == true }) { return active.name }
-        return region.heard?.first { $0.report?.state == .active && $0.isRecent }?.name
+        return region.heard.first { $0.report?.state == .active && $0.isRecent }?.name
     }
 
     /// A warning if `region` is not the active one, because the operator may have meant the other.

@@ -12,7 +12,7 @@ extension RegionView {
     var obsoletePeers: [PeerView] { respondents.filter { $0.status?.production.reason == .groupSuperseded } }
 
     /// The peers that seem to be down, but run with the data of another group.
-    var peersOfOtherGroups: [Int] { Set(answers.flatMap { $0.status.evidence?.peersOfOtherGroups ?? [] }).sorted() }
+    var peersOfOtherGroups: [Int] { Set(answers.flatMap { $0.status.evidence.peersOfOtherGroups }).sorted() }
 
 }
 

@@ -13,7 +13,7 @@ public struct BundleCollector: Sendable {
     public static let defaultLogEntries = 3600
     /// The deepest nesting of a configuration. Each level is indented further, so a few bytes could become very many.
     private static let maxDepth = 16
-    /// For all pages of one peer's log together. A peer of version 0.3.0 returns only four blocks of 1 MB in a page.
+    /// For all pages of one peer's log together.
     private static let longestLogReading = TimeAmount.minutes(2)
 
     private let inspector: Inspector

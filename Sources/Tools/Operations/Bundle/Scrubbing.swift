@@ -51,7 +51,7 @@ extension LogEntryDocument {
 extension PeerFailure {
     func scrubbed(_ scrubber: Scrubber) -> PeerFailure {
         switch self {
-        case .refused, .noAnswer, .brokenOff, .otherSchemaVersion, .notListed, .unlinked: self
+        case .refused, .noAnswer, .brokenOff, .otherSchemaVersion, .outdated, .notListed, .unlinked: self
         case .portUnreachable(let text): .portUnreachable(scrubber.scrubbed(text))
         case .cannotConnect(let text): .cannotConnect(scrubber.scrubbed(text))
         case .garbage(let what): .garbage(scrubber.scrubbed(what))

@@ -24,7 +24,7 @@ public struct FailoverOutcome: Hashable, Sendable {
         public var isIndependent: Bool
 
         /// Time slots without a block.
-        public var missedSlots: Int64 { emptySlots(inMS: gapMS) }
+        public var missedSlots: Int64 { max(0, gapMS / Incident.slot - 1) }
 
         var document: Tree {
             [

@@ -102,7 +102,7 @@ extension FailoverRunner {
         let ended = retry(
             on: Endpoints.activate, as: "\(job.record.id)/activate", in: region,
             within: Step.activate.limitMS(fromIsLost: true),
-            isDone: { $0.state == .active && $0.activatedEpoch ?? .unset > job.highestEpoch },
+            isDone: { $0.state == .active && $0.activatedEpoch > job.highestEpoch },
             change: { production in
                 var request = request
                 request.expects = production.epoch
@@ -113,13 +113,13 @@ extension FailoverRunner {
             let other = job.record.from
             return FailoverOutcome(
                 .done,
-                "\(region.label) is active, and continues its own branch (epoch \(production.activatedEpoch ?? .unset)). When "
+                "\(region.label) is active, and continues its own branch (epoch \(production.activatedEpoch)). When "
                     + "\(other) hears of that, it is standby, and prodha history --loss lists what it has lost",
                 region: region.label)
         case .done(let production):
             return FailoverOutcome(
                 .done,
-                "\(region.label) is right from now on (active since epoch \(production.activatedEpoch ?? .unset)); the other "
+                "\(region.label) is right from now on (active since epoch \(production.activatedEpoch)); the other "
                     + "region stops when it hears of it: see prodha status", region: region.label)
         case .denied(let why): return .tokenRefused(why)
         case .timedOut(let last, let hasSent):

@@ -172,7 +172,7 @@ public struct Preflight: Sendable {
         if old.head == nil {
             add(.noBlock, old, "\(old.label) has no block yet", "wait for its first block")
         }
-        if old.leaderStatus?.looksForSurvivor == true {
+        if old.leaderStatus?.production.looksForSurvivor == true {
             add(
                 .survivorSearch, old,
                 "\(old.label) has returned, and has not ruled out that a survivor has continued the chain",
@@ -206,7 +206,7 @@ public struct Preflight: Sendable {
     /// A forced switch does not involve the old region, so this mainly checks that the region is really lost.
     private mutating func checkForced(_ new: RegionView, _ others: [RegionView], _ active: [RegionView]) -> RegionView?
     {
-        for region in others where region.isDenied { refuseToken(region) }
+        for region in others { refuseIfUnreadable(region) }
         let isEqual = { (region: RegionView) in
             new.isActive == true && new.activatedEpoch != nil && region.activatedEpoch == new.activatedEpoch
         }
@@ -246,7 +246,7 @@ public struct Preflight: Sendable {
     private mutating func checkFinalBranch(_ new: RegionView) {
         guard let final = new.facts?.finalBranch else { return }
         let hasOnlyOwnBranch = new.answers.allSatisfy {
-            $0.status.nodeos?.usableHead == nil || $0.status.production.holdsLastBlock == true
+            $0.status.nodeos?.usableHead == nil || $0.status.production.holdsLastBlock
         }
         let discardsIt =
             final.isAbandoned
@@ -310,14 +310,23 @@ public struct Preflight: Sendable {
 
     // MARK: - One group
 
-    private mutating func refuseToken(_ region: RegionView) {
-        add(.denied, region, "the peers of \(region.label) answer and refuse the token", CredentialChoice.remedy)
+    /// A region whose peers answer, but give this command no status, may well produce.
+    /// - Returns: whether it has refused.
+    @discardableResult private mutating func refuseIfUnreadable(_ region: RegionView) -> Bool {
+        if region.isDenied {
+            add(.denied, region, "the peers of \(region.label) answer and refuse the token", CredentialChoice.remedy)
+        } else if region.up == 0, let outdated: OutdatedVersion = region.outdatedVersion {
+            add(.outdated, region, "\(region.label) \(outdated)", OutdatedVersion.remedy)
+        } else {
+            return false
+        }
+        return true
     }
 
     /// Checks that the region answers and has a leader.
     /// - Parameter witness: the target region, whose peers may hear a region that this machine cannot reach.
     private mutating func checkReach(_ region: RegionView, heardBy witness: RegionView? = nil) {
-        if region.isDenied { return refuseToken(region) }
+        if refuseIfUnreadable(region) { return }
         guard region.up > 0 else {
             let remedy =
                 if region.arrivingBlocks != nil {
@@ -467,13 +476,13 @@ public struct Preflight: Sendable {
         _ new: RegionView, _ attached: [(PeerView, StatusDocument.Nodeos)], _ oldNodeos: [StatusDocument.Nodeos],
         _ quorum: Int
     ) {
-        if attached.allSatisfy({ $0.0.status?.evidence?.chain?.signerTest?.problem != nil }) {
+        if attached.allSatisfy({ $0.0.status?.evidence.chain?.signerTest?.problem != nil }) {
             add(
                 .signerFailed, new, "no signature can be made in \(new.label)",
                 "see what the status of its nodeos says: the key, or the keosd behind it")
         }
-        let keys = attached.compactMap(\.1.signer?.keys)
-        let oldKeys = Set(oldNodeos.compactMap(\.signer?.keys).joined())
+        let keys = attached.compactMap(\.1.signer?.publicKeys)
+        let oldKeys = Set(oldNodeos.compactMap(\.signer?.publicKeys).joined())
         let without = attached.filter { $0.1.signer == nil }.compactMap(\.0.id)
         guard !without.isEmpty else {
             let newKeys = Set(keys.filter(oldKeys.isDisjoint).joined()).sorted().map { printable($0, limit: 64) }

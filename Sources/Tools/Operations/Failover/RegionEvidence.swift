@@ -25,14 +25,14 @@ extension RegionView {
 
     /// True if the peers of `other` have heard this region recently.
     func isHeard(by other: RegionView) -> Bool {
-        other.heard?.contains { $0.name == name && $0.isRecent } ?? false
+        other.heard.contains { $0.name == name && $0.isRecent }
     }
 
     /// A region whose peers have booted beside dirty nodeos has a leader, and yet makes no block and cannot hand over.
     var mayProduce: Bool {
         guard hasLiveLeader else { return false }
         let isUsable: Bool = answers.contains { $0.status.nodeos?.usableHead != nil }
-        return !hasNodeos || isUsable && leaderStatus?.looksForSurvivor != true
+        return !hasNodeos || isUsable && leaderStatus?.production.looksForSurvivor != true
     }
 
     /// The region's highest known block, according to its own peers or to what others have `heard` from it.
@@ -65,7 +65,7 @@ extension RegionView {
         }
         guard let own = activatedEpoch else { return nil }
         for status in otherRegions.joined() {
-            let later = status.regions?.compactMap(\.report).first {
+            let later = status.regions.compactMap(\.report).first {
                 $0.region != name && $0.state == .active && $0.activatedEpoch > own
             }
             guard let later else { continue }
@@ -75,12 +75,12 @@ extension RegionView {
         return nil
     }
 
-    func lastHeard(of other: RegionView) -> HeardRegion? { heard?.first { $0.name == other.name } }
+    func lastHeard(of other: RegionView) -> HeardRegion? { heard.first { $0.name == other.name } }
 
     /// The reports of all its peers about other regions.
     var heardEverywhere: [HeardRegion] {
         answers.flatMap { answer in
-            (answer.status.regions ?? []).prefix(ClusterView.maxReported).map { HeardRegion(region: $0, by: answer.id) }
+            answer.status.regions.prefix(ClusterView.maxReported).map { HeardRegion(region: $0, by: answer.id) }
         }
     }
 
@@ -99,9 +99,6 @@ extension RegionView {
 }
 
 extension StatusDocument {
-    /// Versions up to 0.4.0 show it only as a reason, which another one can hide.
-    var looksForSurvivor: Bool { production.looksForSurvivor ?? (production.reason == .askingMembers) }
-
     /// A peer that may produce holds the lease, too.
     var holdsLease: Bool { raft.lease.held || production.canProduce }
 }

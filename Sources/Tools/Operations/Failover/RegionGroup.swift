@@ -44,7 +44,7 @@ struct RegionGroup: Sendable {
 
         /// True if a peer has heard the given region recently.
         func hears(_ region: String) -> Bool {
-            statuses.flatMap { $0.regions ?? [] }.contains { $0.name == region && $0.isRecent }
+            statuses.flatMap(\.regions).contains { $0.name == region && $0.isRecent }
         }
 
         /// Explains why there is no `leader`.

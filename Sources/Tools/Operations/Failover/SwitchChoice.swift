@@ -13,7 +13,8 @@ extension Preflight {
     private static let survivorPatienceMS: Int64 = 20_000
     /// Only an operator ends these.
     private static let lasting: [Check] = [
-        .unknownRegion, .oneRegion, .denied, .unreachable, .reachable, .noneActive, .paused, .configurationDiffers,
+        .unknownRegion, .oneRegion, .denied, .outdated, .unreachable, .reachable, .noneActive, .paused,
+        .configurationDiffers,
         .noNodeos, .noKey, .chainsDiffer, .noOwnBranch, .finalBranch,
     ]
 
@@ -35,9 +36,7 @@ extension Preflight {
         let hasOwnBranch = new.mayHaveForked(from: others) || new.hasOnlyDivergedNodeos
         let canHandOver = !hasOwnBranch && others.contains { $0.isActive == true && $0.hasLiveLeader }
         self = checks(canHandOver ? .planned : .forced, isOnOwnBranch: hasOwnBranch)
-        if new.answers.contains(where: { $0.status.production.holdsLastBlock == nil }) {
-            add(.noOwnBranch, new, "peers of \(target) run a version without --own-branch", "upgrade them", as: .fault)
-        } else if !hasOwnBranch {
+        if !hasOwnBranch {
             add(
                 .noOwnBranch, new, "no nodeos of \(target) is known to be on a branch of its own",
                 "\(target) continues the chain that its nodeos follow")

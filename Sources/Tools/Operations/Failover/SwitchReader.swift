@@ -69,19 +69,20 @@ struct SwitchReader {
         guard let look = looks[side] else { return .silent("it cannot be reached") }
         guard let status = look.leader?.status else { return .silent(look.trouble) }
         let production = status.production
-        guard let activity = production.state, RegionActivity.known.contains(activity) else {
-            return .silent("it says that it is \(printable(production.state?.rawValue ?? "", limit: 20))")
+        let activity: RegionActivity = production.state
+        guard RegionActivity.known.contains(activity) else {
+            return .silent("it says that it is \(printable(activity.rawValue, limit: 20))")
         }
         var facts = RegionFacts(
             name: status.peer.region, epoch: production.epoch, activity: activity, isPaused: production.paused,
-            activatedEpoch: production.activatedEpoch ?? .unset, head: production.head?.reference,
+            activatedEpoch: production.activatedEpoch, head: production.head?.reference,
             openSwitch: production.switch)
         facts.chainHeight = status.chainHeight
-        facts.looksForSurvivor = status.looksForSurvivor
+        facts.looksForSurvivor = production.looksForSurvivor
         facts.isInTurn = waitsForTurn && TurnWait(status) != nil
         let isTurnFar = status.liveChain?.nextTurnInMS.map { $0.value > Self.longestWaitForTurnMS } ?? false
         facts.awaitsTurn = production.canProduce && (isTurnFar || status.nodeos?.scheduled == false)
-        let third = (status.regions ?? []).filter { ![record.from, record.to].contains($0.name) }.compactMap(\.report)
+        let third = status.regions.filter { ![record.from, record.to].contains($0.name) }.compactMap(\.report)
         facts.isSuperseded = production.superseded != nil || third.contains { $0.activatedEpoch > record.fromExpects }
         return .facts(facts)
     }

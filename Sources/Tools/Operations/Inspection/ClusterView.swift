@@ -70,6 +70,8 @@ public struct ClusterView: Hashable, Sendable {
             let kind: SilentRegion.Kind =
                 if region.isDenied {
                     .unasked(remedy: CredentialChoice.remedy)
+                } else if let outdated: OutdatedVersion = region.outdatedVersion {
+                    .unasked(remedy: "it \(outdated): \(OutdatedVersion.remedy)")
                 } else if let arrival = region.arrivingBlocks {
                     .producing(arrival)
                 } else if regions.contains(where: region.isHeard(by:)) {
@@ -97,9 +99,7 @@ public struct ClusterView: Hashable, Sendable {
         let active = regions.filter { $0.isActive == true }
         if active.count > 1 {
             let which = active.map { region in
-                let epoch =
-                    region.activatedEpoch.map { "activated at epoch \($0)" } ?? region.epoch.map { "epoch \($0)" }
-                return region.label + (epoch.map { " (\($0))" } ?? "")
+                region.label + (region.activatedEpoch.map { " (activated at epoch \($0))" } ?? "")
             }
             alarms.append("\(active.count) regions are active: \(enumeration(which))\(Self.resolution(active))")
         }
@@ -186,7 +186,7 @@ public struct ClusterView: Hashable, Sendable {
         let known = regions.compactMap(\.name)
         if isDenied, known.isEmpty { return .denied("\(synopsis); \(CredentialChoice.hint)") }
         guard !known.isEmpty else { return .unreachable(regions.isEmpty ? "stopped waiting" : synopsis) }
-        guard regions.contains(where: { ($0.heard ?? []).contains { $0.name.lowercased() == name.lowercased() } })
+        guard regions.contains(where: { $0.heard.contains { $0.name.lowercased() == name.lowercased() } })
         else {
             return .unknownRegion(name, known: known)
         }

@@ -12,14 +12,14 @@ extension MembersDocument {
 }
 
 extension StatusDocument {
-    var hasChangedMembers: Bool { raft.membersIndex ?? 0 > 0 }
+    var hasChangedMembers: Bool { raft.membersIndex > 0 }
 }
 
 extension [StatusReply] {
     /// The members after the latest change that any peer has applied. Nil if they never changed.
     var changedMembers: MembersDocument? {
         compactMap(\.answer?.status).filter(\.hasChangedMembers)
-            .max { ($0.raft.membersIndex ?? 0) < ($1.raft.membersIndex ?? 0) }.map { MembersDocument($0) }
+            .max { $0.raft.membersIndex < $1.raft.membersIndex }.map { MembersDocument($0) }
     }
 }
 

@@ -60,8 +60,11 @@ extension RegionView {
         var causes = causes(detail)
         if detail >= .firstLabel, causes.count > 1 { causes = [causes[0], "and \(causes.count - 1) more"] }
         guard up > 0 else {
-            let isPlain = detail >= .states && name != nil && !isDenied && stoppedLocalPeer == nil
-            if arrivingBlocks != nil { return "\(label) produces, and only its API is unreachable" }
+            let isPlain =
+                detail >= .states && name != nil && !isDenied && stoppedLocalPeer == nil && outdatedVersion == nil
+            if arrivingBlocks != nil, outdatedVersion == nil {
+                return "\(label) produces, and only its API is unreachable"
+            }
             return isPlain ? "\(label) is unreachable" : ([unreachableClause] + causes).joined(separator: ", ")
         }
         let (first, namesLeader) = detail >= .states && state == .paused ? ("\(label) is paused", false) : clause
@@ -73,6 +76,7 @@ extension RegionView {
         if stoppedLocalPeer != nil, hasUnaskedPeer { return "whether \(label) produces is unknown here" }
         let caveat = "so whether it produces is unknown"
         if isDenied { return "\(label) refuses the token, \(caveat)" }
+        if let outdatedVersion { return "\(label) \(outdatedVersion), \(caveat) (\(OutdatedVersion.remedy))" }
         return name == nil ? "nothing is known" : "\(label) is unreachable, \(caveat)"
     }
 
@@ -92,7 +96,9 @@ extension RegionView {
             default: [detail <= .causes ? shared.sentence : shared.label]
             }
         }
-        if up == 0 { causes += missing(peers.filter { stoppedLocalPeer == nil || $0.id != localPeer?.id }, detail) }
+        if up == 0, outdatedVersion == nil {
+            causes += missing(peers.filter { stoppedLocalPeer == nil || $0.id != localPeer?.id }, detail)
+        }
         return causes.uniqued()
     }
 

@@ -258,17 +258,7 @@ public final class Inspector: Sendable {
 
     /// Decodes a status, and checks that it comes from the expected peer.
     static func status(in answer: HTTPAnswer, from target: PeerTarget) throws(PeerFailure) -> StatusDocument {
-        let body = try answer.successfulBody()
-        // The version is checked first, because a later schema may lack members that this one requires.
-        if let version = try? VersionOnly(json: body).schemaVersion, version != .current {
-            throw .otherSchemaVersion(version.number)
-        }
-        let status: StatusDocument
-        do {
-            status = try StatusDocument(json: body)
-        } catch {
-            throw .garbage("\(error)")
-        }
+        let status: StatusDocument = try StatusDocument(supported: answer.successfulBody())
         let peer = status.peer
         guard target.id ?? peer.id == peer.id, target.region ?? peer.region == peer.region else {
             throw .someoneElse(region: peer.region, id: peer.id)
@@ -296,10 +286,6 @@ public final class Inspector: Sendable {
     ) throws -> Answer {
         try Answer(json: wait(for: send(endpoint, query: query, to: target, maxBytes: maxBytes)).successfulBody())
     }
-}
-
-private struct VersionOnly: Document {
-    var schemaVersion: SchemaVersion
 }
 
 extension HTTPAnswer {

@@ -111,7 +111,7 @@ public struct LiveCheck: Hashable, Sendable {
             findings.append(finding)
         }
         guard let configuration, configuration.selfID == id, uncompared.contains(id) else { return }
-        if let running = status.nodeos?.signer?.keys,
+        if let running = status.nodeos?.signer?.publicKeys,
             case let written = configuration.nodeos.signer?.keys.map({ "\($0.publicKey)" }) ?? [],
             Set(running) != Set(written)
         {
@@ -179,10 +179,10 @@ struct ClockSpread {
     let apart: Double
     let text: String
 
-    /// Returns nil if no peer reports its time.
+    /// Returns nil without answers.
     init?(_ answers: [(name: String, answer: PeerAnswer)]) {
-        let offsets = answers.compactMap { name, answer in
-            answer.clockOffset.map { (name: name, offset: $0, uncertainty: answer.roundTrip.value / 2) }
+        let offsets = answers.map { name, answer in
+            (name: name, offset: answer.clockOffset, uncertainty: answer.roundTrip.value / 2)
         }
         .sorted { $0.offset < $1.offset }
         guard let first = offsets.first, let last = offsets.last else { return nil }

@@ -58,7 +58,7 @@ extension ClusterView {
         guard let name, !name.isNumber, region(named: given)?.peers(named: name).isEmpty != false else {
             return given
         }
-        let names = regions.compactMap(\.name) + regions.flatMap { $0.heard ?? [] }.map(\.name)
+        let names = regions.compactMap(\.name) + regions.flatMap(\.heard).map(\.name)
         let found =
             regions.first { !$0.peers(named: name).isEmpty }?.name ?? names.first { $0.lowercased() == name.region }
         guard let found else { return given }

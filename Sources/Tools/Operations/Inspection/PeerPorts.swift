@@ -82,7 +82,7 @@ struct PeerPorts: Hashable, Sendable {
         let answers: [EventLoopFuture<StatusReply>] = reports.map { report in
             guard let peer = hiddenPeer(of: report, local: local) else { return eventLoop.makeSucceededFuture(report) }
             return status(of: peer, as: identity, timeoutMS: timeoutMS, on: eventLoop).map { answer in
-                guard let answer, answer.status.evidence?.links?.contains(where: { !$0.copies.isEmpty }) == true else {
+                guard let answer, answer.status.evidence.links.contains(where: { !$0.copies.isEmpty }) else {
                     return StatusReply(target: report.target, outcome: .failure(.unlinked))
                 }
                 return StatusReply(target: report.target, outcome: .success(answer))
@@ -91,15 +91,20 @@ struct PeerPorts: Hashable, Sendable {
         return EventLoopFuture.whenAllSucceed(answers, on: eventLoop)
     }
 
-    /// Nil if something else than this peer answers.
+    /// Nil if something else than this peer answers. Fails with a `StatusInquiry.Failure`, or with `PeerFailure.outdated`.
     fileprivate func status(of peer: Peer, as identity: TLSIdentity?, timeoutMS: Int64, on eventLoop: any EventLoop)
         -> EventLoopFuture<PeerAnswer?>
     {
         let start = NIODeadline.now()
-        return StatusInquiry.ask(peer.address, as: identity, timeout: .milliseconds(timeoutMS), on: eventLoop).map {
-            json in
-            guard let status = try? StatusDocument(json: json), status.peer.id == peer.id, status.peer.region == region
-            else { return nil }
+        let inquiry: EventLoopFuture<[UInt8]> = StatusInquiry.ask(
+            peer.address, as: identity, timeout: .milliseconds(timeoutMS), on: eventLoop)
+        return inquiry.flatMapThrowing { json in
+            let status: StatusDocument
+            do throws(PeerFailure) { status = try StatusDocument(supported: json) } catch {
+                guard error.outdatedVersion == nil else { throw error }
+                return nil
+            }
+            guard status.peer.id == peer.id, status.peer.region == region else { return nil }
             return PeerAnswer(
                 status: status, at: .now, roundTrip: Milliseconds(nanoseconds: (NIODeadline.now() - start).nanoseconds))
         }
@@ -113,7 +118,8 @@ struct PeerPorts: Hashable, Sendable {
             case .noAnswer: .portUnreachable("no answer within \(timeoutMS) ms")
             // Only the API's refusal shows that the machine runs.
             case .cannotConnect(let reason) where ofAPI.failure == .refused: .portUnreachable(reason)
-            case .cannotConnect, nil: nil
+            case .cannotConnect: nil
+            case nil: error as? PeerFailure
             }
         return failure.map { StatusReply(target: ofAPI.target, outcome: .failure($0)) } ?? ofAPI
     }
@@ -139,7 +145,7 @@ struct PeerPorts: Hashable, Sendable {
                 answer.map { StatusReply(target: report.target, outcome: .success($0)) } ?? report
             }.recover { error in
                 guard case StatusInquiry.Failure.declined(let why) = error else {
-                    guard hiddenPeer(of: report, local: local) != nil else { return report }
+                    guard error is PeerFailure || hiddenPeer(of: report, local: local) != nil else { return report }
                     return Self.judged(report, byPort: error, timeoutMS: timeoutMS)
                 }
                 return unasked("its peer port gives no status (\(why))")

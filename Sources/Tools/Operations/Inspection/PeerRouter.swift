@@ -148,9 +148,6 @@ final class PeerRouter {
         return switch error.error.name {
         case ErrorKind.peerUnreachable.name: .notPassedOn(printable(error.message, limit: 400))
         case ErrorKind.peerSilent.name: .noAnswer(after: .milliseconds(timeoutMS))
-        // Version 0.1.0 does not have this route.
-        case ErrorKind.notFound.name where error.message.contains(Endpoints.forwardingPrefix):
-            .notPassedOn("\(relay.name) of \(relay.region ?? "?") cannot relay requests: update its prodha")
         default: nil
         }
     }

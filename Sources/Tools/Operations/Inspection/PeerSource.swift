@@ -111,8 +111,8 @@ extension StatusDocument {
 
     /// A status has no APIs of other regions, so these peers are reached through a relay.
     var peersOfOtherRegions: [PeerTarget] {
-        (regions ?? []).flatMap { region in
-            (region.peers ?? []).map { PeerTarget(region: region.name, id: $0.id, api: nil, origin: .derived) }
+        regions.flatMap { region in
+            region.peers.map { PeerTarget(region: region.name, id: $0.id, api: nil, origin: .derived) }
         }.prefix(ClusterView.maxReported).map { $0 }
     }
 
@@ -123,7 +123,7 @@ extension StatusDocument {
             Set([status.peer.address] + status.peers.map(\.address))
         }
         func lists(_ status: StatusDocument, _ other: StatusDocument) -> Bool {
-            (status.regions ?? []).contains { $0.name == other.peer.region }
+            status.regions.contains { $0.name == other.peer.region }
         }
         let sameRegion = others.filter { $0.peer.region == peer.region }
         guard sameRegion.isEmpty else {

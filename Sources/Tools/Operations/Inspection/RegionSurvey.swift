@@ -107,7 +107,7 @@ extension RegionView {
     }
 
     private var remedyOfMissingConfirmation: String {
-        let others = heard ?? []
+        let others = heard
         let silent = others.filter { !$0.isRecent }
         let names = (silent.isEmpty ? others : silent).map { printable($0.name, limit: 64) }
         let other = names.isEmpty ? "the other region" : enumeration(names)
@@ -136,7 +136,7 @@ extension RegionView {
     var strays: [Symptom] {
         answers.compactMap { answer in
             if wasRemoved(answer.id) {
-                let service = answer.status.evidence?.service ?? "prodha@\(answer.id)"
+                let service = answer.status.evidence.service
                 return Symptom(
                     "peer \(answer.id) was removed from the group and still runs",
                     remedy: "on its machine: " + shell("systemctl disable --now \(service)"))
@@ -188,6 +188,7 @@ extension PeerView {
         switch failure {
         case _ where failure.isDenial: return unasked(CredentialChoice.remedy, seen: ofAPI)
         case .httpError(_, name: .some, _): return unasked(elsewhere, seen: ofAPI)
+        case .outdated: return unasked(OutdatedVersion.remedy, seen: failure.message)
         case .cannotBeCalled: return unasked(elsewhere, seen: failure.message)
         case .notListed where isRunning:
             return unasked("write the lines of prodha validate --live into this machine's file", seen: failure.message)

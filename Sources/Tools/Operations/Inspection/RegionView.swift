@@ -111,10 +111,12 @@ public struct RegionView: Hashable, Sendable {
     var upText: String? { hasUnaskedPeer || up == 0 && stoppedLocalPeer != nil ? nil : "\(up) of \(total) up" }
     /// Enough peers answer, but too many of them came without data to elect a leader.
     var lacksVotes: Bool {
-        let voters = answers.filter { $0.status.evidence?.voter ?? true }
+        let voters = answers.filter(\.status.evidence.voter)
         let hasData = voters.contains { $0.status.production.epoch.isSet }
         return leader == nil && hasQuorum && hasData && voters.count < quorum ?? 0
     }
+    /// That of a peer that is too old to give a status.
+    var outdatedVersion: OutdatedVersion? { peers.lazy.compactMap(\.report.failure?.outdatedVersion).first }
     var hasQuorum: Bool { quorum.map { up >= $0 } ?? false }
     public var leaseHolders: [Int] { answers.filter(\.status.raft.lease.held).map(\.id) }
     /// The peers that report that they may produce.
@@ -196,14 +198,12 @@ public struct RegionView: Hashable, Sendable {
 
     /// Nil if the answers do not decide it.
     public var standing: RegionActivity? {
-        guard isActive != nil, let production = latest?.production else { return nil }
-        return production.state ?? (production.regionActive ? .active : .standby)
+        isActive == nil ? nil : latest?.production.state
     }
 
-    /// The most recent report about each other region. Nil if no peer's status has such reports.
-    public var heard: [HeardRegion]? {
-        guard answers.contains(where: { $0.status.regions != nil }) else { return nil }
-        return heardEverywhere.grouped(by: \.name).compactMap { _, reports in
+    /// The most recent report about each other region.
+    public var heard: [HeardRegion] {
+        heardEverywhere.grouped(by: \.name).compactMap { _, reports in
             reports.min { $0.age?.value ?? .infinity < $1.age?.value ?? .infinity }
         }
     }

@@ -34,10 +34,8 @@ public struct PeerAnswer: Hashable, Sendable {
     public var roundTrip: Milliseconds
 
     /// How many milliseconds the peer's clock is ahead of this machine's, accurate to half the round trip.
-    public var clockOffset: Double? {
-        status.peer.time.map {
-            Double($0.unixMilliseconds) - (Double(at.unixMilliseconds) - roundTrip.value / 2)
-        }
+    public var clockOffset: Double {
+        Double(status.peer.time.unixMilliseconds) - (Double(at.unixMilliseconds) - roundTrip.value / 2)
     }
 
     public init(status: StatusDocument, known: [KnownStatus] = [], at: UTCInstant, roundTrip: Milliseconds) {
@@ -52,6 +50,31 @@ public struct PeerAnswer: Hashable, Sendable {
     var members: [Int] { (status.peers.map(\.id) + [id]).sorted() }
     /// The leader according to this peer. Its own role takes precedence over its `leader_id`.
     var leaderID: Int? { status.raft.role == .leader ? id : status.raft.leaderID >= 0 ? status.raft.leaderID : nil }
+}
+
+extension StatusDocument {
+    private struct Schema: Document {
+        var schemaVersion: SchemaVersion
+    }
+
+    private struct Program: Document {
+        struct Peer: DocumentPart {
+            var version: String
+        }
+
+        var peer: Peer
+    }
+
+    /// Checks the versions first, because a status of another one may lack members that this one requires.
+    init(supported json: some Collection<UInt8>) throws(PeerFailure) {
+        if let schema: SchemaVersion = try? Schema(json: json).schemaVersion, schema != .current {
+            throw .otherSchemaVersion(schema.number)
+        }
+        if let outdated: OutdatedVersion = try? OutdatedVersion(Program(json: json).peer.version) {
+            throw .outdated(outdated)
+        }
+        do { try self.init(json: json) } catch { throw .garbage("\(error)") }
+    }
 }
 
 /// Why a peer returned no status.
@@ -71,6 +94,7 @@ public enum PeerFailure: Error, Hashable, Sendable {
     /// `name` is nil unless the body is one of prodha's error documents.
     case httpError(status: Int, name: String?, message: String)
     case otherSchemaVersion(Int)
+    case outdated(OutdatedVersion)
     /// A different peer answers at this address.
     case someoneElse(region: String, id: Int)
     /// This client does not support the API's URL.
@@ -100,11 +124,14 @@ public enum PeerFailure: Error, Hashable, Sendable {
                 "other_schema_version", "unreadable",
                 "it speaks schema version \(number), this tool \(SchemaVersion.current.number)"
             )
+        case .outdated(let version): ("outdated_version", "too old", "it \(version)")
         case .someoneElse(let region, let id): ("someone_else", "not found", "peer \(id) of \(region) answers there")
         case .cannotBeCalled(let text): ("cannot_be_called", "not asked", text)
         case .notListed: ("not_listed", "not asked", "the file does not list it")
         }
     }
+
+    var outdatedVersion: OutdatedVersion? { if case .outdated(let version) = self { version } else { nil } }
 
     /// The token is missing or was rejected.
     public var isDenial: Bool {
@@ -126,7 +153,8 @@ public enum PeerFailure: Error, Hashable, Sendable {
         case .refused, .cannotConnect, .noAnswer, .notListed, .portUnreachable: true
         // A proxy reports that its upstream is down.
         case .httpError(502...504, name: nil, _): true
-        case .brokenOff, .garbage, .httpError, .otherSchemaVersion, .someoneElse, .cannotBeCalled, .unlinked: false
+        case .brokenOff, .garbage, .httpError, .otherSchemaVersion, .outdated, .someoneElse, .cannotBeCalled, .unlinked:
+            false
         }
     }
 }

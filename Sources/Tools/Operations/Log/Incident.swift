@@ -205,9 +205,8 @@ extension RegionView {
                 notes.append("peer \(id) returned no events")
                 return nil
             }
-            let clock = answer.clockOffset.map {
-                Incident.ClockOffset(peer: id, offset: $0, uncertainty: answer.roundTrip.value / 2)
-            }
+            let clock = Incident.ClockOffset(
+                peer: id, offset: answer.clockOffset, uncertainty: answer.roundTrip.value / 2)
             return .init(peer: id, term: answer.term, clock: clock, events: page.events, start: answer.start)
         }
     }

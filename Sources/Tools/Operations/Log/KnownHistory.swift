@@ -102,7 +102,7 @@ extension PeerAnswer {
     /// When the peer started, by its own clock.
     var start: UTCInstant {
         let span = Double(UTCInstant.range.upperBound)
-        let start = Double(at.unixMilliseconds) + (clockOffset ?? 0) - status.peer.uptimeMS.value
+        let start = Double(at.unixMilliseconds) + clockOffset - status.peer.uptimeMS.value
         return UTCInstant(unixMilliseconds: Int64(min(max(start, 0), span)))
     }
 }

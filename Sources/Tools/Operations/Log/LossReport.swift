@@ -23,9 +23,10 @@ public struct RegionLoss: Hashable, Sendable {
     /// Whether all that the region has was fetched.
     public var isComplete: Bool { document != nil && records.allSatisfy { $0.failure == nil } }
 
-    /// `document`, if it has a loss of which no peer has a record: the peers are older, or it was discarded.
-    fileprivate var unrecorded: LossDocument? {
-        records.contains { $0.summary.superseded.epoch == document?.superseded?.epoch } ? nil : document
+    /// The region was superseded, and no peer that answers has a record of that, perhaps because it was discarded.
+    fileprivate var hasUnrecordedLoss: Bool {
+        guard let epoch: Epoch = document?.superseded?.epoch else { return false }
+        return !records.contains { $0.summary.superseded.epoch == epoch }
     }
 
     /// A forced activation, from the history of the activated region.
@@ -60,7 +61,7 @@ extension Inspector {
                 givenUp: best == nil ? givenUp(region, view.regions) : nil,
                 records: records(in: answers, isPacked: isPacked),
                 peerNotes: (isUndecided ? [caution] : [])
-                    + answers.flatMap { peer, document in (document.notes ?? []).map { "\(peer.name): \($0)" } })
+                    + answers.flatMap { peer, document in document.notes.map { "\(peer.name): \($0)" } })
         }
     }
 
@@ -93,7 +94,7 @@ extension RegionLoss.GivenUp {
 extension LossDocument {
     /// A peer that has compared its blocks with the chain lists fewer of them than one that has not.
     fileprivate var rank: (Epoch, Int, Int, Int) {
-        let isExact = !truncated && records?.last?.decided == true
+        let isExact = !truncated && records.last?.decided == true
         return (superseded?.epoch ?? .unset, isExact ? 1 : 0, forkKnown ? 1 : 0, blocks.count)
     }
 }
@@ -105,26 +106,11 @@ extension Report<RegionLoss> {
 
     private func table(_ loss: RegionLoss) -> String {
         var parts = loss.records.map { lines(of: $0, in: loss.region ?? "the group").printedLines }
-        if parts.isEmpty || loss.unrecorded?.superseded != nil { parts.append(tableWithoutRecord(loss)) }
+        if parts.isEmpty || loss.hasUnrecordedLoss {
+            let text: String = "\(printable(loss.region ?? "the group")): \(summary(loss))"
+            parts.append(wrapped(text, width: width).map(style.bold).printedLines)
+        }
         return parts.joined(separator: "\n") + loss.peerNotes.flatMap(problemLines).printedLines
-    }
-
-    private func tableWithoutRecord(_ loss: RegionLoss) -> String {
-        var lines = wrapped("\(printable(loss.region ?? "the group")): \(summary(loss))", width: width)
-            .map(style.bold)
-        if let document = loss.document, let superseded = document.superseded, document.records == nil {
-            if let at = superseded.at { lines += bullet("This region learned of the switch at \(at).") }
-            lines += warningLines(
-                "This list is from an older version, which does not compare it with the chain, and forgets it at the "
-                    + "next activation. Save it, and look for each transaction in the chain before it is signed anew.")
-        }
-        let rows = (loss.document?.blocks ?? []).map { block in
-            let ids = block.transactions.map { printable($0, limit: 64) }.joined(separator: " ")
-            return [String(block.blockNum), printable(block.blockID, limit: 64), ids.isEmpty ? "none" : ids]
-        }
-        let listing = Listing(titles: ["block", "id", "transactions"], numbers: [0], rows: rows, width: width)
-        if !rows.isEmpty { lines += listing.lines(style) }
-        return lines.printedLines
     }
 
     private func summary(_ loss: RegionLoss) -> String {
@@ -133,20 +119,7 @@ extension Report<RegionLoss> {
         guard let superseded = document.superseded else { return "it has no record of a loss" }
         let base = superseded.base.map { " from block \($0.blockNum)" } ?? ""
         let before = "\(printable(superseded.by, limit: 64)) continued\(base), epoch \(superseded.epoch)"
-        if document.records != nil { return "\(before); no peer that answers has a record of what was lost" }
-        let count = counted(document.blocks.count, "block")
-        let transactions = counted(document.blocks.reduce(0) { $0 + $1.transactions.count }, "transaction")
-        if !document.forkKnown {
-            let more = document.truncated ? ", and some that are no longer in the log or too many to list" : ""
-            return "\(before); which of this region's blocks are on its chain is not known here: up to \(count) with "
-                + "\(transactions) may exist only here\(more)"
-        }
-        if document.truncated {
-            return "\(before); at least \(count) with \(transactions) exist only here: there are too many to list, "
-                + "or some are no longer in the log"
-        }
-        return document.blocks.isEmpty
-            ? "\(before); no block exists only here" : "\(before); \(count) with \(transactions) exist only here"
+        return "\(before); no peer that answers has a record of what was lost"
     }
 
     private func document(_ losses: [RegionLoss]) -> Tree {
@@ -170,13 +143,6 @@ extension Report<RegionLoss> {
                 ])
             }
             rows += loss.records.flatMap { $0.rows(in: loss.region) }
-            guard let document = loss.unrecorded else { continue }
-            for block in document.blocks {
-                rows.append([
-                    loss.region, document.superseded?.by, document.superseded?.epoch, block.blockNum, block.blockID,
-                    block.transactions.joined(separator: " "), document.forkKnown ? "lost" : "perhaps_lost",
-                ])
-            }
         }
         return tsvTable(["region", "superseded_by", "epoch", "block_num", "block_id", "transactions", "what"], rows)
     }

@@ -35,7 +35,7 @@ extension Inspector {
 
     /// Each peer makes its own records, so one that was away or is new may lack some, or have a part only.
     func records(in answers: [LossAnswer], isPacked: Bool) -> [RecordedLoss] {
-        let all = answers.flatMap { peer, document in (document.records ?? []).map { (peer: peer, summary: $0) } }
+        let all = answers.flatMap { peer, document in document.records.map { (peer: peer, summary: $0) } }
         return Dictionary(grouping: all, by: \.summary.superseded.epoch).sorted { $0.key < $1.key }.map { _, copies in
             let copies = copies.sorted { $0.summary.rank > $1.summary.rank }
             let keptBy = copies.filter(\.summary.saved).compactMap(\.peer.id).sorted()

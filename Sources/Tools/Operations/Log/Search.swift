@@ -206,7 +206,7 @@ extension ClusterView {
         let latest = regions.filter { $0.up > 0 }.compactMap(\.activatedEpoch).max()
         func isCurrent(_ peer: PeerView) -> Bool {
             guard let production = peer.status?.production, production.regionActive else { return true }
-            return production.activatedEpoch == nil || production.activatedEpoch == latest
+            return production.activatedEpoch == latest
         }
         return (regions.filter { $0.isActive == true } + regions.filter { $0.isActive != true })
             .flatMap(\.respondents).filter(isCurrent).map(\.report.target)

@@ -21,7 +21,7 @@ extension RegionView {
     /// no peer can tell.
     private var ageOfOutdatedTurns: Double? {
         guard let last = lastTurns.last, let now = answers.map(\.at).max(),
-            let round = (chainWitness ?? answers.map(\.status).first { $0.nodeos != nil })?.evidence?.chain?.roundMS
+            let round = (chainWitness ?? answers.map(\.status).first { $0.nodeos != nil })?.evidence.chain?.roundMS
         else { return nil }
         let age = Double(now.unixMilliseconds) - Double(last.at.unixMilliseconds)
         return age > round.value + Self.longestTurnReport.value ? age : nil

@@ -23,7 +23,7 @@ extension RegionView: TreeValue {
             "active": isActive, "epoch": epoch, "standing": standing?.rawValue, "activated_epoch": activatedEpoch,
             "switch": Tree(encoding: openSwitch), "superseded": Tree(encoding: superseded),
             "last_drill": Tree(encoding: lastDrill), "ready": readiness?.isReady, "readiness": readiness?.text,
-            "heard": (heard ?? []).map(Self.document), "pause": pause.map(Self.document),
+            "heard": heard.map(Self.document), "pause": pause.map(Self.document),
             "maintenance": maintenance.map { ["peer": $0.peer, "act": Self.document($0.act)] as Tree },
             "leader_id": leader?.id, "leader_term": leader?.term, "lease_holders": leaseHolders,
             "producers": producers, "quiet_ms": quiet, "quorum_size": quorum, "up": up, "total": total,

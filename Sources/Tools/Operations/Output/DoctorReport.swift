@@ -150,7 +150,7 @@ extension Report<Examination> {
 }
 
 extension PeerView {
-    fileprivate var productionTest: StatusDocument.ProductionTest? { status?.evidence?.chain?.productionTest }
+    fileprivate var productionTest: StatusDocument.ProductionTest? { status?.evidence.chain?.productionTest }
 
     fileprivate var lastProofs: [String] {
         guard let test = productionTest else { return [] }
@@ -218,10 +218,10 @@ extension RegionView.Loss: TreeValue {
 }
 
 extension RegionView {
-    /// Nil without an answer, and for a peer of an older version that shows no fault: it cannot prove more.
+    /// Nil without an answer, and for a peer that is no longer a member.
     func isReady(_ peer: PeerView) -> Bool? {
         guard let status = peer.status, !wasRemoved(status.peer.id) else { return nil }
-        return results(of: peer).obstacle != nil ? false : status.evidence == nil ? nil : true
+        return results(of: peer).obstacle == nil
     }
 
     /// "ready", or the one reason why not.

@@ -130,7 +130,7 @@ public struct StatusScreen: Sendable {
         }
         if let missed = region.missedSlots { facts.append(missed) }
         let answering = view.regions.filter { $0.up > 0 }.map(\.name)
-        for other in region.heard ?? [] where !answering.contains(other.name) { facts.append(other.text) }
+        for other in region.heard where !answering.contains(other.name) { facts.append(other.text) }
         return facts
     }
 
@@ -155,10 +155,8 @@ extension RegionView {
 
     fileprivate var missedSlots: String? {
         let counter = peers.first { $0.isLeader && $0.status != nil } ?? peers.first { $0.status?.nodeos != nil }
-        guard let counter, let status = counter.status,
-            let missed = status.production.missedSlots
-        else { return nil }
-        let count = missed.values.reduce(0, &+)
+        guard let counter, let status = counter.status else { return nil }
+        let count = status.production.missedSlots.values.reduce(0, &+)
         guard count > 0 else { return nil }
         return "\(counted(Int(clamping: count), "time slot")) went without a block since \(counter.name) started, "
             + "\(span(status.peer.uptimeMS.value)) ago; prodha history has the reasons"

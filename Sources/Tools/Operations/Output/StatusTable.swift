@@ -47,8 +47,8 @@ struct StatusTable {
 
     /// With Savanna: the finalizer keys that the peer's nodeos votes with, and how many blocks are not final.
     private func finality(_ status: StatusDocument, _ style: Style) -> [String] {
-        guard let nodeos = status.nodeos, let finalizers = nodeos.finalizers, !finalizers.isEmpty else { return [] }
-        var parts = finalizers.map { finalizer in
+        guard let nodeos = status.nodeos, !nodeos.finalizers.isEmpty else { return [] }
+        var parts = nodeos.finalizers.map { finalizer in
             "votes as \(printable(finalizer.publicKey, limit: 20)), last for block \(finalizer.lastVoteBlockNum), "
                 + "\(span(finalizer.lastVoteMS.value)) ago"
         }

@@ -18,7 +18,7 @@ extension Inspector {
     private static let mostAttempts = 5
 
     /// Gives `take` these bytes of a kept snapshot, in order. It blocks like `wait(for:)`.
-    /// - Parameter compressed: a wish. A peer of version 0.4.0 ignores it.
+    /// - Parameter compressed: a wish. The answer says whether a part is compressed.
     package func fetch(
         _ block: BlockID, bytes: Range<UInt64>, compressed: Bool, from peer: PeerTarget,
         take: ([UInt8]) throws(CommandError) -> Void

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import FoundationEssentials
+import POSIX
 import Vocabulary
 
 /// Where the folders and files of a container are on the machine.

@@ -3,6 +3,7 @@
 import ChainFiles
 import CommandKit
 import Configuration
+import POSIX
 import Vocabulary
 
 /// What is known of a nodeos in a container. All paths are the container's, and only `mounts` leads to the machine's.

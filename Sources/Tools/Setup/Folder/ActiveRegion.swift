@@ -13,10 +13,10 @@ struct ActiveRegion {
     init(_ statuses: [StatusDocument]) {
         let reports = statuses.flatMap { status in
             let own = status.production
-            let others = (status.regions ?? []).compactMap(\.report).map {
+            let others = status.regions.compactMap(\.report).map {
                 (region: $0.region, epoch: $0.epoch, isActive: $0.state == .active, since: $0.activatedEpoch)
             }
-            return [(status.peer.region, own.epoch, own.regionActive, own.activatedEpoch ?? own.epoch)] + others
+            return [(status.peer.region, own.epoch, own.regionActive, own.activatedEpoch)] + others
         }
         let latest = reports.grouped(by: \.region).compactMap { $0.elements.max { $0.epoch < $1.epoch } }
         // A lost region stays active in the last report of it, and the one that was forced has a later activation.

@@ -5,6 +5,7 @@ import Configuration
 import Crypto
 import FoundationEssentials
 import Glibc
+import POSIX
 import SwiftASN1
 import Vocabulary
 import X509
@@ -82,7 +83,7 @@ public struct CertificateAuthority: Sendable {
 
     func enrolledPeers() throws(CommandError) -> [String] {
         if let denial = DeniedRead(folder) { throw .cannotWrite("\(denial)") }
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
+        let names = fileNames(in: folder)
         let peers = names.filter { $0.hasSuffix(".cnf") && $0 != "ca.cnf" }.map { String($0.dropLast(4)) }.sorted()
         guard !peers.isEmpty else {
             throw .cannotWrite("\(folder) was not created by `prodha setup`: name its folder with --directory")

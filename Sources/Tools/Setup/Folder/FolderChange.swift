@@ -6,6 +6,7 @@ import Configuration
 import FoundationEssentials
 import Glibc
 import Operations
+import POSIX
 import Vocabulary
 
 /// Changes the folder of a group that runs: its machines, its regions, its queue, or who may call its API. A new machine gets
@@ -43,7 +44,7 @@ public struct FolderChange {
         guard let first = archives.first else {
             throw .cannotWrite("\(folder.path) has none of the machines' archives any more: copy them back")
         }
-        for name in (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
+        for name in fileNames(in: folder.path)
         where name.hasSuffix(".tar" + Self.removedSuffix) {
             removed.append(try MachineArchive(reading: "\(folder.path)/\(name)"))
         }
@@ -60,7 +61,7 @@ public struct FolderChange {
             (order.firstIndex(of: machine.region) ?? order.count, machine.id)
         }
         archives.sort { place($0.machine) < place($1.machine) }
-        // In a region that version 0.4.0 or an earlier one has added, a file can name the key of another machine.
+        // In a stored folder, a file of an added region can name the key of another machine.
         for index in archives.indices { archives[index].nameOwnFinalizerKey() }
         former = archives
     }

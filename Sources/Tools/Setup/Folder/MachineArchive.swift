@@ -3,6 +3,7 @@
 import CommandKit
 import Configuration
 import Keys
+import POSIX
 import Vocabulary
 
 /// One machine's archive from `prodha setup`. The archives are the folder's only record of the group.

@@ -53,7 +53,7 @@ public struct SetupFolder: Sendable {
 
     /// The copies of each `config.ini` from before prodha.
     func originals() throws(CommandError) -> [InputFile] {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
+        let names = fileNames(in: path)
         return try names.filter { $0.hasSuffix(Self.originalSuffix) }.sorted().map(authority.file).map(
             InputFile.init(reading:))
     }
@@ -159,7 +159,7 @@ public struct SetupFolder: Sendable {
     }
 
     public func renewalSteps(_ peer: String, _ archive: String) -> String {
-        let name = archive.split(separator: "/").last ?? ""
+        let name = archive.lastPathPart
         let instance = groupName ?? String(peer.split(separator: "-").last ?? "")
         let commands = ShellCommand.lines([
             "tar -xf \(name) -C \(UsualFile.folder)", "systemctl reload prodha@\(instance)",

@@ -15,7 +15,7 @@ struct SetupRecord: Codable {
     var services: [String: NodeosService]
     var steps: [SetupStep]
 
-    /// Nil for a folder of an older version.
+    /// Nil if the folder has none.
     static func read(in folder: String) throws(CommandError) -> Self? {
         let path = "\(folder)/\(file)"
         if access(path, F_OK) != 0, [ENOENT, ENOTDIR].contains(errno) { return nil }

@@ -36,7 +36,7 @@ public enum ArchiveInstallation {
         }
         var entries =
             (archive.groupName == nil ? [] : [Tar.Entry(name: "", bytes: [], access: .folder)]) + archive.entries
-        // The archives of version 0.1.0 may lack this entry.
+        // A stored archive may lack this entry.
         if let first = entries.firstIndex(where: { $0.name.hasPrefix("tls/") }), entries[first].name != "tls/" {
             entries.insert(Tar.Entry(name: "tls/", bytes: [], access: .folder), at: first)
         }

@@ -3,6 +3,7 @@
 import ChainFiles
 import Glibc
 import Keys
+import POSIX
 import Vocabulary
 
 /// The numbered backups that `install` makes of nodeos's `config.ini`, like `config.ini.~1~`.
@@ -13,7 +14,7 @@ enum ConfigBackups {
             .map { "\(folder)/\($0)" }
     }
 
-    /// Leaves those that have a key or the gate's secret to their owner. Up to version 0.6.0, they kept their mode. The backup
+    /// Leaves those that have a key or the gate's secret to their owner. Version 0.6.0 has left them their mode. The backup
     /// of a symbolic link leads to the old file, and its content shows that it is no other file of the system.
     static func restrict(of file: String) {
         for path in all(of: file) {

@@ -5,6 +5,7 @@ import Checks
 import CommandKit
 import Configuration
 import Glibc
+import POSIX
 import Vocabulary
 
 /// A `group.yaml` as text, so that single keys can be replaced while all other lines stay as they are.

@@ -6,6 +6,7 @@ import CommandKit
 import Configuration
 import Glibc
 import Operations
+import POSIX
 import Vocabulary
 
 // What the units of this machine say. The files are read, because a peer may not be able to ask systemd.

@@ -3,6 +3,7 @@
 import CommandKit
 import Configuration
 import Glibc
+import POSIX
 import Vocabulary
 
 /// The folders that setup gives a nodeos. One has the socket of the APIs that only prodha may call. The other has a

@@ -5,6 +5,7 @@ import ChainFiles
 import CommandKit
 import FoundationEssentials
 import Glibc
+import POSIX
 import Vocabulary
 
 /// How the operator's nodeos is run: enough to find its data, and to run it once with a snapshot.
@@ -15,7 +16,7 @@ package struct NodeosLaunch: Hashable, Codable {
     package var account: Account
     /// Those of the command line that the run with a snapshot gets. None of them has a key.
     package var options: [NodeosOption]
-    /// The values of `NodeosProgram.variables`. A restore that version 0.5.0 has begun has none.
+    /// The values of `NodeosProgram.variables`. A stored restore may have none.
     private var variables: [String: String]?
 
     /// For the run with a snapshot. The caller's own variables serve where nodeos's start shows none.

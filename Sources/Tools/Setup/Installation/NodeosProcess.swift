@@ -21,7 +21,7 @@ public struct NodeosProcess {
 
     /// Every process of the machine. Only a nodeos has a `configFile`.
     static var all: [Self] {
-        ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap { pid_t($0) }.sorted().map(
+        fileNames(in: "/proc").compactMap { pid_t($0) }.sorted().map(
             Self.init)
     }
 

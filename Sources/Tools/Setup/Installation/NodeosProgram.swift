@@ -2,6 +2,7 @@
 
 import CommandKit
 import Glibc
+import POSIX
 import Vocabulary
 
 /// The program that a script or unit starts as nodeos, found as that start would find it. root's own PATH

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import CommandKit
+import POSIX
 import Vocabulary
 
 /// Where a machine's nodeos has its file, who runs it, and how it is restarted. What is nil is not known: the commands
@@ -19,7 +20,7 @@ package struct NodeosService: Hashable, Sendable, Codable {
         /// `owner` is the user whose own service manager runs the unit.
         case unit(name: String?, owner: String?)
         case script(Script)
-        /// The script makes the container anew. Up to version 0.5.0, setup recorded it only if options had moved.
+        /// The script makes the container anew. A stored record may lack it if no options had moved.
         case container(engine: String, name: String, script: Script?)
         case unknown
     }
@@ -37,7 +38,7 @@ package struct NodeosService: Hashable, Sendable, Codable {
     var manager = Manager.unit(name: "nodeos", owner: nil)
     /// The options that the operator must remove from the command line.
     var movedOptions: String?
-    /// Set if nodeos runs in a container: those that its script shows. Absent up to version 0.5.0, like the next one.
+    /// Set if nodeos runs in a container: those that its script shows. A stored record may lack it, and the next one.
     var mounts: ContainerMounts?
     /// Its unit lets it write only to certain folders.
     var isConfined: Bool?

@@ -6,6 +6,7 @@ import Checks
 import Configuration
 import FoundationEssentials
 import Glibc
+import POSIX
 import Vocabulary
 
 /// What a peer's systemd unit keeps it from doing although its configuration is valid, and the drop-in that allows it.

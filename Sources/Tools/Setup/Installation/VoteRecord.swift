@@ -58,7 +58,7 @@ struct VoteRecord {
     static func countedKeys(for configuration: Configuration) -> [String] {
         let own: [ServiceURL] = NodeosProcess.all.compactMap(\.allOptions).flatMap(\.httpAddresses).uniqued()
         let policies: [StatusDocument.FinalizerPolicy] = configuration.statusesOfOtherPeers().compactMap {
-            $0.evidence?.chain?.finalizerPolicy
+            $0.evidence.chain?.finalizerPolicy
         }
         return own.flatMap(RunningNodeos.countedFinalizerKeys) + policies.flatMap { $0.finalizers.map(\.keyStart) }
     }

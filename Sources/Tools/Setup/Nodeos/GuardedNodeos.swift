@@ -7,6 +7,7 @@ import Checks
 import CommandKit
 import Configuration
 import Keys
+import POSIX
 import Vocabulary
 
 /// Rewrites one machine's `config.ini` to work behind the gates, and derives the `nodeos` section of prodha's file from

@@ -3,6 +3,7 @@
 import APITypes
 import ChainFiles
 import Configuration
+import POSIX
 
 /// The files of a nodeos that runs on this machine.
 package struct MachineNodeos {

@@ -5,6 +5,7 @@ import CommandKit
 import Configuration
 import Glibc
 import Operations
+import POSIX
 import Vocabulary
 
 /// `prodha restart`: restarts this machine's peer, its nodeos or both, while the rest of the group produces.

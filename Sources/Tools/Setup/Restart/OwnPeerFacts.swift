@@ -55,8 +55,8 @@ extension OwnPeerFacts {
     /// - Parameter status: that of this machine's peer.
     init(_ status: StatusDocument, in region: RegionView, of view: ClusterView) {
         let id = status.peer.id
-        self.init(keys: status.signingKeys, nodeID: status.evidence?.chain?.nodeID)
-        hasSigned = status.evidence?.chain?.signerTest.map { $0.problem == nil } ?? false
+        self.init(keys: status.signingKeys, nodeID: status.evidence.chain?.nodeID)
+        hasSigned = status.evidence.chain?.signerTest.map { $0.problem == nil } ?? false
         for other in view.regions {
             for peer in other.peers where peer.isWitness != true && (other.name != region.name || peer.id != id) {
                 let name = view.regions.count > 1 ? "\(peer.name) of \(other.label)" : peer.name
@@ -87,7 +87,7 @@ extension OwnPeerFacts {
         knowsChainHead =
             !view.regions.flatMap(\.peers).compactMap(\.status).isAmongOthers
             && view.regions.contains { $0.isActive == true }
-        if status.evidence?.snapshots?.writingSince != nil { snapshot = .unfinished }
+        if status.evidence.snapshots?.writingSince != nil { snapshot = .unfinished }
         awaitsFinalizerKey = nodeosFault == nil && leader.map { status.votes(untilReplacedBy: $0) } == true
     }
 }
@@ -120,7 +120,9 @@ extension StatusDocument {
     /// In blocks. A nodeos votes for each block while the chain counts its key.
     private static let voteLag: UInt32 = 12
 
-    fileprivate var signingKeys: [PublicKey] { (nodeos?.signer?.keys ?? []).compactMap { try? PublicKey(text: $0) } }
+    fileprivate var signingKeys: [PublicKey] {
+        (nodeos?.signer?.publicKeys ?? []).compactMap { try? PublicKey(text: $0) }
+    }
 
     /// That of its nodeos. Nil unless that answers.
     package var reachableHead: UInt32? { nodeos?.reachable == true ? nodeos?.head?.blockNum : nil }
@@ -129,7 +131,7 @@ extension StatusDocument {
     private var isVoting: Bool? {
         guard let nodeos, nodeos.p2p != nil else { return nil }
         let head = nodeos.head?.blockNum ?? 0
-        return (nodeos.finalizers ?? []).contains { head - min(head, $0.lastVoteBlockNum) <= Self.voteLag }
+        return nodeos.finalizers.contains { head - min(head, $0.lastVoteBlockNum) <= Self.voteLag }
     }
 
     /// Peer 1 hands over to peer 2, which activates its own key a minute later. If peer 1's nodeos stopped at once, the

@@ -5,6 +5,7 @@ import CommandKit
 import Configuration
 import Glibc
 import Keys
+import POSIX
 import Vocabulary
 
 /// Makes a setup folder follow a rotation of the signing key: its archives, and its files from before prodha.

@@ -4,6 +4,7 @@ import CommandKit
 import Configuration
 import Glibc
 import Keys
+import POSIX
 import Vocabulary
 
 /// The files on one machine that name its signing keys, as they were when a command began.

@@ -8,6 +8,7 @@ import FoundationEssentials
 import Glibc
 import Keys
 import Operations
+import POSIX
 import Vocabulary
 
 /// Changes the signing keys of the peer and the nodeos on this machine, while the group produces.

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import POSIX
+
 /// The programs that stand before nodeos in a command, such as `sudo -u eos` or `docker run IMAGE`.
 struct Launcher: Sendable {
     /// Why prodha may not reach nodeos on loopback.

@@ -3,6 +3,7 @@
 import APITypes
 import CommandKit
 import Configuration
+import POSIX
 
 /// What a machine's start script or unit, and the arguments of its nodeos, tell about that nodeos.
 struct NodeosStart {

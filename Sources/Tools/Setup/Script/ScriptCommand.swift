@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import POSIX
+
 /// A word of a command, with its variables replaced.
 struct ScriptWord: Hashable, Sendable {
     var text = ""

@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import POSIX
+
 /// The commands that a shell script or a systemd unit may run, found without running anything. A command whose variables
 /// depend on a condition is there once for each of its forms.
 struct StartScript {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import CommandKit
+import POSIX
 
 /// The settings of a systemd unit, or of Podman's `.container` file, read as systemd.syntax(7) describes.
 struct SystemdUnit {

@@ -11,7 +11,7 @@ import Simulation
 import Vocabulary
 
 // Stands in for the route `status`, so that the product's checks, its `Preflight` and its screen judge the simulated regions.
-// What the model lacks, such as disks, files and the addresses of p2p links, is left out as by an older peer.
+// What the model lacks, such as disks, files and the addresses of p2p links, is left out.
 
 extension Region {
     /// What a command on a machine of this region finds.
@@ -71,12 +71,12 @@ extension Region {
                 obstacle: peer.map { $0.nodeosGuard.visibleObstacle($0.facts) } ?? replica.obstacle(at: now),
                 nodeos: peer.map { ($0.nodeosGuard.status.isReachable, $0.nodeosGuard.holdsLastBlock($0.facts)) },
                 at: now),
-            regions: others.map { .init($0.name, asHeardBy: replica, at: now) }, nodeos: peer?.nodeosDocument)
+            regions: others.map { .init($0.name, asHeardBy: replica, at: now) }, nodeos: peer?.nodeosDocument,
+            evidence: .init(service: "prodha"))
         let committedAt = replica.state.head.flatMap { run.chain.block($0.block.id)?.committedAt }
         status.production.head?.committedAt = committedAt.map { UTCInstant(unixMilliseconds: $0.unixMilliseconds) }
-        status.evidence = .init(service: "prodha")
-        status.evidence?.inQuorum = replica.isInQuorum(at: now)
-        status.evidence?.chain = peer?.chainDocument
+        status.evidence.inQuorum = replica.isInQuorum(at: now)
+        status.evidence.chain = peer?.chainDocument
         return status
     }
 }

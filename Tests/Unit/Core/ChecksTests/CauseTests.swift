@@ -16,7 +16,7 @@ import Vocabulary
         (
             "clock", 1, "on 10.0.0.1: timedatectl",
             Group { group in
-                group.peers[0].evidence?.clockOffsetMS = -6900
+                group.peers[0].evidence.clockOffsetMS = -6900
                 (group.chain.linkedNodes, group.chain.lagBlocks, group.chain.blocksWithoutVotes) = ([], 9, 20)
                 group.unlink(1, from: "relay:9876")
                 group.unlink(2, from: "10.0.0.1:9876")
@@ -25,8 +25,8 @@ import Vocabulary
         (
             "disk_space", 1, "remove nothing in /var/lib/prodha; then start nodeos",
             Group { group in
-                group.peers[0].evidence?.disk?.freeBytes = 0
-                group.peers[0].evidence?.diskBlocked = true
+                group.peers[0].evidence.disk?.freeBytes = 0
+                group.peers[0].evidence.diskBlocked = true
                 group.peers[0].nodeos?.reachable = false
                 group.peers[0].raft.commitIndex = 10
                 group.unlink(2, from: "10.0.0.1:9876")
@@ -35,7 +35,7 @@ import Vocabulary
         (
             "disk_space", 1, "less than 85 % full; then start nodeos",
             Group { group in
-                group.peers[0].evidence?.nodeosDisks = [
+                group.peers[0].evidence.nodeosDisks = [
                     .init(freeBytes: 9 << 30, totalBytes: 100 << 30, path: "/chain")
                 ]
                 group.peers[0].nodeos?.reachable = false
@@ -66,8 +66,8 @@ import Vocabulary
         (
             "producer_key", 2, "prodha key add",
             Group { group in
-                group.peers[1].evidence?.chain?.authorities?[0].weight = 0
-                group.everywhere { $0.evidence?.chain?.turns[1].kept = 0 }
+                group.peers[1].evidence.chain?.authorities?[0].weight = 0
+                group.everywhere { $0.evidence.chain?.turns[1].kept = 0 }
             }
         ),
         (
@@ -117,7 +117,7 @@ import Vocabulary
         let group = Group { group in
             group.kill(3)
             group.unlink(2, from: "relay:9876")
-            group.peers[0].evidence?.disk?.freeBytes = 130 << 30
+            group.peers[0].evidence.disk?.freeBytes = 130 << 30
             group.peers[0].nodeos?.reachable = false
         }
         #expect(
@@ -205,13 +205,13 @@ import Vocabulary
             $0.unlink(2, from: "10.0.0.1:9876")
         }
         #expect(group.findings.complaints.map(\.label) == ["rejects blocks"], "\(group.status)")
-        group.peers[0].evidence?.clockOffsetMS = -9000
+        group.peers[0].evidence.clockOffsetMS = -9000
         #expect(group.findings.complaints.map(\.check.name) == ["clock"], "\(group.status)")
     }
 
     @Test func aLockedKeosdIsLookedForWhereItRuns() {
-        var group = Group { $0.chain.signerTest = .init(problem: "locked") }
-        group.peers[0].evidence?.services = [.init(.keosd, at: "10.0.0.9:8900")]
+        var group = Group { $0.chain.signerTest = .init(problem: "locked", keosd: "10.0.0.9:8900") }
+        group.peers[0].evidence.services = [.init(.keosd, at: "10.0.0.9:8900")]
         #expect(group.findings.first?.remedy.hasPrefix("cleos --wallet-url http://10.0.0.9:8900 wallet unlock") == true)
     }
 
@@ -233,17 +233,17 @@ import Vocabulary
     }
 
     @Test func theLossOfTheLastSignerIsCritical() {
-        var group = Group { $0.everywhere { $0.evidence?.chain?.signerTest = .init(problem: "locked") } }
+        var group = Group { $0.everywhere { $0.evidence.chain?.signerTest = .init(problem: "locked") } }
         #expect(group.findings.complaints.map(\.severity) == [.critical, .critical, .critical])
         group.chain.signerTest = .init(problem: nil)
         #expect(group.findings.complaints.map(\.severity) == [.fault, .fault])
     }
 
     @Test func aDiskWithoutFreeSpaceIsCalledFull() {
-        var group = Group { $0.peers[0].evidence?.disk?.freeBytes = 1 << 30 }
+        var group = Group { $0.peers[0].evidence.disk?.freeBytes = 1 << 30 }
         #expect(group.findings.first?.label == "disk nearly full")
-        group.peers[0].evidence?.diskBlocked = true
-        group.peers[0].evidence?.disk?.freeBytes = 4096
+        group.peers[0].evidence.diskBlocked = true
+        group.peers[0].evidence.disk?.freeBytes = 4096
         #expect(group.status.contains("disk full") && !group.status.contains("nearly"), "\(group.status)")
     }
 
@@ -257,7 +257,7 @@ import Vocabulary
     }
 
     @Test func theLossOfTheLastWayOutIsCritical() {
-        var group = Group { $0.everywhere { $0.evidence?.chain?.linkedNodes = ["node1", "node2"] } }
+        var group = Group { $0.everywhere { $0.evidence.chain?.linkedNodes = ["node1", "node2"] } }
         #expect(group.findings.first?.severity == .critical)
         group.chain.linkedNodes.append("outside")
         #expect(group.findings.first?.severity == .fault)
@@ -302,7 +302,7 @@ import Vocabulary
     @Test func nobodyIsAdvisedToDeleteTheDataOfAnotherChain() {
         let group = Group { group in
             group.everywhere { $0.nodeos?.chainID = "aa" }
-            (group.peers[2].nodeos!.chainID, group.peers[0].evidence!.peersOfOtherGroups) = ("bb", [3])
+            (group.peers[2].nodeos!.chainID, group.peers[0].evidence.peersOfOtherGroups) = ("bb", [3])
         }
         #expect(group.status.contains("different chains") && !group.status.contains("empty"), "\(group.status)")
     }
@@ -311,9 +311,9 @@ import Vocabulary
     func theDiskWarnsFivePercentBeforeNodeosStops(_ share: UInt64, _ threshold: Int?, _ warns: Bool) {
         let disk = StatusDocument.Disk(freeBytes: (100 - share) << 34, totalBytes: 100 << 34, path: "/a b")
         for var group in [
-            Group { $0.peers[0].evidence?.disk = disk }, Group { $0.peers[0].evidence?.nodeosDisks = [disk] },
+            Group { $0.peers[0].evidence.disk = disk }, Group { $0.peers[0].evidence.nodeosDisks = [disk] },
         ] {
-            group.peers[0].evidence?.diskThreshold = threshold
+            group.peers[0].evidence.diskThreshold = threshold
             #expect(group.status.contains("! peer 1's disk of '/a b' is \(share) % full") == warns)
         }
     }

@@ -23,38 +23,38 @@ import Vocabulary
     static let faulty: [(check: String, text: String, group: Group)] = ofPeers + ofNodeos + ofGroups
 
     private static let ofPeers: [(check: String, text: String, group: Group)] = [
-        ("running", "shutting down", Group { $0.peers[0].evidence?.shuttingDown = true }),
+        ("running", "shutting down", Group { $0.peers[0].evidence.shuttingDown = true }),
         ("group_current", "survivor", Group { $0.peers[0].production.reason = .groupSuperseded }),
-        ("disk_writes", "full", Group { $0.peers[0].evidence?.diskBlocked = true }),
-        ("vote", "no vote", Group { $0.peers[0].evidence?.voter = false }),
-        ("in_quorum", "no leader", Group { $0.peers[0].evidence?.inQuorum = false }),
-        ("file_allows", "is_active_raft_cluster", Group { $0.peers[0].evidence?.forbiddenByFile = true }),
+        ("disk_writes", "full", Group { $0.peers[0].evidence.diskBlocked = true }),
+        ("vote", "no vote", Group { $0.peers[0].evidence.voter = false }),
+        ("in_quorum", "no leader", Group { $0.peers[0].evidence.inQuorum = false }),
+        ("file_allows", "is_active_raft_cluster", Group { $0.peers[0].evidence.forbiddenByFile = true }),
         ("maintenance", "maintenance", Group { $0.everywhere { $0.maintenance = [.init(peer: 1, act: act)] } }),
         ("spare_quorum", "without the leader", Group { $0.cut(1, 3) }),
         ("peer_links", "peer 3", Group { $0.cut(1, 3) }),
         ("log", "21 entries behind", Group { $0.peers[0].raft.commitIndex = 99 }),
         ("log", "applied 99 of 120", Group { $0.peers[0].raft.appliedIndex = 99 }),
-        ("clock", "300 ms behind", Group { $0.peers[0].evidence?.clockOffsetMS = -300 }),
+        ("clock", "300 ms behind", Group { $0.peers[0].evidence.clockOffsetMS = -300 }),
         ("clock", "nodeos's clock is 2.0 s ahead", Group { $0.peers[0].nodeos?.clockOffsetMS = 2000 }),
-        ("disk_space", "900 MiB", Group { $0.peers[0].evidence?.disk?.freeBytes = 900 << 20 }),
+        ("disk_space", "900 MiB", Group { $0.peers[0].evidence.disk?.freeBytes = 900 << 20 }),
         (
             "stop_timeout", "kills the unit nodeos 90 s after a stop, and nodeos may need 17 min",
             Group {
-                $0.peers[0].evidence?.stopLimit = StopLimit(unit: "nodeos", timeoutMS: 90_000)
-                $0.peers[0].evidence?.stateFile = .init(bytes: 95 << 30, inMemory: false)
+                $0.peers[0].evidence.stopLimit = StopLimit(unit: "nodeos", timeoutMS: 90_000)
+                $0.peers[0].evidence.stateFile = .init(bytes: 95 << 30, inMemory: false)
             }
         ),
         ("snapshot_pause", "busy with a snapshot, for 3 min", Group { $0.writeSnapshot(forMinutes: 3) }),
         ("snapshot_runs", "has failed on peer 1: no room", Group { $0.failSnapshots(forHours: 0, refused: false) }),
-        ("certificates", "expires in 13 d", Group { $0.peers[0].peer.certificates?[0].expiresAt = Group.inDays(13) }),
+        ("certificates", "expires in 13 d", Group { $0.peers[0].peer.certificates[0].expiresAt = Group.inDays(13) }),
         (
             "certificates", "authority for other peers has expired",
             Group {
-                $0.peers[0].evidence?.authorities = [.init(use: "peers", subject: "", expiresAt: Group.inDays(-1))]
+                $0.peers[0].evidence.authorities = [.init(use: "peers", subject: "", expiresAt: Group.inDays(-1))]
             }
         ),
-        ("files", "reload", Group { $0.peers[0].evidence?.files?.changed = ["api.token_file"] }),
-        ("files", "would not start", Group { $0.peers[0].evidence?.files?.problem = "no such file" }),
+        ("files", "reload", Group { $0.peers[0].evidence.files?.changed = ["api.token_file"] }),
+        ("files", "would not start", Group { $0.peers[0].evidence.files?.problem = "no such file" }),
         (
             "queue", "may get no messages",
             Group { group in
@@ -91,14 +91,14 @@ import Vocabulary
         ("nodeos_fits", "other producers", Group { $0.chain.obstacle = .nodeosOtherProducers }),
         (
             "nodeos_branch", "branch",
-            Group { ($0.peers[0].nodeos!.condition, $0.peers[0].evidence!.chain!.steady) = (.diverged, false) }
+            Group { ($0.peers[0].nodeos!.condition, $0.peers[0].evidence.chain!.steady) = (.diverged, false) }
         ),
         ("p2p_node", "127.0.0.1:9", Group { $0.chain.unreachedNode = "127.0.0.1:9" }),
         (
             "state_space", "200 MiB of 1024 MiB",
             Group { $0.chain.stateDatabase = .init(freeBytes: 200 << 20, totalBytes: 1 << 30) }
         ),
-        ("reboots", "/etc/apt/apt.conf", Group { $0.peers[0].evidence?.automaticReboot = "/etc/apt/apt.conf" }),
+        ("reboots", "/etc/apt/apt.conf", Group { $0.peers[0].evidence.automaticReboot = "/etc/apt/apt.conf" }),
         ("nodeos_tried", "v2.1.0", Group { $0.chain.version = "v2.1.0" }),
         ("nodeos_head", "5 blocks behind", Group { $0.chain.lagBlocks = 5 }),
         (
@@ -141,23 +141,23 @@ import Vocabulary
             }
         ),
         ("finalizer_key", "not registered", Group { $0.chain.finalizerRegistered = false }),
-        ("finalizer_key", "another nodeos", Group { $0.peers[1].nodeos?.finalizers?[0].shared = true }),
+        ("finalizer_key", "another nodeos", Group { $0.peers[1].nodeos?.finalizers[0].shared = true }),
         ("finalizer_votes", "no finalizer votes", Group { $0.chain.blocksWithoutVotes = 13 }),
     ]
 
     private static let ofGroups: [(check: String, text: String, group: Group)] = [
         (
             "one_group", "peers 2 and 3 have other data than peer 1",
-            Group { $0.peers[0].evidence?.peersOfOtherGroups = [2, 3] }
+            Group { $0.peers[0].evidence.peersOfOtherGroups = [2, 3] }
         ),
         (
             "one_process", "10.0.0.3 and 10.0.0.9: one is a copy",
-            Group { $0.peers[0].evidence?.links = [.init(peer: 3, copies: ["10.0.0.3:1", "10.0.0.9:2"])] }
+            Group { $0.peers[0].evidence.links = [.init(peer: 3, copies: ["10.0.0.3:1", "10.0.0.9:2"])] }
         ),
         ("independent", "only usable finalizer key", Group { $0.everywhere { $0.nodeos?.finalizerActivation = nil } }),
         (
             "snapshots", "no peer keeps a snapshot",
-            Group { $0.everywhere { $0.evidence?.snapshots = .init(count: 0, newest: nil) } }
+            Group { $0.everywhere { $0.evidence.snapshots = .init(count: 0, newest: nil) } }
         ),
         ("safety", "may produce", Group { $0.peers[0].production.canProduce = true }),
         (
@@ -168,23 +168,23 @@ import Vocabulary
         ("peers_answer", "peer 3", Group { $0.silent = [3] }),
         ("peers_agree", "epoch", Group { $0.peers[0].production.epoch = 9 }),
         ("region_active", "nothing produces", standby),
-        ("chain_advances", "21 s old", Group { $0.everywhere { $0.evidence?.chain?.headAgeMS = 21_000 } }),
+        ("chain_advances", "21 s old", Group { $0.everywhere { $0.evidence.chain?.headAgeMS = 21_000 } }),
         ("chain_final", "61 s", Group { $0.chain.irreversibleAgeMS = 61_000 }),
         ("chain_final", "4 min", Group { $0.beforeSavanna(irreversibleAge: 253_000) }),
-        ("last_turn", "dropped", Group { $0.peers[1].evidence?.chain?.turns[1].kept = 0 }),
+        ("last_turn", "dropped", Group { $0.peers[1].evidence.chain?.turns[1].kept = 0 }),
         ("short_turns", "lost 4 and 4", Group { $0.chain.turns = Group.turns(kept: 8, 8) }),
         ("blocks_made", "no block for", Group { $0.everywhere { $0.production.head?.committedAt = Group.inDays(-1) } }),
-        ("producer_registered", "bq", Group { $0.everywhere { $0.evidence?.chain?.unregistered = ["bq"] } }),
-        ("finalizer_active", "no living nodeos", Group { $0.peers[1].nodeos?.finalizers?[0].lastVoteBlockNum -= 13 }),
+        ("producer_registered", "bq", Group { $0.everywhere { $0.evidence.chain?.unregistered = ["bq"] } }),
+        ("finalizer_active", "no living nodeos", Group { $0.peers[1].nodeos?.finalizers[0].lastVoteBlockNum -= 13 }),
         (
             "finalizer_active", "no key of bp",
-            Group { $0.peers[1].evidence?.chain?.activeFinalizers?[0].publicKey = nil }
+            Group { $0.peers[1].evidence.chain?.activeFinalizers?[0].publicKey = nil }
         ),
         ("successor", "no peer is ready", Group { $0.cut(1, 3) }),
         (
             "hand_over", "peer 2 keeps the lead",
             Group {
-                $0.peers[1].evidence?.stay = .init(
+                $0.peers[1].evidence.stay = .init(
                     reason: "backs_off", text: "keeps the lead", remedy: "prodha transfer 3")
             }
         ),
@@ -192,7 +192,7 @@ import Vocabulary
         (
             "queue_size", "20 at peer 1; 1000 at peer 2",
             Group { group in
-                for (index, size) in [20, 1000, nil].enumerated() {
+                for (index, size) in [20, 1000].enumerated() {
                     group.peers[index].transactions = .init()
                     group.peers[index].transactions?.queue = .init()
                     group.peers[index].transactions?.queue?.queueSize = size
@@ -205,6 +205,7 @@ import Vocabulary
     static let standby = Group {
         $0.everywhere { status in
             (status.production.regionActive, status.production.canProduce) = (false, false)
+            (status.production.state, status.production.activatedEpoch) = (.standby, 1)
             status.production.reason = status.raft.role == .leader ? .regionStandby : .notLeader
         }
     }
@@ -243,7 +244,7 @@ import Vocabulary
         ("unknown", "with no such version"), ("", "with no such version"),
     ])
     func onlyDoctorNotesANodeosThatIsNewerThanAnyTried(_ version: String, _ note: String?) {
-        let group = Group { $0.everywhere { $0.evidence?.chain?.version = version } }
+        let group = Group { $0.everywhere { $0.evidence.chain?.version = version } }
         #expect(group.doctor(width: 1000).contains("and prodha was tried \(note ?? "")") == (note != nil))
         #expect(!group.status.contains("tried") && group.view.exitCode == 0, "\(group.status)")
     }
@@ -252,9 +253,9 @@ import Vocabulary
         func group(_ obstacle: CanProduceReason?) -> Group {
             Group { group in
                 group.everywhere { peer in
-                    (peer.evidence!.chain!.obstacle, peer.evidence!.chain!.amongOthers) = (obstacle, false)
-                    peer.evidence?.chain?.nextTurnInMS = nil
-                    peer.evidence?.chain?.authorities = [
+                    (peer.evidence.chain!.obstacle, peer.evidence.chain!.amongOthers) = (obstacle, false)
+                    peer.evidence.chain?.nextTurnInMS = nil
+                    peer.evidence.chain?.authorities = [
                         .init(producer: "other", stage: "active", threshold: 1, weight: 0, missingKeys: ["EOS8"])
                     ]
                 }
@@ -273,7 +274,7 @@ import Vocabulary
             return error.name
         }
         #expect(group.status.contains("survive") && refusal() == nil, "\(group.status)")
-        group.peers[0].evidence?.peersOfOtherGroups = [2, 3]
+        group.peers[0].evidence.peersOfOtherGroups = [2, 3]
         #expect(!group.status.contains("survive") && refusal() == "two_groups", "\(group.status)")
     }
 
@@ -289,7 +290,7 @@ import Vocabulary
     }
 
     @Test func anUnlistedNodeAtOneGateDoesNotMoveASoleProducersLeadership() {
-        var group = Group { $0.everywhere { $0.evidence?.chain?.amongOthers = false } }
+        var group = Group { $0.everywhere { $0.evidence.chain?.amongOthers = false } }
         group.chain.linkedNodes = ["node2", "node3"]
         let facts = Facts(group.peers[0], others: Array(group.peers[1...]), now: Group.inDays(0))
         #expect(facts.peerResults.obstacle?.check == .p2pLinks && facts.reportedFault == nil)
@@ -303,7 +304,7 @@ import Vocabulary
     }
 
     @Test func aFaultOfAllPeersBarsNoSiteButADeadNodeosStillDoes() {
-        var group = Group { $0.everywhere { $0.evidence?.chain?.signerTest = .init(problem: "locked") } }
+        var group = Group { $0.everywhere { $0.evidence.chain?.signerTest = .init(problem: "locked") } }
         func obstacle() -> String? {
             let region = group.view.regions[0]
             return region.obstacleToLeading(region.peers[0])
@@ -341,23 +342,21 @@ import Vocabulary
         let groups = [
             Group { ($0.peers[0].nodeos!.condition, $0.peers[0].nodeos!.distance) = (.behind, 1) },
             Group { $0.peers[1].nodeos?.condition = .diverged },
-            Group { $0.everywhere { $0.evidence?.chain?.headAgeMS = 12_500 } },
+            Group { $0.everywhere { $0.evidence.chain?.headAgeMS = 12_500 } },
             Group { $0.peers[0].nodeos?.clockOffsetMS = -900 },
-            Group { $0.peers[0].evidence?.disk = .init(freeBytes: 60 << 20, totalBytes: 64 << 20) },
+            Group { $0.peers[0].evidence.disk = .init(freeBytes: 60 << 20, totalBytes: 64 << 20) },
             Group { group in
                 group.peers[1].nodeos?.finalizers = []
-                group.peers[1].evidence?.chain?.activeFinalizers?[0].blocksSinceVote = 40
+                group.peers[1].evidence.chain?.activeFinalizers?[0].blocksSinceVote = 40
             },
             Group { group in
                 group.everywhere {
                     ($0.nodeos!.scheduled, $0.production.head!.committedAt) = (false, Group.inDays(-30))
                 }
-                group.peers[1].evidence?.chain?.turns[1].kept = 0
+                group.peers[1].evidence.chain?.turns[1].kept = 0
             },
             // The first rounds of a new schedule.
             Group { $0.beforeSavanna(irreversibleAge: 190_000) },
-            // A peer of version 0.1.0.
-            Group { $0.peers[0].evidence = nil },
         ]
         for group in groups { #expect(group.findings.isEmpty, "\(group.status)") }
     }
@@ -371,7 +370,7 @@ import Vocabulary
             }
         }
         #expect(betweenTurns.view.headline.hasPrefix("east is producing"))
-        betweenTurns.peers[1].evidence?.chain?.signerTest = .init(problem: "the wallet is locked")
+        betweenTurns.peers[1].evidence.chain?.signerTest = .init(problem: "the wallet is locked")
         #expect(betweenTurns.view.headline.hasPrefix("east may produce, but has committed no block for"))
     }
 
@@ -380,7 +379,7 @@ import Vocabulary
             group.everywhere { status in
                 (status.raft.role, status.raft.leaderID, status.raft.lease.held) = (.follower, -1, false)
                 (status.production.canProduce, status.production.reason) = (false, .noLeader)
-                if status.peer.id != 1 { status.evidence?.voter = false }
+                if status.peer.id != 1 { status.evidence.voter = false }
             }
         }
         #expect(twoNewDisks.findings.contains { $0.text == "too few peers have kept their data and their vote" })
@@ -397,12 +396,12 @@ import Vocabulary
 
     @Test func doctorSaysWhichLossesTheGroupSurvives() {
         func survived(_ group: Group) -> [Bool] { group.view.regions[0].losses.map { $0.survival == .survives } }
-        #expect(survived(Group { $0.peers[0].evidence?.voter = false }) == [true, false, false])
+        #expect(survived(Group { $0.peers[0].evidence.voter = false }) == [true, false, false])
         #expect(survived(Group { $0.cut(1, 3) }) == [true, false, true])
         #expect(survived(Group { $0.silent = [3] }) == [false, false, true])
         #expect(survived(Group { $0.peers[0].nodeos?.reachable = false }) == [true, true, true])
         let bothUnable = Group {
-            ($0.peers[0].nodeos!.reachable, $0.peers[2].evidence!.forbiddenByFile) = (false, true)
+            ($0.peers[0].nodeos!.reachable, $0.peers[2].evidence.forbiddenByFile) = (false, true)
         }
         #expect(survived(bothUnable) == [true, false, true])
         #expect(
@@ -422,7 +421,7 @@ import Vocabulary
 
     @Test func adviceIsNeverCutOff() {
         let advice = String(repeating: "word ", count: 100) + "--replay-blockchain"
-        let group = Group { ($0.peers[0].nodeos!.problem, $0.peers[2].evidence!.files!.problem) = (advice, advice) }
+        let group = Group { ($0.peers[0].nodeos!.problem, $0.peers[2].evidence.files!.problem) = (advice, advice) }
         #expect(group.status.matches(of: /--replay-blockchain/).count == 2)
     }
 

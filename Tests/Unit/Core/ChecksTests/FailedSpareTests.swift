@@ -13,7 +13,7 @@ import Testing
             )
         }
         #expect(survival() == .survives)
-        group.peers[1].evidence?.chain?.productionTest?.failedBefore = true
+        group.peers[1].evidence.chain?.productionTest?.failedBefore = true
         #expect(
             survival()
                 == .unknown(because: "each nodeos that is left has failed before, and has not proved itself since"))

@@ -14,7 +14,7 @@ import Testing
     @Test func theReasonForStayingIsShownBesideTheFault() throws {
         var group = Group()
         group.peers[1].nodeos = .init(http: "http://127.0.0.1:8888", reachable: false, condition: .unreachable)
-        group.peers[1].evidence?.stay = .init(reason: "backs_off", text: "keeps the lead", remedy: "prodha transfer 3")
+        group.peers[1].evidence.stay = .init(reason: "backs_off", text: "keeps the lead", remedy: "prodha transfer 3")
         let complaints = findings(group).complaints
         #expect(complaints.first?.check.name == "nodeos_answers")
         let stay = try #require(complaints.first { $0.check.name == "hand_over" })
@@ -24,7 +24,7 @@ import Testing
     @Test(arguments: [false, true]) func theOnlyWorkingNodeosIsNotToBeRestored(hasOther: Bool) throws {
         var group = Group()
         group.peers[0].nodeos?.condition = .diverged
-        group.peers[0].evidence?.chain?.steady = false
+        group.peers[0].evidence.chain?.steady = false
         for index in hasOther ? [1] : [1, 2] {
             group.peers[index].nodeos = .init(http: "http://127.0.0.1:8888", reachable: false, condition: .unreachable)
         }

@@ -28,9 +28,9 @@ import Vocabulary
             .finding
     }
 
-    @Test(arguments: [("bb", "bb"), (nil, "bb"), ("bb", "aa")] as [(String?, String)])
-    func aRegionOnAnotherChainIsNotReady(log: String?, nodeos: String) throws {
-        let finding = try #require(fit(region(log: log, nodeos: nodeos)))
+    @Test(arguments: ["bb", "aa"])
+    func aRegionOnAnotherChainIsNotReady(nodeos: String) throws {
+        let finding = try #require(fit(region(log: "bb", nodeos: nodeos)))
         #expect(finding.severity == .fault && finding.sentence.contains("region is on another chain than west"))
     }
 
@@ -47,8 +47,8 @@ import Vocabulary
         var group = region(log: "bb", nodeos: "bb")
         for address in ["relay:9876", "seed:9876"].prefix(listed) { group.unlink(1, from: address) }
         group.everywhere {
-            $0.regions?[0].report = nil
-            ($0.nodeos!.head!.blockNum, $0.evidence!.chain!.peersOfOtherChains) = (head, ["relay:9876"])
+            $0.regions[0].report = nil
+            ($0.nodeos!.head!.blockNum, $0.evidence.chain!.peersOfOtherChains) = (head, ["relay:9876"])
         }
         #expect((fit(group)?.remedy.contains("prodha setup --update") == true) == isWrong)
     }

@@ -41,7 +41,7 @@ struct Group: Sendable {
         nodeos.finalizers =
             fixture.can
             ? [.init(publicKey: finalizerKey, lastVoteBlockNum: 412_345_678, lastVoteMS: 90, shared: false)] : []
-        status.nodeos = nodeos
+        (status.nodeos, status.production.control) = (nodeos, .nodeos)
         var chain = StatusDocument.Chain()
         (chain.version, chain.blockLists, chain.nodeID) = ("v1.2.2", "5e8f", "node\(fixture.id)")
         (chain.headAgeMS, chain.irreversibleAgeMS, chain.nextTurnInMS) = (310, 500, 13_500)
@@ -75,8 +75,8 @@ struct Group: Sendable {
 
     /// The chain of peer 1.
     var chain: StatusDocument.Chain {
-        get { peers[0].evidence?.chain ?? .init() }
-        set { peers[0].evidence?.chain = newValue }
+        get { peers[0].evidence.chain ?? .init() }
+        set { peers[0].evidence.chain = newValue }
     }
 
     mutating func everywhere(_ change: (inout StatusDocument) -> Void) {
@@ -85,8 +85,8 @@ struct Group: Sendable {
 
     mutating func beforeSavanna(irreversibleAge: Milliseconds) {
         everywhere {
-            $0.evidence?.chain?.activeFinalizers = nil
-            $0.evidence?.chain?.irreversibleAgeMS = irreversibleAge
+            $0.evidence.chain?.activeFinalizers = nil
+            $0.evidence.chain?.irreversibleAgeMS = irreversibleAge
         }
     }
 
@@ -117,7 +117,7 @@ struct Group: Sendable {
     mutating func writeSnapshot(forMinutes minutes: Int64) {
         var snapshots = StatusDocument.Snapshots(count: 0, newest: nil)
         snapshots.writingSince = UTCInstant(unixMilliseconds: PeerFixture.now - minutes * 60_000)
-        peers[0].evidence?.snapshots = snapshots
+        peers[0].evidence.snapshots = snapshots
         peers[0].nodeos?.reachable = false
         peers[0].nodeos?.condition = .unreachable
     }
@@ -129,12 +129,12 @@ struct Group: Sendable {
             problem: "no room", refused: refused,
             since: UTCInstant(unixMilliseconds: PeerFixture.now - hours * 3_600_000),
             at: Self.inDays(0))
-        peers[0].evidence?.snapshots = snapshots
+        peers[0].evidence.snapshots = snapshots
     }
 
     mutating func loseLeader(_ id: Int) {
         (peers[id - 1].raft.leaderID, peers[id - 1].production.reason) = (-1, .noLeader)
-        peers[id - 1].evidence?.inQuorum = false
+        peers[id - 1].evidence.inQuorum = false
     }
 
     var view: ClusterView {

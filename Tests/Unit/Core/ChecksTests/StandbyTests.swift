@@ -44,12 +44,12 @@ private struct TwoRegions {
             queue.name = "trx"
             status.transactions = .init()
             status.transactions?.queue = queue
-            status.evidence?.services = [.init(.broker, at: "10.2.0.1:5672")]
-            status.evidence?.chain?.amongOthers = false
-            status.evidence?.chain?.activeFinalizers = nil
-            status.evidence?.chain?.nodeID = "\(name)-\(id)"
-            status.evidence?.chain?.finalizerPolicy = policy(threshold: 5, thirdPlace: 3)
-            status.evidence?.chain?.linkedAddresses = [.init(nodeID: "api-node", address: "10.2.0.9:9876")]
+            status.evidence.services = [.init(.broker, at: "10.2.0.1:5672")]
+            status.evidence.chain?.amongOthers = false
+            status.evidence.chain?.activeFinalizers = nil
+            status.evidence.chain?.nodeID = "\(name)-\(id)"
+            status.evidence.chain?.finalizerPolicy = policy(threshold: 5, thirdPlace: 3)
+            status.evidence.chain?.linkedAddresses = [.init(nodeID: "api-node", address: "10.2.0.9:9876")]
         }
         return group
     }
@@ -76,25 +76,25 @@ private struct TwoRegions {
             "finality stops",
             TwoRegions {
                 $0.west.everywhere {
-                    $0.evidence?.chain?.finalizerPolicy = TwoRegions.policy(threshold: 4, thirdPlace: 0)
+                    $0.evidence.chain?.finalizerPolicy = TwoRegions.policy(threshold: 4, thirdPlace: 0)
                 }
             }
         ),
         (
             "needs THIRD..., of which the chain has no recent vote",
-            TwoRegions { $0.west.everywhere { $0.evidence?.chain?.finalizerPolicy?.finalizers[6].voteLagBlocks = 13 } }
+            TwoRegions { $0.west.everywhere { $0.evidence.chain?.finalizerPolicy?.finalizers[6].voteLagBlocks = 13 } }
         ),
         ("peer 3 of west would not", TwoRegions { $0.west.peers[2].transactions = nil }),
         (
             "the broker, 10.0.0.1:5672, runs there",
-            TwoRegions { $0.west.everywhere { $0.evidence?.services = [.init(.broker, at: "10.0.0.1:5672")] } }
+            TwoRegions { $0.west.everywhere { $0.evidence.services = [.init(.broker, at: "10.0.0.1:5672")] } }
         ),
         (
             "the broker, queue.example:5672, runs there",
             TwoRegions {
                 $0.west.everywhere {
-                    $0.evidence?.services = [.init(.broker, at: "queue.example:5672")]
-                    $0.evidence?.hosts = [.init("queue.example", addresses: ["10.0.0.1"])]
+                    $0.evidence.services = [.init(.broker, at: "queue.example:5672")]
+                    $0.evidence.hosts = [.init("queue.example", addresses: ["10.0.0.1"])]
                 }
             }
         ),
@@ -104,14 +104,14 @@ private struct TwoRegions {
         ),
         (
             "stops, because",
-            TwoRegions { $0.west.everywhere { $0.evidence?.services = [.init(.keosd, at: "10.0.0.2:8900")] } }
+            TwoRegions { $0.west.everywhere { $0.evidence.services = [.init(.keosd, at: "10.0.0.2:8900")] } }
         ),
         (
             "only east has a p2p link to the node on 10.2.0.9",
-            TwoRegions { $0.west.everywhere { $0.evidence?.chain?.linkedAddresses = [] } }
+            TwoRegions { $0.west.everywhere { $0.evidence.chain?.linkedAddresses = [] } }
         ),
-        ("east has not heard west for", TwoRegions { $0.east.everywhere { $0.regions?[0].ageMS = 60_000 } }),
-        ("west has not heard east for", TwoRegions { $0.west.everywhere { $0.regions?[0].ageMS = 60_000 } }),
+        ("east has not heard west for", TwoRegions { $0.east.everywhere { $0.regions[0].ageMS = 60_000 } }),
+        ("west has not heard east for", TwoRegions { $0.west.everywhere { $0.regions[0].ageMS = 60_000 } }),
     ]
 
     @Test func aStandbyThatCouldServeAloneIsReady() {
@@ -130,7 +130,7 @@ private struct TwoRegions {
 
     @Test func aThirdPlaceWhoseVotesAreNotReportedProvesNothing() {
         let regions = TwoRegions {
-            $0.west.everywhere { $0.evidence?.chain?.finalizerPolicy?.finalizers[6].voteLagBlocks = nil }
+            $0.west.everywhere { $0.evidence.chain?.finalizerPolicy?.finalizers[6].voteLagBlocks = nil }
         }
         #expect(regions.doctor.contains("no peer reports whether they vote"), "\(regions.doctor)")
         #expect(!regions.doctor.contains("west, loss of region east: survives"))
@@ -139,12 +139,12 @@ private struct TwoRegions {
     @Test(arguments: [false, true]) func onlyANodeosOnTheChainCanTellThatItsKeyIsNotRegistered(isOnChain: Bool) {
         let regions = TwoRegions { regions in
             regions.west.everywhere { status in
-                status.evidence?.chain?.amongOthers = true
+                status.evidence.chain?.amongOthers = true
                 status.nodeos?.finalizers = []
                 let key = "KEY-west-\(status.peer.id)"
                 status.nodeos?.finalizerActivation = .init(finalizerKey: key, state: .waiting)
             }
-            regions.west.peers[0].evidence?.chain?.finalizerRegistered = false
+            regions.west.peers[0].evidence.chain?.finalizerRegistered = false
             if !isOnChain { regions.west.peers[0].nodeos?.condition = .wrongChain }
         }
         #expect(regions.status.contains("votes stop") == isOnChain, "\(regions.status)")
@@ -153,8 +153,8 @@ private struct TwoRegions {
     @Test func aStandbyWithoutLinksIsNotSaidToReachOtherProducers() {
         let regions = TwoRegions {
             $0.west.everywhere { status in
-                status.evidence?.chain?.amongOthers = true
-                status.evidence?.chain?.linkedAddresses = []
+                status.evidence.chain?.amongOthers = true
+                status.evidence.chain?.linkedAddresses = []
             }
         }
         #expect(!regions.doctor.contains("west, loss of region east: survives"), "\(regions.doctor)")
@@ -178,7 +178,7 @@ private struct TwoRegions {
             regions.west.everywhere { status in
                 let height = TwoRegions.head - lag - UInt32(status.peer.id - 1)
                 status.nodeos?.head?.blockNum = height
-                status.evidence?.chain?.headAgeMS = 10_700
+                status.evidence.chain?.headAgeMS = 10_700
             }
         }
         let found = regions.view.regions[1].facts?.replicationLag
@@ -190,7 +190,7 @@ private struct TwoRegions {
     @Test func theLostRegionIsTheFirstFindingOfTheStandby() {
         let regions = TwoRegions { regions in
             regions.east.silent = [1, 2, 3]
-            regions.west.everywhere { $0.regions?[0].ageMS = 60_000 }
+            regions.west.everywhere { $0.regions[0].ageMS = 60_000 }
         }
         let remedy = regions.view.regions[1].findings.first?.remedy ?? ""
         #expect(remedy.hasSuffix("prodha failover --region west --force --accept-loss"), "\(regions.status)")

@@ -20,7 +20,7 @@ import Vocabulary
             }
             return Group {
                 $0.everywhere {
-                    $0.evidence?.chain?.linkedAddresses = links + [.init(nodeID: "node2", address: "10.0.0.2:9876")]
+                    $0.evidence.chain?.linkedAddresses = links + [.init(nodeID: "node2", address: "10.0.0.2:9876")]
                 }
             }
         }
@@ -34,7 +34,7 @@ import Vocabulary
 
     @Test func aServiceDiesWithTheMachineOfItsAddress() {
         func outcomes(_ service: StatusDocument.Service) -> [String] {
-            losses(Group { $0.everywhere { $0.evidence?.services = [service] } })
+            losses(Group { $0.everywhere { $0.evidence.services = [service] } })
         }
         #expect(outcomes(.init(.keosd, at: "10.0.0.3:8900")) == ["survives", "survives", "stops"])
         #expect(
@@ -44,9 +44,9 @@ import Vocabulary
         #expect(outcomes(.init(.keosd, at: "10.0.0.9:8900")) == ["survives", "survives", "survives"])
         #expect(outcomes(.init(.keosd, at: "wallet.example:8900")) == ["unknown", "unknown", "unknown"])
         let cluster: [StatusDocument.Service] = [1, 2].map { .init(.broker, at: "10.0.0.\($0):5672") }
-        #expect(losses(Group { $0.everywhere { $0.evidence?.services = cluster } }).allSatisfy { $0 == "survives" })
+        #expect(losses(Group { $0.everywhere { $0.evidence.services = cluster } }).allSatisfy { $0 == "survives" })
         var named = Group()
-        named.peers[2].evidence?.services = [.init(.broker, at: "queue.example:5672")]
+        named.peers[2].evidence.services = [.init(.broker, at: "queue.example:5672")]
         #expect(losses(named) == ["unknown", "unknown", "survives"])
     }
 
@@ -54,8 +54,8 @@ import Vocabulary
         func outcomes(walletAt addresses: String...) -> [String] {
             var group = Group()
             group.everywhere {
-                $0.evidence?.services = [.init(.keosd, at: "Wallet.example:8900")]
-                $0.evidence?.hosts = [.init("wallet.example", addresses: addresses)]
+                $0.evidence.services = [.init(.keosd, at: "Wallet.example:8900")]
+                $0.evidence.hosts = [.init("wallet.example", addresses: addresses)]
             }
             return losses(group)
         }
@@ -71,13 +71,13 @@ import Vocabulary
                 status.peers[index].address = "bp\(status.peers[index].id).example:8988"
             }
             let others = status.peers
-            status.evidence?.links = others.map {
+            status.evidence.links = others.map {
                 .init(peer: $0.id, address: "[fd00::\($0.id)]:8988", problem: nil, copies: [])
             }
-            status.evidence?.hosts = others.map {
+            status.evidence.hosts = others.map {
                 .init("bp\($0.id).example", addresses: ["10.0.0.\($0.id)", "fd00::\($0.id)"])
             }
-            status.evidence?.services = [.init(.keosd, at: "10.0.0.3:8900")]
+            status.evidence.services = [.init(.keosd, at: "10.0.0.3:8900")]
         }
         #expect(losses(group) == ["survives", "survives", "stops"])
     }
@@ -96,7 +96,7 @@ import Vocabulary
 
     @Test func aStandbyMayLoseAMachineForARestartButNotItsQuorum() {
         var group = CheckTests.standby
-        group.everywhere { $0.evidence?.chain?.productionTest?.proved = false }
+        group.everywhere { $0.evidence.chain?.productionTest?.proved = false }
         #expect(group.view.regions[0].risk(ofRestarting: 2) == nil)
         group.kill(3)
         #expect(group.view.regions[0].risk(ofRestarting: 2) == "2 votes are needed and 1 would be left")
@@ -107,19 +107,19 @@ import Vocabulary
         func expectsTest(_ group: Group) -> Bool { group.view.regions[0].expectsProductionTest(besides: 2) }
         var group = Group { $0.chain.productionTest?.proved = false }
         #expect(risk(group) == nil)
-        group.peers[2].evidence?.chain?.productionTest?.proved = false
+        group.peers[2].evidence.chain?.productionTest?.proved = false
         #expect(risk(group)?.contains("prodha transfer 1") == true && expectsTest(group))
-        group.everywhere { $0.evidence?.chain?.productionTest?.hindrance = .linksUnknown }
+        group.everywhere { $0.evidence.chain?.productionTest?.hindrance = .linksUnknown }
         #expect(risk(group) != nil && !expectsTest(group))
         group.everywhere { $0.nodeos?.scheduled = false }
         #expect(risk(group) == nil)
-        #expect(risk(Group { $0.everywhere { $0.evidence?.chain?.productionTest?.failedBefore = true } }) != nil)
+        #expect(risk(Group { $0.everywhere { $0.evidence.chain?.productionTest?.failedBefore = true } }) != nil)
         #expect(risk(Group { $0.everywhere { $0.nodeos?.finalizerActivation = nil } })?.contains("votes stop") == true)
         let services: [StatusDocument.Service] = [
             .init(.keosd, at: "10.0.0.2:8900"), .init(.keosd, at: "wallet.example:8900"),
             .init(.broker, at: "10.0.0.2:5672"),
         ]
-        #expect(risk(Group { $0.everywhere { $0.evidence?.services = services } }) == nil)
+        #expect(risk(Group { $0.everywhere { $0.evidence.services = services } }) == nil)
     }
 
     @Test(arguments: [(3, 3, false), (4, 3, true), (21, 15, true)] as [(Int, UInt64, Bool)])
@@ -127,13 +127,13 @@ import Vocabulary
         let keys = [Group.finalizerKey] + (1..<finalizers).map { "OTHER\($0)." }
         let policy = StatusDocument.FinalizerPolicy(
             threshold: threshold, finalizers: keys.map { .init(publicKey: $0, weight: 1, voteLagBlocks: 0) })
-        let group = Group { $0.everywhere { $0.evidence?.chain?.finalizerPolicy = policy } }
+        let group = Group { $0.everywhere { $0.evidence.chain?.finalizerPolicy = policy } }
         #expect(losses(group) == ["survives", isSurvived ? "survives" : "blocks continue, finality stops", "survives"])
         #expect(group.view.regions[0].risk(ofRestartingNodeosOf: 2) == nil, "the key moves before a restart")
     }
 
     @Test func anUnknownOutcomeIsFalseAndUncertainInJSON() {
-        let unknown = Group { $0.everywhere { $0.evidence?.services = [.init(.keosd, at: "wallet.example:8900")] } }
+        let unknown = Group { $0.everywhere { $0.evidence.services = [.init(.keosd, at: "wallet.example:8900")] } }
         for (group, value) in [(unknown, false), (Group(), true)] {
             let json = group.view.regions[0].losses[0].document.json()
             #expect(json.contains("\"survives\": \(value)") && json.contains("\"certain\": \(value)"))
@@ -164,7 +164,7 @@ import Vocabulary
                 status.nodeos?.distance = 20
                 status.nodeos?.condition = .behind
             } else {
-                status.nodeos?.finalizers?[0].lastVoteBlockNum -= 20
+                status.nodeos?.finalizers[0].lastVoteBlockNum -= 20
             }
         }
         let outcome = threshold == 1 ? "survives" : "unknown"
@@ -188,8 +188,8 @@ import Vocabulary
             let vote = StatusDocument.Finalizer(
                 publicKey: "KEY\(status.peer.id)", lastVoteBlockNum: 412_345_678, lastVoteMS: 1, shared: false)
             status.nodeos?.finalizers = [vote]
-            status.evidence?.chain?.amongOthers = false
-            status.evidence?.chain?.finalizerPolicy = threshold.map {
+            status.evidence.chain?.amongOthers = false
+            status.evidence.chain?.finalizerPolicy = threshold.map {
                 .init(
                     threshold: $0, finalizers: (1...3).map { .init(publicKey: "KEY\($0)", weight: 1, voteLagBlocks: 0) }
                 )

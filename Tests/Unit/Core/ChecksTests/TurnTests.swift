@@ -9,7 +9,7 @@ import Testing
 @Suite struct TurnTests {
     private func findings(_ turns: [StatusDocument.Turn], isAmongOthers: Bool = true) -> [String] {
         Group { group in
-            group.everywhere { ($0.evidence!.chain!.turns, $0.evidence!.chain!.amongOthers) = (turns, isAmongOthers) }
+            group.everywhere { ($0.evidence.chain!.turns, $0.evidence.chain!.amongOthers) = (turns, isAmongOthers) }
         }.findings.map(\.check.name).filter { ["last_turn", "short_turns"].contains($0) }
     }
 
@@ -46,7 +46,7 @@ import Testing
     }
 
     @Test func aLostTurnIsNotHiddenByAPeerThatKnowsMoreOlderOnes() {
-        var group = Group { $0.everywhere { $0.evidence?.chain?.turns = Group.turns(kept: 12, 12, 12, roundsAgo: 1) } }
+        var group = Group { $0.everywhere { $0.evidence.chain?.turns = Group.turns(kept: 12, 12, 12, roundsAgo: 1) } }
         #expect(group.view.chainSummary?.contains("turns until 4 min ago: 12, 12 and 12") == true)
         group.chain.turns = Group.turns(kept: 0)
         #expect(group.view.chainSummary?.contains("last turns: 12, 12 and 12 blocks made, 12, 12 and 0 kept") == true)
@@ -55,9 +55,9 @@ import Testing
     @Test func aPeerThatIsCutOffSpeaksOnlyIfNobodyHasAQuorum() {
         var group = Group()
         group.chain.turns = [.init(at: Group.inDays(0), slots: 12, made: 0, kept: nil)]
-        group.peers[0].evidence?.inQuorum = false
+        group.peers[0].evidence.inQuorum = false
         #expect(group.peers.lastTurns.map(\.made) == [12, 12])
-        group.everywhere { $0.evidence?.inQuorum = false }
+        group.everywhere { $0.evidence.inQuorum = false }
         #expect(group.peers.lastTurns.map(\.made) == [12, 12, 0])
     }
 }

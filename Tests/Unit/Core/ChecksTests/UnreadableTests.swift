@@ -12,7 +12,7 @@ import Testing
         for (check, subject) in checks {
             var unreadable = StatusDocument.Unreadable()
             unreadable[keyPath: subject] = "/closed"
-            let findings = Group { $0.peers[1].evidence?.unreadable = unreadable }.findings
+            let findings = Group { $0.peers[1].evidence.unreadable = unreadable }.findings
             #expect(findings.map(\.check.name) == [check])
             #expect(findings.allSatisfy { $0.text.contains("/closed") && $0.remedy.hasPrefix("on 10.0.0.2") })
         }

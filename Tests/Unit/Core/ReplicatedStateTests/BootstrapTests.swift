@@ -108,7 +108,6 @@ import Vocabulary
         let trio = try newRegion()
         trio.bootstrap(0, .init(chainID: .zero, base: nil))
         trio.lead(for: .milliseconds(200))
-        trio.replicas[0].peersThatMayChangeChain = [PeerID(1), PeerID(2)]
         return trio
     }
 
@@ -128,12 +127,6 @@ import Vocabulary
 
     @Test func aRegionThatWasNeverActiveChangesToTheChainOfTheActiveOne() throws {
         #expect(chains(of: try misledRegion(), hearing: east(on: chain)) == [chain, chain, chain])
-    }
-
-    @Test func theChainStaysWhileAMemberMayRunAnOlderVersion() throws {
-        let trio = try misledRegion()
-        trio.replicas[0].peersThatMayChangeChain = [PeerID(1)]
-        #expect(chains(of: trio, hearing: east(on: chain)) == [.zero, .zero, .zero])
     }
 
     @Test func onlyAPresentAndUndisputedActiveRegionNamesTheChain() throws {

@@ -1,11 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Raft
-import ReplicatedState
 import Testing
 import Vocabulary
 
 @testable import ReplicaFixtures
+@testable import ReplicatedState
 
 /// How `is_active_raft_cluster` in the peers' files changes the state of the region.
 @Suite struct FileFlagTests {
@@ -227,7 +227,7 @@ import Vocabulary
         #expect(trio.replicas[2].isForbidden() == byFiles)
         #expect(GroupState(state.snapshot()) == state)
         #expect(try restarted(trio, from: state.snapshot(), flag: .init(lastRead: false)).isForbidden() == byFiles)
-        // Older programs can read the snapshot unless they would lose something.
+        // The lowest version that loses nothing.
         #expect(state.snapshot().state[0] == (byFiles ? 6 : 4))
     }
 
@@ -240,21 +240,22 @@ import Vocabulary
         #expect(replica.flagReport == .edited(isActive: true, epoch: byFiles ? 3 : 1))
     }
 
-    @Test func aReleasedSnapshotRecoversTheActivationSourceFromItsHistory() throws {
+    @Test func aSnapshotOfVersion4RecoversTheActivationSourceFromItsHistory() throws {
         let trio = try reactivated(byFiles: true)
         operate(trio, times: History.kept - 2)
-        let released = trio.replicas[2].state.snapshotWithoutAuthorship()
-        try #require(released.state[0] == 4)
-        #expect(try restarted(trio, from: released, flag: .init(lastRead: false)).isForbidden())
+        var state = trio.replicas[2].state
+        state.region.authorship = state.authorshipInHistory
+        let snapshot = state.snapshot()
+        try #require(snapshot.state[0] == 4)
+        #expect(try restarted(trio, from: snapshot, flag: .init(lastRead: false)).isForbidden())
     }
 
-    @Test func version6AddsOnlyItsOwnFieldsToTheSnapshotForOlderPeers() throws {
+    @Test func aSnapshotKeepsAnActivationSourceThatTheHistoryHasDropped() throws {
         let trio = try reactivated(byFiles: true)
         operate(trio, times: History.kept + 2)
-        let state = trio.replicas[2].state
-        let older = state.snapshotWithoutAuthorship().state
-        #expect(older[0] == 4)
-        #expect(state.snapshot().state == [6] + older.dropFirst() + [0b10] + Array(repeating: 0, count: 8))
+        let snapshot = trio.replicas[2].state.snapshot()
+        #expect(snapshot.state[0] == 6)
+        #expect(try restarted(trio, from: snapshot, flag: .init(lastRead: false)).isForbidden())
     }
 
     @Test func aNewGroupFollowsItsFirstLeadersFile() throws {

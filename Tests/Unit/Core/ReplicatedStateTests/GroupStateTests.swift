@@ -195,37 +195,6 @@ import Vocabulary
         for state in try states() { #expect(GroupState(state.snapshot()) == state) }
     }
 
-    /// Version 1 has no chain ID, like a group bootstrapped without nodeos. Version 2 has no operator records.
-    @Test func snapshotsOfEarlierVersionsAreRead() throws {
-        for state in try states() where state.history.items.isEmpty {
-            #expect(GroupState(asVersion(2, state)) == state)
-            if state.chainID == nil { #expect(GroupState(asVersion(1, state)) == state) }
-        }
-    }
-
-    private func asVersion(_ version: UInt8, _ state: GroupState) -> Snapshot {
-        var snapshot = state.snapshot()
-        if version < 4 {
-            // No base, no switch, not superseded, no drill.
-            let rest = 8 + 8 + 8 + 8 + 1
-            #expect(snapshot.state.suffix(rest).allSatisfy { $0 == 0 })
-            snapshot.state.removeLast(rest)
-        }
-        if version < 3 {
-            // No pause, nobody in maintenance, no history.
-            #expect(snapshot.state.suffix(17).allSatisfy { $0 == 0 })
-            snapshot.state.removeLast(17)
-        }
-        if version < 2 {
-            // The length of the chain ID, here zero, follows the version, the group ID and the kind of producers.
-            let chain = 1 + 8 + (state.groupID == nil ? 0 : 16) + 1
-            #expect(snapshot.state[chain..<chain + 8].allSatisfy { $0 == 0 })
-            snapshot.state.removeSubrange(chain..<chain + 8)
-        }
-        snapshot.state[0] = version
-        return snapshot
-    }
-
     @Test func theChainIDCannotChangeOnceSet() throws {
         var state = GroupState()
         let group = try #require(GroupID(bytes: [UInt8](repeating: 3, count: 16)))
@@ -259,9 +228,7 @@ import Vocabulary
                 }
                 // Any snapshot that decodes must encode to the same bytes.
                 guard let read = GroupState(damaged) else { continue }
-                // Earlier versions have fewer fields, and the missing ones get defaults.
-                guard damaged.state[0] == snapshot.state[0] else { continue }
-                #expect(asVersion(damaged.state[0], read) == damaged)
+                #expect(read.snapshot() == damaged)
                 decoded += 1
             }
             #expect(decoded > 0)

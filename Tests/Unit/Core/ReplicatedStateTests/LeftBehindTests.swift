@@ -166,7 +166,7 @@ import Vocabulary
         #expect(!region.state.isOrphaned(by: report))
         try region.change(.standby, base: other(100))
         #expect(!region.state.isOrphaned(by: report))
-        // A snapshot of an older version has no inherited block.
+        // A stored snapshot may have no inherited block.
         var old = region.state.snapshot()
         old.state.removeLast(8 + 32)
         old.state[old.state.count - 1] = 0

@@ -54,7 +54,7 @@ private struct CutOffLeader {
         trio.step(0, .tick)
     }
 
-    /// A leader of a released version keeps its term.
+    /// The leader keeps its term.
     func freezeWithoutResigning() {
         trio.now = trio.now + .seconds(11)
         // A report makes it notice its absence, and is no step.
@@ -177,14 +177,12 @@ private struct CutOffLeader {
         #expect(group.state.snapshot().state.first == 5)
     }
 
-    @Test(arguments: [false, true]) func anOlderPeerDerivesTheSameStateFromTheActivation(hasBase: Bool) throws {
+    @Test(arguments: [false, true]) func aPeerWithoutTheDoubtDerivesTheSameStateFromTheActivation(hasBase: Bool) throws
+    {
         let group = try CutOffLeader()
         group.survive()
-        var new = group.state
-        let snapshot = new.snapshotWithoutProvisionalBlock()
-        var old = try #require(GroupState(snapshot))
-        #expect(new.snapshot().state.first == 7 && snapshot.state.first == 5 && old.head?.block == group.last)
-        #expect(new.snapshotWithoutAuthorship() == snapshot)
+        var (new, old) = (group.state, group.state.settled)
+        #expect(new.snapshot().state.first == 7 && old.snapshot().state.first == 5 && old.head?.block == group.last)
         let change = RegionChange(
             expects: new.region.epoch, epoch: 9, activity: .active, isPaused: false,
             base: hasBase ? group.lastBytes : nil)
@@ -473,7 +471,7 @@ private struct CutOffLeader {
         }
         for id in [1, 0] { trio.hear(wasSwitched ? group.west(from: group.head) : CutOffLeader.standby, at: id) }
         trio.lead(for: .milliseconds(200))
-        // The outcome is stored, too, and in a form that older versions can read.
+        // The outcome is stored, too.
         #expect(trio.kept[1]?.state.first == 4)
         try group.restart(1)
         #expect(trio.replicas[1].hasCommitted(height: group.last.number) == !wasSwitched)

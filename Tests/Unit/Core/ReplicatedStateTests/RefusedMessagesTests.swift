@@ -34,7 +34,6 @@ import Testing
         #expect(snapshot.state.first == 8 && GroupState(snapshot) == with)
         let (refusals, rest) = snapshot.splittingOffRefusals()
         #expect(rest == without.snapshot() && rest.state.first == 4 && refusals + rest.state == snapshot.state)
-        #expect(with.snapshotWithoutAuthorship() == rest && with.snapshotWithoutProvisionalBlock() == rest)
     }
 
     @Test func onlyTheExactBinaryFormIsRead() {

@@ -17,7 +17,7 @@ private struct Network {
     var random: SplitMix64
     var running: [Int: GroupMessages] = [:]
     /// These neither send nor read reports.
-    var older: Set<Int> = []
+    var unreporting: Set<Int> = []
     let withoutHook: Set<Int>
     var frozen: Set<Int> = []
     var cuts: Set<Set<Int>> = []
@@ -59,7 +59,7 @@ private struct Network {
                 running[item.to]?.hear(item.report, from: PeerID(item.from), at: now)
             }
             inFlight.removeAll { [tick] in $0.due == tick }
-            for id in ids where !older.contains(id) && !frozen.contains(id) { sent += step(id, at: now) }
+            for id in ids where !unreporting.contains(id) && !frozen.contains(id) { sent += step(id, at: now) }
         }
         return sent
     }
@@ -150,9 +150,9 @@ private struct Network {
         #expect(sent == [.began(cause(0))])
     }
 
-    @Test(arguments: seeds) func olderPeersAndPeersWithoutAProgramAreNotChosen(seed: UInt64) {
+    @Test(arguments: seeds) func peersWithoutAReportOrAProgramAreNotChosen(seed: UInt64) {
         var group = Network(seed: seed, withoutHook: [2])
-        (group.older, group.causes) = ([1], [cause(0)])
+        (group.unreporting, group.causes) = ([1], [cause(0)])
         #expect(group.run() == [.began(cause(0))])
         // The sender may be a witness, which has no nodeos to count turns.
         group.settle(turn(1), on: [2])

@@ -10,11 +10,14 @@ import Vocabulary
 @Suite struct GroupStatusTests {
     private func status(_ id: Int, region: String = "east") -> StatusDocument {
         StatusDocument(
-            peer: .init(id: id, region: region, address: "a:1", api: "http://a:2", version: "0.1.0", uptimeMS: 1),
+            peer: .init(
+                id: id, region: region, address: "a:1", api: "http://a:2", version: "0.6.0", uptimeMS: 1,
+                time: UTCInstant(seconds: 0)),
             raft: .init(
                 role: .follower, term: 3, leaderID: 1, commitIndex: 9, appliedIndex: 9, lastIndex: 9, snapshotIndex: 0,
                 quorumSize: 2, lease: .init(held: false, remainingMS: 0, expiryMS: 750)),
-            peers: [], production: .init(regionActive: true, epoch: 1, paused: false, canProduce: false))
+            peers: [], production: .init(state: .active, activatedEpoch: 1, epoch: 1, paused: false, canProduce: false),
+            evidence: .init(service: "prodha"))
     }
 
     @Test func theLastAnswerStaysAndGrowsOld() {

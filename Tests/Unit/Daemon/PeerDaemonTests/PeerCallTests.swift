@@ -47,7 +47,7 @@ import Transport
             #expect(PeerCall(encoded: bytes) == nil, "\(bytes)")
         }
         #expect(TransactionCall(code: 0) == nil && TransactionCall(code: 4) == nil)
-        // The answer of an older version that does not know the call.
+        // A peer's answer to a call that it does not know.
         let unknown = TransactionTracker.Outcome.notTaken("update").encoded()
         for bytes in [[], [0], [4, 0], [3, 1], unknown] as [[UInt8]] {
             #expect(HandOverReply(encoded: bytes) == nil, "\(bytes)")

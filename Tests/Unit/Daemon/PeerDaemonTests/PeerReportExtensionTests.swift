@@ -9,15 +9,15 @@ import Vocabulary
 
 @testable import PeerDaemon
 
-/// The parts that later versions have appended to a report.
+/// The parts at the end of a report, which may be missing.
 @Suite struct PeerReportExtensionTests {
     @Test(arguments: [nil, ChainHead(number: 0xfedc_ba98, slot: BlockTimestamp(slot: 77))])
     func aChainReportIsDecodedCompletelyOrNotAtAll(head: ChainHead?) {
         let chain = PeerReport.Chain(acceptsOtherProducers: head == nil, head: head, finalizerKeys: [1, .max])
-        let (bytes, released) = (PeerReport(chain: chain).encoded(), PeerReport().encoded())
+        let (bytes, shortest) = (PeerReport(chain: chain).encoded(), PeerReport().encoded())
         #expect(PeerReport(encoded: bytes)?.chain == chain)
-        #expect(bytes.starts(with: released), "version 0.1.0 must find what it knows")
-        for count in released.count..<bytes.count {
+        #expect(bytes.starts(with: shortest))
+        for count in shortest.count..<bytes.count {
             let cut = PeerReport(encoded: Array(bytes.prefix(count)))
             #expect(cut != nil && cut?.chain == nil)
         }
@@ -34,17 +34,17 @@ import Vocabulary
     @Test(arguments: [nil, 110] as [UInt32?]) func theConfirmedActivationFollowsTheAnnouncedHeight(height: UInt32?) {
         var sent = PeerReport(chain: .init(acceptsOtherProducers: false))
         sent.announcedHeight = height ?? 0
-        let released = sent.encoded()
+        let shortest = sent.encoded()
         (sent.announcedHeight, sent.confirmedActivation) = (height, 7)
         let received = PeerReport(encoded: sent.encoded())
-        #expect(sent.encoded().starts(with: released))
+        #expect(sent.encoded().starts(with: shortest))
         #expect(received?.announcedHeight == height && received?.confirmedActivation == 7)
     }
 
     @Test(arguments: [nil, 7] as [Epoch?]) func whatAStartNeedsIsDecodedCompletelyOrNotAtAll(confirmed: Epoch?) {
         var sent = PeerReport(chain: .init(acceptsOtherProducers: false))
         sent.confirmedActivation = confirmed
-        let released = sent.encoded()
+        let shortest = sent.encoded()
         let block = Sighting(height: 61, slot: BlockTimestamp(slot: 900))
         (sent.start.hasBeenPresent, sent.start.latest) = (true, .init(block, age: .milliseconds(40)))
         (sent.start.rival, sent.start.excusedUpTo) = (block, BlockTimestamp(slot: 800))
@@ -54,22 +54,22 @@ import Vocabulary
         ]
         sent.start.knownNodes = ["192.0.2.9", "2001:db8::9"]
         let bytes = sent.encoded()
-        #expect(bytes.starts(with: released))
+        #expect(bytes.starts(with: shortest))
         #expect(PeerReport(encoded: bytes)?.start == sent.start)
         #expect(PeerReport(encoded: bytes)?.confirmedActivation == confirmed)
-        for count in released.count..<bytes.count {
+        for count in shortest.count..<bytes.count {
             #expect(PeerReport(encoded: Array(bytes.prefix(count)))?.start == GuardReport.Start())
         }
     }
 
     @Test func theWatermarkIsDecodedCompletelyOrNotAtAll() {
         var sent: PeerReport = PeerReport(chain: .init(acceptsOtherProducers: false))
-        let released: [UInt8] = sent.encoded()
+        let shortest: [UInt8] = sent.encoded()
         sent.watermark = Watermark(voterSince: 3, writes: 70_000)
         let bytes: [UInt8] = sent.encoded()
-        #expect(bytes.starts(with: released) && PeerReport(encoded: bytes)?.watermark == sent.watermark)
+        #expect(bytes.starts(with: shortest) && PeerReport(encoded: bytes)?.watermark == sent.watermark)
         #expect(PeerReport(encoded: bytes)?.start == GuardReport.Start())
-        for count in released.count..<bytes.count {
+        for count in shortest.count..<bytes.count {
             #expect(PeerReport(encoded: Array(bytes.prefix(count)))?.watermark == Watermark.none)
         }
         sent.watermark.writes = .max
@@ -96,10 +96,10 @@ import Vocabulary
 
     @Test(arguments: [false, true]) func aFailedCheckIsOneBitThatReleasedVersionsIgnore(fails: Bool) {
         var report = PeerReport(chain: .init(acceptsOtherProducers: true), record: LeadingRecord(failedInTerm: 3))
-        let released = report.encoded()
+        let shortest = report.encoded()
         report.record.failsCheck = fails
         #expect(PeerReport(encoded: report.encoded())?.record == report.record)
-        #expect(report.encoded() == released.dropLast() + [fails ? 64 : 0])
+        #expect(report.encoded() == shortest.dropLast() + [fails ? 64 : 0])
     }
 
     @Test(arguments: [NodeosFitness.unusable, .faulty, .degraded, .healthy])

@@ -45,7 +45,7 @@ import Vocabulary
         // The other region's base is this region's head.
         #expect(try forkHeight(base: 120, inherited: 50, here: 100, head: 120) == 120)
         #expect(try forkHeight(base: 120, inherited: 50, here: 100, head: 121) == 50)
-        // An older version reports no inherited block.
+        // A region may not know its inherited block.
         #expect(try forkHeight(base: 120, inherited: nil) == 120)
     }
 }

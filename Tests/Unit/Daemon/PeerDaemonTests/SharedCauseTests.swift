@@ -17,9 +17,9 @@ import Vocabulary
         status.nodeos?.signer = .init(publicKeys: ["EOS6MRy"])
         status.nodeos?.p2p = .init()
         status.evidence = .init(service: "prodha@\(fixture.id)")
-        status.evidence?.chain = .init()
-        status.evidence?.chain?.amongOthers = true
-        status.evidence?.chain?.linkedNodes = ["relay"]
+        status.evidence.chain = .init()
+        status.evidence.chain?.amongOthers = true
+        status.evidence.chain?.linkedNodes = ["relay"]
         return status
     }
     private var watch = FindingWatch()
@@ -52,7 +52,7 @@ import Vocabulary
         var entry = StatusDocument.P2P.Peer(address: address ?? "")
         (entry.failures, entry.lastFailure) = (2, "error \(peer)")
         peers[peer - 1].nodeos?.p2p?.peers = address == nil ? [] : [entry]
-        peers[peer - 1].evidence?.chain?.linkedNodes = address == nil ? ["relay"] : []
+        peers[peer - 1].evidence.chain?.linkedNodes = address == nil ? ["relay"] : []
     }
 
     @Test(arguments: [[1, 2, 3], [2, 3, 1], [3, 1, 2]], [0, 4])
@@ -103,15 +103,15 @@ import Vocabulary
 
     /// Peer 1 calls its keosd on loopback.
     @Test(arguments: [true, false]) mutating func aKeosdIsOneCauseOnlyIfItIsShared(isShared: Bool) {
-        if isShared { peers[2].evidence?.services = [.init(.keosd, at: "10.0.0.1:8900")] }
-        for index in [0, 2] { peers[index].evidence?.chain?.signerTest = .init(problem: "locked") }
+        if isShared { peers[2].evidence.services = [.init(.keosd, at: "10.0.0.1:8900")] }
+        for index in [0, 2] { peers[index].evidence.chain?.signerTest = .init(problem: "locked") }
         run()
         #expect(summary == (isShared ? ["+signer [1, 3]"] : ["+signer [1]", "+signer [3]"]))
     }
 
     @Test mutating func aNewKeyOnTheChainIsOneCause() {
         for index in peers.indices {
-            peers[index].evidence?.chain?.authorities = [
+            peers[index].evidence.chain?.authorities = [
                 .init(producer: "bp", stage: "pending", threshold: 1, weight: 0, missingKeys: ["EOS8"])
             ]
         }

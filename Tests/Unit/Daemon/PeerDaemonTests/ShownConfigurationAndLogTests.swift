@@ -143,7 +143,7 @@ import Testing
         for secret in ["p@ss", "p%40ss", "secret-of", Self.argument, "hooks.example.com", "staging"] {
             #expect(!text.contains(secret), "\(secret) is in \(text)")
         }
-        #expect(text.contains("amqps://bp:***@h:5673/v%2fh"), "\(text)")
+        #expect(text.contains("amqps://bp:***@h:5673/v%2Fh"), "\(text)")
         #expect(Set(configuration.secrets) == [Self.password, Self.argument])
     }
 

@@ -40,7 +40,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         StatusDocument(
             peer: .init(
                 id: 1, region: "east", address: "10.0.0.1:9000", api: "10.0.0.1:10000", version: "1.0",
-                uptimeMS: 12000,
+                uptimeMS: 12000, time: UTCInstant(seconds: 0),
                 certificates: [
                     .init(use: "api", subject: "/CN=bp1", expiresAt: UTCInstant(unixMilliseconds: 86_400_000))
                 ], site: "frankfurt", witness: false, joining: false),
@@ -55,9 +55,10 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
                     joining: true)
             ],
             production: .init(
-                regionActive: true, epoch: 3, paused: false, canProduce: true, reason: nil,
+                state: .active, activatedEpoch: 1, epoch: 3, paused: false, canProduce: true, reason: nil,
                 head: .init(blockNum: 1034, blockID: id1034, committedAt: UTCInstant(unixMilliseconds: 0)),
-                control: .nodeos, missedSlots: ["failover": 2, "transfer": 0, "production": 1], turnEndsInMS: 5800))
+                control: .nodeos, missedSlots: ["failover": 2, "transfer": 0, "production": 1], turnEndsInMS: 5800),
+            evidence: .init(service: "prodha"))
     }
 
     @Test func statusIsSpelledAsTheReferenceSays() throws {
@@ -66,7 +67,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
             """
             {"schema_version": 1,
              "peer": {"id": 1, "region": "east", "address": "10.0.0.1:9000", "api": "10.0.0.1:10000", "version": "1.0",
-                      "uptime_ms": 12000, "time": null,
+                      "uptime_ms": 12000, "time": "1970-01-01T00:00:00.000Z",
                       "certificates": [{"use": "api", "subject": "/CN=bp1", "expires_at": "1970-01-02T00:00:00.000Z"}],
                       "site": "frankfurt", "witness": false, "joining": false},
              "raft": {"role": "leader", "term": 7, "leader_id": 1, "commit_index": 120, "applied_index": 120,
@@ -76,16 +77,32 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
              "peers": [{"id": 2, "address": "10.0.0.2:9000", "api": "10.0.0.2:10000", "connected": true,
                         "last_contact_ms": 13, "match_index": 120, "rtt_ms": 0.4, "state": "replicating",
                         "site": "helsinki", "witness": true, "joining": true}],
-             "production": {"region_active": true, "state": null, "activated_epoch": null, "switch": null,
+             "production": {"region_active": true, "state": "active", "activated_epoch": 1, "switch": null,
                             "last_drill": null, "superseded": null, "epoch": 3, "paused": false, "pause": null, "can_produce": true,
                             "reason": null, "head": {"block_num": 1034, "block_id": "\(id1034)",
                                      "committed_at": "1970-01-01T00:00:00.000Z"},
                             "control": "nodeos", "missed_slots": {"failover": 2, "transfer": 0, "production": 1},
-                            "turn_ends_in_ms": 5800},
-             "maintenance": null, "regions": null, "nodeos": null, "transactions": null, "group": null,
-             "evidence": null}
+                            "turn_ends_in_ms": 5800, "looks_for_survivor": false, "holds_last_block": false},
+             "maintenance": [], "regions": [], "nodeos": null, "transactions": null, "group": null,
+             "evidence": {"service": "prodha", "voter": true, "in_quorum": true, "shutting_down": false,
+                          "forbidden_by_file": false, "disk_blocked": false, "peers_of_other_groups": [], "disk": null,
+                          "nodeos_disks": null, "disk_threshold": null, "file": null, "links": [], "services": [],
+                          "clock_offset_ms": null, "authorities": [], "files": null, "snapshots": null, "chain": null,
+                          "stay": null}}
             """)
         #expect(try StatusDocument(json: status.json()) == status)
+    }
+
+    @Test(arguments: [
+        "evidence", "regions", "maintenance", "state", "activated_epoch", "control", "missed_slots",
+        "looks_for_survivor",
+        "holds_last_block", "time", "certificates", "joining", "members_index", "services", "links",
+        "peers_of_other_groups",
+    ])
+    func aStatusWithoutARequiredMemberIsRefused(member: String) {
+        let json = String(decoding: status.json(), as: UTF8.self).replacing("\"\(member)\":", with: "\"other\":")
+        let error = #expect(throws: MalformedDocument.self) { try StatusDocument(json: json) }
+        #expect(error?.what.hasSuffix("\(member) is missing") == true)
     }
 
     @Test func otherRegionsAreSpelledAsTheReferenceSays() throws {
@@ -174,7 +191,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         queue.ackMode = "in_block"
         queue.state = .failing
         queue.reason = "no route"
-        queue.waiting = 1
+        (queue.queueSize, queue.waiting) = (20, 1)
         queue.delivered = 9
         queue.redelivered = 2
         queue.committed = 3
@@ -184,15 +201,12 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         try expectJSON(
             queue,
             """
-            {"name": "trx", "broker": "amqp://bp@h:5672", "ack_mode": "in_block", "state": "failing",
+            {"name": "trx", "broker": "amqp://bp@h:5672", "ack_mode": "in_block", "queue_size": 20, "state": "failing",
              "reason": "no route", "waiting": 1, "delivered": 9, "redelivered": 2, "committed": 3, "failed": 4,
              "rejected": 5, "requeued": 6}
             """)
         status.transactions?.queue = queue
         #expect(try StatusDocument(json: status.json()) == status)
-        // The status of an older peer has no `transactions` member.
-        let old = String(decoding: self.status.json(), as: UTF8.self).replacing(",\"transactions\":null", with: "")
-        #expect(try StatusDocument(json: old) == self.status)
 
         var document = TransactionDocument(transactionID: "ab", state: .committed)
         document.blockNum = 5
@@ -381,11 +395,11 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
             """)
         try expectJSON(
             RegionDocument(
-                changed: true, epoch: 5, regionActive: true, paused: true, index: 9,
+                changed: true, epoch: 5, state: .active, paused: true, activatedEpoch: 1, index: 9,
                 head: BlockReference(blockNum: 1034, blockID: id1034)),
             """
-            {"schema_version":1,"changed":true,"epoch":5,"region_active":true,"state":null,"paused":true,
-             "activated_epoch":null,"switch":null,"index":9,
+            {"schema_version":1,"changed":true,"epoch":5,"region_active":true,"state":"active","paused":true,
+             "activated_epoch":1,"switch":null,"index":9,
              "head":{"block_num":1034,"block_id":"\(id1034)"}}
             """)
         try expectJSON(
@@ -460,9 +474,9 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         #expect(!CommitBlockReason(rawValue: "later").isFinal)
     }
 
-    @Test func aPeerOfAnOlderVersionIsUnderstood() throws {
-        let older = try CanProduceDocument(json: #"{"can_produce":false,"lease_remaining_ms":0}"#)
-        #expect(older.schemaVersion == 1 && older.reason == nil && older.head == nil)
+    @Test func aMissingMemberCountsAsNull() throws {
+        let read = try CanProduceDocument(json: #"{"can_produce":false,"lease_remaining_ms":0}"#)
+        #expect(read.schemaVersion == 1 && read.reason == nil && read.head == nil)
     }
 
     @Test func aBrokenDocumentIsRefusedByTheNameOfItsField() {
@@ -487,7 +501,6 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
         #expect(error?.what == "peers[0].listening_port is missing")
     }
 
-    /// The message once quoted an instant as it was.
     @Test func aDecodingErrorIsOneShortPrintableLine() throws {
         for text in ["20\\n\\u001b[2J\\u202e", String(repeating: "9", count: 9999)] {
             let json = """

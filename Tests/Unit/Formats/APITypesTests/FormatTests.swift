@@ -51,7 +51,7 @@ import Vocabulary
             (951_782_400_000, "2000-02-29T00:00:00.000Z"),
             (1_769_903_999_500, "2026-01-31T23:59:59.500Z"), (4_107_542_400_000, "2100-03-01T00:00:00.000Z"),
             (UTCInstant.range.upperBound, "9999-12-31T23:59:59.999Z"),
-            (UTCInstant.range.lowerBound, "0000-01-01T00:00:00.000Z"),
+            (UTCInstant.range.lowerBound, "1583-01-01T00:00:00.000Z"),
         ] as [(Int64, String)])
     func instantsAreWrittenAndRead(milliseconds: Int64, text: String) {
         #expect(UTCInstant(unixMilliseconds: milliseconds).description == text)
@@ -67,13 +67,22 @@ import Vocabulary
         #expect(failures == 0)
     }
 
+    @Test(arguments: [UTCInstant.range.lowerBound, -1000, 1_769_903_999_000, UTCInstant.range.upperBound - 999])
+    func everyMillisecondOfASecondComesBack(start: Int64) {
+        let instants = (start..<start + 1000).map(UTCInstant.init(unixMilliseconds:))
+        #expect(instants.map { UTCInstant($0.description) } == instants)
+        #expect(instants.map { Int($0.description.dropLast().suffix(3)) } == Array(0..<1000))
+    }
+
     @Test func otherWritingsOfAnInstantAreRead() {
-        for text in ["2026-01-31T23:59:59.5Z", "2026-01-31t23:59:59.500999z", "2026-02-01T00:59:59.50+01:00"] {
+        #expect(UTCInstant("2026-01-31T23:59:59Z")?.unixMilliseconds == 1_769_903_999_000)
+        for text in ["2026-01-31T23:59:59.5Z", "2026-01-31T23:59:59.500900Z", "2026-02-01T00:59:59.50+01:00"] {
             #expect(UTCInstant(text)?.unixMilliseconds == 1_769_903_999_500, "\(text)")
         }
         for text in [
             "", "2026", "2026-02-30T00:00:00Z", "2026-01-01T24:00:00Z", "2026-01-01T00:00:00", "2026-13-01T00:00:00Z",
-            "2026-01-01T00:00:00.Z", "2026-01-01T00:00:00Zx", "2026-01-01T00:00:00+1:00", "2025-02-29T00:00:00Z",
+            "2026-01-01T00:00:00.Z", "2026-01-01T00:00:00Zx", "2026-01-01T00:00:00+25:00", "2025-02-29T00:00:00Z",
+            "2026-01-01T00:61:00Z", "2026-1-1T0:0:0Z", "1582-01-01T00:00:00Z",
         ] {
             #expect(UTCInstant(text) == nil, "\(text)")
         }

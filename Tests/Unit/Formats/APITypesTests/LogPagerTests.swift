@@ -3,16 +3,16 @@
 import APITypes
 import Testing
 
-/// A reader of the route `log` gets exactly the entries that it selects, however the peer cuts its pages.
+/// A reader of the route `log` gets exactly the entries that it selects, also while the log changes.
 @Suite struct LogPagerTests {
     private struct Peer {
         var oldest: UInt64 = 1
         var newest: UInt64 = 2500
-        /// Peers up to 0.3.0 cut an answer at its newest end after 4 MiB: 104 blocks of 40 KB, or 4 of 1 MB.
+        /// A peer that returns fewer cuts its answer at the newest end.
         var mostEntries = Int.max
         private(set) var requests = 0
 
-        /// Selects entries as 0.3.0 does, and not with `LogRange`.
+        /// Selects entries as the API reference says, and not with `LogRange`.
         mutating func answer(_ query: String) -> LogDocument {
             requests += 1
             func number(_ name: String) -> UInt64? {
@@ -45,7 +45,9 @@ import Testing
         return indices
     }
 
-    @Test(arguments: [Int.max, 104, 4], [LogCursor.Order.oldestFirst, .newestFirst])
+    @Test(
+        arguments: zip(
+            [Int.max, 104, 4, .max], [LogCursor.Order.oldestFirst, .oldestFirst, .oldestFirst, .newestFirst]))
     func everySelectedEntryArrivesOnceAndInOrder(mostEntries: Int, order: LogCursor.Order) throws {
         let selections: [(LogRange, ClosedRange<UInt64>?)] = [
             (LogRange(limit: 1), 2500...2500), (LogRange(limit: 50), 2451...2500),
@@ -64,11 +66,10 @@ import Testing
         }
     }
 
-    @Test(arguments: [LogCursor.Order.oldestFirst, .newestFirst], [1, 4, 104])
-    func onlyTheFirstAnswerCanBeOfNoUse(order: LogCursor.Order, mostEntries: Int) throws {
-        var peer = Peer(mostEntries: mostEntries)
-        #expect(try read(LogRange(limit: 208), order, from: &peer).count == 208)
-        #expect(peer.requests == 208 / mostEntries + (order == .newestFirst ? 1 : 0))
+    @Test func aReaderFromTheEndRefusesAPageThatLacksItsNewestEntries() {
+        var cursor = LogCursor(1...3, .newestFirst)
+        #expect(cursor.take([1, 2], oldestKept: 1) { $0 } == nil)
+        #expect(cursor.unread == 1...3)
     }
 
     @Test func aReaderFromTheStartContinuesAfterCompactedEntries() throws {

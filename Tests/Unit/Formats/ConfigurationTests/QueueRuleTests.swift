@@ -102,6 +102,7 @@ import Vocabulary
             ("amqp://h/%2F", "guest", "guest", "h:5672", "/"), ("amqp://h/a%2fb", "guest", "guest", "h:5672", "a/b"),
             ("amqp://u@h", "u", "", "h:5672", "/"), ("amqp://u:@h", "u", "", "h:5672", "/"),
             ("amqp://u:p:q@h", "u", "p:q", "h:5672", "/"), ("amqp://%C3%A4:%25@[::1]:7/v", "ä", "%", "[::1]:7", "v"),
+            ("amqp://u:a%40b^ä@h/v%41 w", "u", "a@b^ä", "h:5672", "vA w"),
             ("amqps://u:p@[2001:db8::1]", "u", "p", "[2001:db8::1]:5671", "/"),
         ])
     func addressesAreRead(_ text: String, _ user: String, _ password: String, _ endpoint: String, _ host: String) throws

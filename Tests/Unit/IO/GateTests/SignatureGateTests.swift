@@ -313,7 +313,7 @@ private struct Stage {
             let first = bench.ask("a")
             let key = try PrivateKey(text: otherKey)
             bench.port.setSigners([KeySigner(.local(key), client: HTTPClient(eventLoop: bench.loop))])
-            #expect(bench.port.counters.keys == [otherPublicKey] && bench.ask("a").text.contains("wrong_key"))
+            #expect(bench.port.counters.publicKeys == [otherPublicKey] && bench.ask("a").text.contains("wrong_key"))
             #expect(bench.ask("b", key: otherPublicKey).text.contains("uncommitted_block"))
             let second = bench.ask("a", key: otherPublicKey)
             #expect(first.isSigned && second.isSigned && second.text != first.text)

@@ -13,7 +13,7 @@ import Testing
 
     private func reopened() throws -> Model { try Model(try place.open()) }
 
-    @Test func theQueuesRefusalsAreStoredWhereOlderVersionsDoNotLook() throws {
+    @Test func theQueuesRefusalsHaveATableOfTheirOwn() throws {
         let rest: [UInt8] = [4, 2, 3]
         let snapshot = Snapshot(index: 3, term: 1, state: [8, 1, 0, 0, 0, 0, 0, 0, 0, 9] + rest)
         try place.open().write([
@@ -21,11 +21,11 @@ import Testing
             .persist(Persist(state(term: 1), entries(5...5))),
         ])
         let store = try place.open()
-        let seenByOlder = try store.database.firstRow("SELECT state FROM snapshot") { $0.blob(0) }
-        #expect(try store.snapshot() == snapshot && seenByOlder == rest)
-        let ofOlder = Snapshot(index: 4, term: 1, state: rest)
-        try store.write([.keep(ofOlder, dropThrough: 0, droppedTerm: 0)])
-        #expect(try store.snapshot() == ofOlder)
+        let stored = try store.database.firstRow("SELECT state FROM snapshot") { $0.blob(0) }
+        #expect(try store.snapshot() == snapshot && stored == rest)
+        let withoutRefusals = Snapshot(index: 4, term: 1, state: rest)
+        try store.write([.keep(withoutRefusals, dropThrough: 0, droppedTerm: 0)])
+        #expect(try store.snapshot() == withoutRefusals)
     }
 
     @Test func writtenDataSurvivesReopening() throws {
@@ -353,15 +353,12 @@ import Testing
         _ = try place.open(Self.shape(1, [3, 2, 1], 2))
     }
 
-    @Test func olderVersionsCanOpenTheDataUntilTheMembersChange() throws {
+    @Test func dataOfFormat3BecomesFormat4WhenItIsOpened() throws {
         try place.open().write([.persist(Persist(state(term: 1), entries(1...2)))])
-        try Store.makeTables(place.open().database, format: 3)
-        let change = Entry(index: 3, term: 1, kind: .members)
-        try place.open().write([.persist(Persist(state(term: 1), [change] + entries(4...5)))])
-        #expect(throws: StoreError.newerFormat(path: place.database, found: 4, known: 3)) {
-            try Store.makeTables(place.open().database, format: 3)
-        }
-        #expect(try Model(try place.open()).log.map(\.index) == [1, 2, 3, 4, 5])
+        let written = try Model(try place.open())
+        try place.open().database.execute("PRAGMA user_version = 3")
+        #expect(try Model(try place.open()) == written)
+        #expect(try place.open().database.firstRow("PRAGMA user_version") { $0.number(0) } == 4)
     }
 
     @Test(arguments: [5, 1000, Int(Int32.max)])

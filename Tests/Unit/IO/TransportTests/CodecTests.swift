@@ -49,10 +49,10 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
         #expect(try decodeAll(.frame(greeting)) == [.greeting(greeting)])
     }
 
-    /// Peers of the first release are in service. Their form of each message never changes.
-    @Test func messagesOfWireVersion3AreAsReleased() throws {
+    /// Peers of version 0.6.0 read and write exactly these bytes.
+    @Test func messagesOfWireVersion8HaveTheirBytes() throws {
         func bytes(_ message: Message) -> String {
-            ByteBuffer.frame(message.frameType) { WireFormat.current.write(message, 3, &$0) }
+            ByteBuffer.frame(message.frameType) { WireFormat.current.write(message, 8, &$0) }
                 .readableBytesView.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
         }
         let request = VoteRequest(term: 1, lastIndex: 2, lastTerm: 3)
@@ -102,22 +102,18 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
                         snapshot: Snapshot(index: 28, term: 29, state: [4, 5]))))
                 == "2e0000001619000000000000001a000000000000001b000000000000001c000000000000001d00000000000000020000000405"
         )
-        #expect(bytes(.timeoutNow(TimeoutNow(term: 30, earlierLease: .zero))) == "09000000171e0000000000000001")
+        #expect(
+            bytes(.timeoutNow(TimeoutNow(term: 30, earlierLease: .zero)))
+                == "11000000171e00000000000000010000000000000000")
         #expect(bytes(.transferRequest(term: 31)) == "08000000181f00000000000000")
     }
 
-    /// Peers of wire version 3 wait for the longest lease that was granted, unless none is running.
-    @Test(
-        arguments: [
-            (.zero, .zero, .zero), (.milliseconds(5), nil, .milliseconds(5)), (nil, nil, nil),
-        ] as [(Duration?, Duration?, Duration?)])
-    func anEarlierLeaseIsSentFromVersion4On(sent: Duration?, inVersion3: Duration?, inVersion4: Duration?) throws {
-        for (version, expected) in [(3, inVersion3), (4, inVersion4)] as [(UInt16, Duration?)] {
-            var body = ByteBuffer()
-            WireFormat.current.write(.timeoutNow(TimeoutNow(term: 30, earlierLease: sent)), version, &body)
-            let read = try WireFormat.current.read(.timeoutNow, body, version)
-            #expect(read == .timeoutNow(TimeoutNow(term: 30, earlierLease: expected)))
-        }
+    @Test(arguments: [Duration.zero, .milliseconds(5), nil]) func anEarlierLeaseSurvivesTheWire(lease: Duration?) throws
+    {
+        let message = Message.timeoutNow(TimeoutNow(term: 30, earlierLease: lease))
+        var body = ByteBuffer()
+        WireFormat.current.write(message, 8, &body)
+        #expect(try WireFormat.current.read(.timeoutNow, body, 8) == message)
     }
 
     @Test func pingsPongsReportsAndRefusalsSurviveTheWire() throws {
@@ -301,20 +297,19 @@ private func decodeAll(_ bytes: ByteBuffer, limit: Int = 24 << 20) throws(FrameE
     }
 }
 
-@Test(arguments: [4, 5] as [UInt16]) func preVotesCarryACommitHintFromVersion5On(version: UInt16) throws {
+@Test(arguments: [nil, CommitHint(index: 6, term: 5)]) func preVotesCarryTheirCommitHint(hint: CommitHint?) throws {
     func messages(_ hint: CommitHint?) -> [Message] {
         var request = VoteRequest(term: 9, lastIndex: 8, lastTerm: 7)
         var response = PreVoteResponse(term: 9, granted: false)
         (request.committed, response.committed) = (hint, hint)
         return [.preVoteRequest(request), .preVoteResponse(response)]
     }
-    let hint = CommitHint(index: 6, term: 5)
     let received = try messages(hint).map { message in
         var body = ByteBuffer()
-        WireFormat.current.write(message, version, &body)
-        return try WireFormat.current.read(message.frameType, body, version)
+        WireFormat.current.write(message, 8, &body)
+        return try WireFormat.current.read(message.frameType, body, 8)
     }
-    #expect(received == messages(version == 5 ? hint : nil))
+    #expect(received == messages(hint))
 }
 
 extension Greeting {

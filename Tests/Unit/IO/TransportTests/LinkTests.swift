@@ -108,7 +108,7 @@ private final class NextVersion: Sendable {
         let greeting = try #require(try await one.on { $0.greetings[PeerID(2)] })
         #expect(greeting.session == 2 && greeting.lastIndex == 5 && greeting.lastTerm == 2 && greeting.emptyDisk)
         let status = try await one.status(of: 2)
-        #expect(greeting.softwareVersion == "0.0.2" && status.dropped == 0 && status.linksMade == 1)
+        #expect(greeting.softwareVersion == "1.0.2" && status.dropped == 0 && status.linksMade == 1)
         try await one.stop()
         try await two.stop()
     }

@@ -99,26 +99,33 @@ import Vocabulary
         try await member.stop()
     }
 
-    /// It would not understand the entry that changed them.
-    @Test func anOlderVersionIsRefusedOnceTheMembersHaveChanged() async throws {
-        var changed = settings(1)
-        changed.membersAt = 9
-        var old = settings(2)
-        old.wire.versions = 3...4
-        #expect(changed.wireVersions == 5...8 && settings(1).wireVersions == 3...8)
-        let head = try GreetingHead(
-            of: Greeting(
-                to: PeerID(1), settings: old, softwareVersion: "", group: nil, emptyDisk: true, lastIndex: 0,
-                lastTerm: 0, session: 1))
-        #expect(head.commonWireVersion(with: changed.wireVersions) == nil)
-    }
-}
-
-extension GreetingHead {
-    fileprivate init(of greeting: Greeting) throws {
-        var frame = ByteBuffer.frame(greeting)
-        frame.moveReaderIndex(forwardBy: FrameType.headerBytes)
-        var reader = BodyReader(frame)
-        try self.init(reading: &reader)
+    @Test(arguments: [(UInt16(3), "0.1.0"), (7, "0.4.0+3bec6e6"), (8, "0.5.0")], [1, 2])
+    func aPeerOfAnEarlierReleaseIsRefusedWithTheUpgradeStep(release: (wire: UInt16, version: String), id: Int)
+        async throws
+    {
+        func make(_ settings: LinkSettings) async throws -> PeerHandle {
+            let isOld = settings.id.value == id
+            return try await PeerHandle.make(settings) { greeting in
+                var greeting = greeting
+                guard isOld else { return greeting }
+                (greeting.lowestWireVersion, greeting.wireVersion, greeting.softwareVersion) = (
+                    3, release.wire, release.version
+                )
+                return greeting
+            }
+        }
+        let one = try await make(settings(1))
+        let two = try await make(settings(2, ports: [1: try await one.start()]))
+        _ = try await two.start()
+        let present = id == 1 ? two : one
+        let reason =
+            "peer \(id) runs version \(release.version.prefix(5)), which is older than 0.6.0: upgrade it to 0.6.0 first, "
+            + "or stop the whole group and start it with this version"
+        try await eventually("the link is refused") {
+            try await present.status(of: id).lastRefusal?.contains(reason) == true
+        }
+        #expect(try await present.events().isEmpty)
+        try await two.stop()
+        try await one.stop()
     }
 }

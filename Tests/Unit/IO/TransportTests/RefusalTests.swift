@@ -123,7 +123,7 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
 
     @Test func aNewerWireVersionIsRefused() async throws {
         try await expectRefusal(
-            "peer 2 speaks wire version 9 to 10 and peer 1 3 to 8: update the older one", settings(1),
+            "peer 2 speaks wire version 9 to 10 and peer 1 8: update the older one", settings(1),
             { settings(2, ports: [1: $0]) },
             greetsSecond: {
                 $0.with {
@@ -133,10 +133,9 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
             })
     }
 
-    /// Version 2 predates regions, and would not apply the entries of a switch.
     @Test func anOlderWireVersionIsRefused() async throws {
         try await expectRefusal(
-            "peer 2 speaks wire version 2 and peer 1 3 to 8: update the older one", settings(1),
+            "peer 2 speaks wire version 2 and peer 1 8: update the older one", settings(1),
             { settings(2, ports: [1: $0]) },
             greetsSecond: {
                 $0.with {
@@ -148,7 +147,7 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
 
     /// The dialled side already has its link up, and must still learn the reason.
     @Test func aRefusalByTheDiallingSideEndsTheLink() async throws {
-        let reason = "peer 1 speaks wire version 9 and peer 2 3 to 8: update the older one"
+        let reason = "peer 1 speaks wire version 9 and peer 2 8: update the older one"
         let one = try await PeerHandle.make(settings(1)) {
             $0.with {
                 $0.wireVersion = 9

@@ -89,7 +89,7 @@ final class TestPeer: PeerLinksOwner {
         greetingsMade += 1
         return greets(
             Greeting(
-                to: peer, settings: settings, softwareVersion: "0.0.\(settings.id)", group: nil, emptyDisk: true,
+                to: peer, settings: settings, softwareVersion: "1.0.\(settings.id)", group: nil, emptyDisk: true,
                 lastIndex: 5, lastTerm: 2, session: UInt64(settings.id.value)))
     }
 

@@ -39,9 +39,10 @@ import Vocabulary
         func prompt(east: [StatusReply]) -> String {
             let (west, now) = (standby("west"), ContinuousClock.now)
             let last = west[0].answer.map { LastStatus(status: $0.status, at: now) }
-            return Prompt(west[0].target, last, in: view(west + east), now: now, isEnabled: false).text { text, _ in
-                text
-            }
+            return Prompt(west[0].target, last, in: view(hearingEachOther(west + east)), now: now, isEnabled: false)
+                .text { text, _ in
+                    text
+                }
         }
         let east = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.report)
         #expect(prompt(east: east) == "west/1 LEADER #1034 standby> ")

@@ -27,13 +27,16 @@ struct Scenario {
         reason: CanProduceReason? = .notLeader, region: StatusDocument.Production? = nil, at time: Duration
     ) {
         var status = StatusDocument(
-            peer: .init(id: peer, region: peer > 3 ? "west" : "east", address: "", api: "", version: "", uptimeMS: 0),
+            peer: .init(
+                id: peer, region: peer > 3 ? "west" : "east", address: "", api: "", version: "", uptimeMS: 0,
+                time: UTCInstant(seconds: 0)),
             raft: .init(
                 role: role, term: term, leaderID: leader ?? -1, commitIndex: 0, appliedIndex: 0, lastIndex: 0,
                 snapshotIndex: 0, quorumSize: 2,
                 lease: .init(held: lease > 0, remainingMS: Milliseconds(lease), expiryMS: 750)),
             peers: [],
-            production: region ?? Self.production(peer > 3 ? .standby : .active, epoch: 1))
+            production: region ?? Self.production(peer > 3 ? .standby : .active, epoch: 1),
+            evidence: .init(service: "prodha"))
         status.production.canProduce = lease > 0
         status.production.reason = lease > 0 ? nil : reason
         status.production.head = (head ?? (number > 1 ? number : nil)).map { .init(blockNum: $0, blockID: "") }
@@ -44,7 +47,7 @@ struct Scenario {
         _ state: RegionActivity, epoch: Epoch, isSuperseded: Bool = false
     ) -> StatusDocument.Production {
         .init(
-            regionActive: state == .active, state: state,
+            state: state, activatedEpoch: state == .active ? epoch : .unset,
             superseded: isSuperseded ? .init(by: "west", epoch: epoch) : nil, epoch: epoch, paused: false,
             canProduce: false)
     }
@@ -389,7 +392,7 @@ struct GridTests {
     @Test func numbersAreWrittenWithTheirDecimals() {
         #expect(Duration.milliseconds(794).hundredths == "0.79 s")
         #expect(Duration.milliseconds(12_045).tenths == "12.0 s")
-        #expect(Duration.milliseconds(-60).tenths == "-0.1 s")
+        #expect(Duration.milliseconds(-60).tenths == "0.0 s")
         #expect(decimal(0.996, 2) == "1.00")
         #expect(peerNames([1, 2, 3]) == "peers 1, 2 and 3")
         #expect([Duration.seconds(3), .seconds(1), .seconds(2)].median == .seconds(2))

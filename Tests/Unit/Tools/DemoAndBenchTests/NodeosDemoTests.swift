@@ -24,14 +24,17 @@ struct NodeosScenario {
         nodeos.production = leads ? "resumed" : "paused"
         nodeos.head = .init(blockNum: nodeosHead ?? number, blockID: "")
         let status = StatusDocument(
-            peer: .init(id: peer, region: "default", address: "", api: "", version: "", uptimeMS: 0),
+            peer: .init(
+                id: peer, region: "default", address: "", api: "", version: "", uptimeMS: 0,
+                time: UTCInstant(seconds: 0)),
             raft: .init(
                 role: leads ? .leader : .follower, term: 3, leaderID: 1, commitIndex: 0, appliedIndex: 0, lastIndex: 0,
                 snapshotIndex: 0, quorumSize: 2, lease: .init(held: leads, remainingMS: leads ? 700 : 0, expiryMS: 750)),
             peers: [],
             production: .init(
-                regionActive: true, epoch: 1, paused: false, canProduce: leads, reason: leads ? nil : reason,
-                head: .init(blockNum: number, blockID: "")), nodeos: nodeos)
+                state: .active, activatedEpoch: 1, epoch: 1, paused: false, canProduce: leads,
+                reason: leads ? nil : reason,
+                head: .init(blockNum: number, blockID: "")), nodeos: nodeos, evidence: .init(service: "prodha"))
         state.answered(peer, status, at: time)
     }
 

@@ -25,8 +25,6 @@ private struct FakePeer: Sendable {
     /// The number of log entries, counted from 1, and the first one that has not been compacted.
     var entries = 5
     var firstKept: UInt64 = 1
-    /// Peers up to 0.3.0 cut a page at its newest end after 4 MiB of blocks.
-    var pageEntries = 1000
 
     /// - Parameter members: the peer IDs of the group.
     init(_ fixture: PeerFixture, of members: [Int] = [1, 2, 3]) {
@@ -75,7 +73,7 @@ private struct FakePeer: Sendable {
             let first = max(number("from") ?? (last >= limit ? last - limit + 1 : 1), firstKept)
             let page = LogDocument(
                 firstIndex: firstKept, lastIndex: UInt64(entries), commitIndex: UInt64(entries),
-                entries: first <= last ? (first...last).prefix(min(Int(limit), pageEntries)).map(entry) : [])
+                entries: first <= last ? (first...last).prefix(Int(limit)).map(entry) : [])
             return .json(.ok, page.json())
         default: return .json(.notFound, ErrorDocument(.notFound).json())
         }
@@ -314,11 +312,11 @@ private enum Secret {
 
     // MARK: - The log
 
-    @Test(arguments: [(100, 2500, 1), (2300, 2500, 1), (5000, 2500, 700), (1, 1, 1)], [1000, 104, 4])
-    func theNewestLogEntriesAreCollectedInOrder(_ log: (Int, Int, Int), pageEntries: Int) async throws {
+    @Test(arguments: [(100, 2500, 1), (2300, 2500, 1), (5000, 2500, 700), (1, 1, 1)])
+    func theNewestLogEntriesAreCollectedInOrder(_ log: (Int, Int, Int)) async throws {
         let (wanted, entries, firstKept) = log
         var fake = FakePeer(.leader(1), of: [1])
-        (fake.entries, fake.firstKept, fake.pageEntries) = (entries, UInt64(firstKept), pageEntries)
+        (fake.entries, fake.firstKept) = (entries, UInt64(firstKept))
         let bundle = try await collect(.directory(try directory("east", [try await serve(fake)])), logEntries: wanted)
         let files = try await unpacked(bundle)
         let indices = try text(files, "east/peer-1/log.jsonl").split(separator: "\n").map {
@@ -357,12 +355,13 @@ private enum Secret {
     @Test func eachPageOfTheLogHasItsOwnTimeout() async throws {
         let loop = net.loop
         var fake = FakePeer(.leader(1), of: [1])
-        (fake.entries, fake.pageEntries) = (40, 1)
+        fake.entries = 4000
         let slow = try await net.serve { [fake] request in
-            let delay = TimeAmount.milliseconds(request.path == Endpoints.log.path ? 100 : 0)
+            let delay = TimeAmount.milliseconds(request.path == Endpoints.log.path ? 1600 : 0)
             return loop.scheduleTask(in: delay) { fake.response(to: request) }.futureResult
         }
-        let bundle = try await collect(.directory(try directory("east", [slow])), timeout: .seconds(3), logEntries: 40)
+        let bundle = try await collect(
+            .directory(try directory("east", [slow])), timeout: .seconds(6), logEntries: 4000)
         #expect(bundle.gaps.isEmpty)
     }
 

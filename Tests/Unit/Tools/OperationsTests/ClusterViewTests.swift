@@ -156,7 +156,7 @@ import Vocabulary
 
     @Test func twoHealthyRegionsAreHealthy() {
         let east = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.report)
-        let view = view(east + standby("west"))
+        let view = view(hearingEachOther(east + standby("west")))
         #expect(view.verdict == .well)
         #expect(
             view.headline
@@ -187,7 +187,8 @@ import Vocabulary
         #expect(
             view.alarms == [
                 "peers of 2 regions say that they may produce: peer 2 of east and peer 2 of west",
-                "2 regions are active: east (epoch 3) and west (epoch 3)",
+                "2 regions are active: east (activated at epoch 3) and west (activated at epoch 3); none of east and west is newer, "
+                    + "so they stop: prodha failover --region NAME --accept-loss says which one continues",
             ])
         #expect(view.headline.hasPrefix("ALARM: peers of 2 regions say that they may produce"))
     }
@@ -222,9 +223,6 @@ import Vocabulary
                 + "west is right, east must stop and does so on hearing of it")
         regions.eachOfWest { $0.activatedEpoch = 3 }
         #expect(try #require(regions.view.alarms.last).contains("none of east and west is newer, so they stop"))
-        // If a region reports no activation epoch, neither is named as right.
-        regions.eachOfWest { $0.activatedEpoch = nil }
-        #expect(try #require(regions.view.alarms.last).hasSuffix("west (epoch 1000000)"))
     }
 
     @Test func havingNoActiveRegionIsDegraded() {

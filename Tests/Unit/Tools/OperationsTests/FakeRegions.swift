@@ -252,7 +252,7 @@ final class FakeRegions: Sendable {
         .json(
             .ok,
             RegionDocument(
-                changed: changed, epoch: state.epoch, regionActive: state.standing == .active, state: state.standing,
+                changed: changed, epoch: state.epoch, state: state.standing,
                 paused: false, activatedEpoch: state.activatedEpoch,
                 head: BlockReference(blockNum: state.head.number, blockID: state.head.id), switch: state.openSwitch
             ).json())
@@ -346,7 +346,7 @@ final class FakeRegions: Sendable {
         guard request.path.hasSuffix("/status") else { return error(.notFound) }
         if state.standing == .active, id == state.leader { produce(region, &world) }
         var status = status(region, id, world)
-        if id == 3 { status.evidence = state.evidence }
+        if id == 3, let evidence = state.evidence { status.evidence = evidence }
         if id == state.leader, let turn = state.turns.first {
             status.production.turnEndsInMS = turn
             if state.turns.count > 1 { world.regions[region]?.turns.removeFirst() }

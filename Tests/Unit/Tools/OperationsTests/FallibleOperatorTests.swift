@@ -22,10 +22,9 @@ import Vocabulary
             nodeos.head = answer.status.production.head?.reference
             nodeos.signer = .init(publicKeys: ["key"])
             answer.status.nodeos = nodeos
-            answer.status.evidence = .init(service: "prodha")
-            answer.status.evidence?.chain = .init()
+            answer.status.evidence.chain = .init()
             answer.status.production.holdsLastBlock = true
-            if silent != nil { answer.status.regions?[0].ageMS = 60_000 }
+            if silent != nil { answer.status.regions[0].ageMS = 60_000 }
             change(&answer.status)
             return StatusReply(target: reply.target, outcome: .success(answer))
         }
@@ -42,9 +41,9 @@ import Vocabulary
         let last = ArrivedBlock(blockNum: 1050, slotAgeMS: slot, acceptedAgeMS: accepted ?? slot)
         let verdict = ArrivalVerdict(last, dueAgeMS: due, unheardMS: contact, silentMS: contact.value - 2500)
         return view(without: "east") {
-            $0.regions?[0].currentAgeMS = contact
+            $0.regions[0].currentAgeMS = contact
             $0.nodeos?.arrivals = .init(last: last, dueAgeMS: due, verdict: isLagging ? .lagging : verdict)
-            $0.evidence?.chain?.nextTurnInMS = turn
+            $0.evidence.chain?.nextTurnInMS = turn
         }
     }
 
@@ -115,8 +114,8 @@ import Vocabulary
         // The peers that answer for west stand in for those of a third region.
         let view = view {
             guard $0.peer.region == "west" else { return }
-            $0.regions?[0].report?.region = "north"
-            $0.regions?[0].report?.activatedEpoch = 5_000_000
+            $0.regions[0].report?.region = "north"
+            $0.regions[0].report?.activatedEpoch = 5_000_000
         }
         let east = try #require(view.region(named: "east"))
         #expect(east.signOfOtherActiveRegion == "west has heard that north became active after east")
@@ -127,8 +126,8 @@ import Vocabulary
         let view = view {
             ($0.production.regionActive, $0.production.state, $0.production.canProduce) = (false, .standby, false)
             $0.nodeos?.arrivingBlockNum = 1050
-            $0.evidence?.chain?.nextTurnInMS = 40_000
-            $0.regions?[0].report?.state = .standby
+            $0.evidence.chain?.nextTurnInMS = 40_000
+            $0.regions[0].report?.state = .standby
         }
         var request = Self.force
         #expect(Preflight(view.regions, for: request).refusals.map(\.check) == [.blocksArrive])
@@ -141,7 +140,7 @@ import Vocabulary
         let statuses = view {
             guard $0.peer.id == 1 else { return }
             $0.nodeos?.head?.blockNum = 1
-            $0.evidence?.chain?.amongOthers = true
+            $0.evidence.chain?.amongOthers = true
         }.regions.flatMap(\.answers).map(\.status)
         #expect(!statuses.isAmongOthers && statuses.filter { $0.peer.id == 1 }.isAmongOthers)
     }
@@ -161,7 +160,7 @@ import Vocabulary
 
     @Test(arguments: ["east", "west"]) func aSoleProducersRegionsOnTwoForksNameTheSameOneToStop(silent: String) {
         let view = view(without: silent) {
-            $0.regions?[0].forked = true
+            $0.regions[0].forked = true
             guard silent == "east" else { return }
             ($0.production.regionActive, $0.production.state, $0.production.activatedEpoch) = (true, .active, 5_000_000)
         }
@@ -173,8 +172,8 @@ import Vocabulary
 
     @Test func aRegionThatHasTakenASwitchBackDoesNotAdviseItsOwnStop() {
         let view = view(without: "west") {
-            $0.regions?[0].forked = true
-            $0.regions?[0].ageMS = 60_000
+            $0.regions[0].forked = true
+            $0.regions[0].ageMS = 60_000
             $0.production.activatedEpoch = Epoch.first.forced(at: PeerFixture.now - 5000)
         }
         #expect(
@@ -184,7 +183,7 @@ import Vocabulary
 
     @Test func aForkIsNoAlarmInAStandbyOrWhileTheRegionsHearEachOther() {
         for silent in [nil, "east"] {
-            let view = view(without: silent) { $0.regions?[0].forked = true }
+            let view = view(without: silent) { $0.regions[0].forked = true }
             #expect(!screen(view).contains("two regions sign"))
         }
     }
@@ -195,7 +194,7 @@ import Vocabulary
         let view = view(without: "east") {
             $0.production.switch = OpenSwitch(
                 record, act: OperatorAct(operation: "s/begin", who: "alice", from: "here", reason: "", at: 1))
-            $0.regions?[0].report?.state = .activating
+            $0.regions[0].report?.state = .activating
         }
         #expect(screen(view).contains("--force --accept-loss"), "\(screen(view))")
         #expect(Preflight(view.regions, for: Self.force).passes)
@@ -209,7 +208,7 @@ import Vocabulary
     {
         view(without: isWestLost ? "west" : nil) { status in
             defer { change(&status) }
-            status.regions?[0].report?.state = .standby
+            status.regions[0].report?.state = .standby
             guard status.peer.region == "east" else {
                 status.production.activatedEpoch = 5_000_000
                 return
@@ -221,7 +220,7 @@ import Vocabulary
                 by: "west", epoch: 5_000_000, base: BlockReference(blockNum: 990, blockID: ""),
                 head: status.production.head?.reference, at: nil)
             status.nodeos?.condition = .diverged
-            status.evidence?.chain?.steady = false
+            status.evidence.chain?.steady = false
         }
     }
 
@@ -253,9 +252,9 @@ import Vocabulary
             let isEast = status.peer.region == "east"
             let (irreversible, certified) = isEast ? east : west
             status.nodeos?.lastIrreversibleBlockNum = irreversible
-            status.evidence?.chain?.finalizerPolicy = .init(threshold: 4, finalizers: [], certifiedBlockNum: certified)
+            status.evidence.chain?.finalizerPolicy = .init(threshold: 4, finalizers: [], certifiedBlockNum: certified)
             guard isWestActive else { return }
-            if isEast { status.regions?[0].report?.state = .active }
+            if isEast { status.regions[0].report?.state = .active }
             if !isEast { (status.production.regionActive, status.production.state) = (true, .active) }
         }
     }
@@ -281,7 +280,7 @@ import Vocabulary
     @Test func aNodeosOnAReversibleOrphanedBranchIsNotReady() {
         let view = afterMistake { status in
             status.nodeos?.condition = .well
-            status.evidence?.chain?.steady = true
+            status.evidence.chain?.steady = true
             guard status.peer.region == "west" else { return }
             (status.production.regionActive, status.production.state) = (true, .active)
             status.production.head?.blockNum += 10
@@ -301,7 +300,7 @@ import Vocabulary
     @Test func theBaseOfALostRegionShowsTheFork() {
         let view = view { status in
             let isEast = status.peer.region == "east"
-            status.evidence?.chain?.finalizerPolicy = .init(threshold: 4, finalizers: [], certifiedBlockNum: nil)
+            status.evidence.chain?.finalizerPolicy = .init(threshold: 4, finalizers: [], certifiedBlockNum: nil)
             status.nodeos?.lastIrreversibleBlockNum = isEast ? 988 : 1020
             status.production.inheritedBlockNum = isEast ? 11 : nil
             if isEast {
@@ -309,9 +308,9 @@ import Vocabulary
                 return
             }
             status.nodeos?.condition = .diverged
-            status.regions?[0].report?.region = "lost"
-            status.regions?[0].report?.activatedEpoch = 5_000_000
-            status.regions?[0].report?.inherited = BlockReference(blockNum: 990, blockID: "")
+            status.regions[0].report?.region = "lost"
+            status.regions[0].report?.activatedEpoch = 5_000_000
+            status.regions[0].report?.inherited = BlockReference(blockNum: 990, blockID: "")
         }
         #expect(view.region(named: "west")?.facts?.finalBranch?.regions == ["west"])
     }
@@ -333,7 +332,7 @@ import Vocabulary
         let view = view(without: "east") {
             $0.nodeos?.condition = .diverged
             $0.nodeos?.orphanedBy = "east"
-            $0.evidence?.chain?.steady = false
+            $0.evidence.chain?.steady = false
             $0.production.holdsLastBlock = false
         }
         let refusals = Preflight(view.regions, for: Self.force).refusals
@@ -348,8 +347,8 @@ import Vocabulary
         let view = view(without: "east") {
             $0.nodeos?.p2p = .init()
             let name = "node\($0.peer.id)"
-            $0.evidence?.chain?.nodeID = name
-            $0.evidence?.chain?.linkedNodes = ["node1", "node2"] + (hasLink ? ["outside"] : [])
+            $0.evidence.chain?.nodeID = name
+            $0.evidence.chain?.linkedNodes = ["node1", "node2"] + (hasLink ? ["outside"] : [])
         }
         let preflight = Preflight(view.regions, for: Self.force)
         #expect(preflight.passes && preflight.findings.contains { $0.check == .noOutsideLink } == !hasLink)

@@ -100,22 +100,10 @@ import Vocabulary
             ])
     }
 
-    @Test func theLogShowsTheGapsOfAPeerThatReportsNone() {
-        let log = [
-            block(101, slot: 1, index: 12, term: 1), leads(2, 2000, index: 13, term: 2),
-            block(102, slot: 7, index: 14, term: 2), block(115, slot: 20, index: 15, term: 2),
-        ]
-        var history = HistoryDocument(region: "east", entries: [])
-        #expect([0, 2, 3].map { log.missedSlots(before: log[$0], history: history) } == [nil, 5, 0])
-        history.missedSlots = []
-        #expect(log.missedSlots(before: log[2], history: history) == 0)
-    }
-
     @Test func aTransferCostsTheSlotsThatItsFirstBlockEnded() {
-        var ofRelease = gap(12, index: 14, base: 102, "slow")
-        ofRelease.slots = nil
         let gaps = [
-            gap(5, index: 9, base: 99, "earlier"), gap(3, index: 14, base: 102, "handed over"), ofRelease,
+            gap(5, index: 9, base: 99, "earlier"), gap(3, index: 14, base: 102, "handed over"),
+            gap(12, index: 14, base: 102, "slow"),
             gap(2, index: 14, base: 90, "dropped"),
         ]
         func cost(_ gaps: [HistoryEntry]?) -> Int? {

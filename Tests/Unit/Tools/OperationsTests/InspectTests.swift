@@ -105,7 +105,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
     private let net = Loopback()
 
     /// The API of peer 1, which passes calls on to peers 2 and 3 of the region.
-    private func forwardingPeer(_ asked: NIOLockedValueBox<[String]>, passes: Bool = true) async throws -> Int {
+    private func forwardingPeer(_ asked: NIOLockedValueBox<[String]>) async throws -> Int {
         let (own, other) = (PeerFixture.leader(1).status.json(), PeerFixture.follower(2).status.json())
         let loop = net.loop
         return try await net.serve { request in
@@ -113,9 +113,9 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
             let response: Response =
                 switch request.path {
                 case "/v1/prodha/status": .json(.ok, own)
-                case "/v1/prodha/peer/east/2/v1/prodha/status" where passes: .json(.ok, other)
-                case "/v1/prodha/peer/east/2/v1/prodha/transfer" where passes: .json(.ok, Array("{}".utf8))
-                case "/v1/prodha/peer/east/3/v1/prodha/status" where passes:
+                case "/v1/prodha/peer/east/2/v1/prodha/status": .json(.ok, other)
+                case "/v1/prodha/peer/east/2/v1/prodha/transfer": .json(.ok, Array("{}".utf8))
+                case "/v1/prodha/peer/east/3/v1/prodha/status":
                     .json(.badGateway, ErrorDocument(.peerUnreachable, message: "there is no link to peer 3").json())
                 default:
                     .json(.notFound, ErrorDocument(.notFound, message: "nothing is at \(request.path)").json())
@@ -182,13 +182,16 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         #expect(found.first?.hasPrefix("2 peers say that they may produce") == true, "\(found)")
     }
 
-    /// A peer of version 0.1.0 cannot forward calls.
-    @Test func aPeerWithoutForwardingIsNotUsedAsAProxy() async throws {
-        let asked = NIOLockedValueBox<[String]>([])
-        let ports = [try await forwardingPeer(asked, passes: false), try net.closedPort()]
-        let reports = try await net.inspector(.directory(try directory("east", ports))).inspect().get().reports
-        #expect(reports.map { $0.answer?.status.peer.id } == [1, nil])
-        #expect(reports[1].failure == .refused)
+    @Test(arguments: ["0.1.0", "0.5.0+c4981da4"]) func aPeerOfAnEarlierReleaseGivesNoStatus(version: String)
+        async throws
+    {
+        let whole = PeerFixture.leader(1) { $0.version = version }.status.json()
+        let short = Array(#"{"schema_version": 1, "peer": {"version": "\#(version)"}}"#.utf8)
+        let ports = [try await net.serve { _, _ in whole }, try await net.serve { _, _ in short }]
+        let inspection = try await net.inspector(.directory(try directory("east", ports))).inspect().get()
+        let outdated = try #require(OutdatedVersion(version))
+        #expect(inspection.reports.map(\.failure) == [.outdated(outdated), .outdated(outdated)])
+        #expect(ClusterView(inspection).synopsis.contains("upgrade it to 0.6.0 first, or stop the whole group"))
     }
 
     /// The API accepts connections but never answers. The forwarded answer must not wait for it.

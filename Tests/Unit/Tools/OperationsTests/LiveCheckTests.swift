@@ -52,13 +52,13 @@ import Vocabulary
         expect(
             try check(well(), Self.text.replacing("10.0.0.2:8988", with: "10.0.0.9:8988")), .warning, 1,
             "10.0.0.2:8988 for peer 2, the file says 10.0.0.9:8988")
-        expect(try check(well { $0.version = "0.2.0" }), .warning, nil, "peers 1 and 2 run 0.1.0; peer 3 runs 0.2.0")
+        expect(try check(well { $0.version = "0.7.0" }), .warning, nil, "peers 1 and 2 run 0.6.0; peer 3 runs 0.7.0")
         expect(
             try check(well(), Self.text.replacing("\"self\": 1", with: "\"self\": 1, \"leadership_expiry_ms\": 900")),
             .warning, 1, "leadership_expiry_ms 750, the file says 900")
         expect(
             try check(
-                well(),
+                [PeerFixture.follower(1) { $0.isForbiddenByFile = true }.report] + well().dropFirst(),
                 Self.text.replacing("\"is_active_raft_cluster\": true", with: "\"is_active_raft_cluster\": false")),
             .warning, nil, "is active (epoch 3)")
         expect(
@@ -70,7 +70,7 @@ import Vocabulary
     }
 
     @Test func clocksAreComparedAsFarAsTheyCanBe() throws {
-        func clocks(_ offsets: Int64?...) throws -> LiveCheck {
+        func clocks(_ offsets: Int64...) throws -> LiveCheck {
             let fixture = [PeerFixture.follower(1), PeerFixture.leader(), PeerFixture.follower(3)]
             return try check(
                 zip(fixture, offsets).map { fixture, offset in
@@ -79,8 +79,8 @@ import Vocabulary
                     return fixture.report
                 })
         }
-        #expect(try clocks(nil, nil, nil).findings == [])
-        #expect(try clocks(0, 240, nil).findings == [])
+        #expect(try clocks(0, 0, 0).findings == [])
+        #expect(try clocks(0, 240, 0).findings == [])
         // The whole machine's clock may be wrong: only peers are compared.
         #expect(try clocks(90_000, 90_100, 90_200).findings == [])
         expect(try clocks(-200, 100, 0), .warning, nil, "clock of peer 2 is 300 ms ahead of that of peer 1")

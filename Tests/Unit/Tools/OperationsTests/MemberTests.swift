@@ -201,9 +201,11 @@ private final class FakeGroup: Sendable {
 
     @Test func anOlderFileIsNoDisagreement() throws {
         let view = view([missing(1)] + reports(), quorumInFile: ["east": 3])
+        // Peer 4 has no vote yet, so the group cannot do without its leader.
         #expect(
-            view.verdict == .well && view.headline.hasPrefix("east is producing, peer 2 leads, 3 of 3 up"),
-            "\(view.headline)")
+            view.headline
+                == "east is producing, peer 2 leads, 3 of 3 up, peer 3 has no links to a quorum without the leader")
+        #expect(view.regions[0].disagreements.isEmpty)
         #expect(view.regions[0].notices.contains { $0.contains("validate --live") })
         let lines = StatusScreen(width: 120).lines(view)
         #expect(lines.contains { $0.contains(" 4 ") && $0.contains("joining") }, "\(lines)")

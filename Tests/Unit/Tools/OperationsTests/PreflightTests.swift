@@ -124,6 +124,9 @@ let running = OpenSwitch(
     SwitchRecord(id: "s1", kind: .planned, from: "east", to: "west", fromExpects: 3, toExpects: 2), act: alice)
 
 let flaws: [Flaw] = [
+    .init("outdated", "east runs version 0.5.0, which is older than 0.6.0", "upgrade it to 0.6.0 first") {
+        $0.silent["east"] = OutdatedVersion("0.5.0").map { [1: .outdated($0), 2: silence, 3: .refused] }
+    },
     .init("unreachable", "no peer of west gives a status", "bring its peers up") {
         $0.silent["west"] = [1: silence, 2: silence, 3: .refused]
     },
@@ -220,8 +223,8 @@ let flaws: [Flaw] = [
     .init("peer_behind", .warning, "east: peer 3 is 50 entries behind", "until it has caught up") {
         $0.east[2].commit = 70
     },
-    .init("versions_differ", .warning, "peer 3 of west runs 0.2.0", "finish the update") {
-        $0.west[2].version = "0.2.0"
+    .init("versions_differ", .warning, "peer 3 of west runs 0.7.0", "finish the update") {
+        $0.west[2].version = "0.7.0"
     },
     .init("clocks_differ", .warning, "the clock of peer 3 of west is 400 ms ahead of that of", "synchronize") {
         $0.west[2].clock = 400
@@ -326,10 +329,10 @@ let flaws: [Flaw] = [
 
     @Test func aSwitchRefusesOnTheFaultsOnWhichActivateDoes() throws {
         let faults: [(name: String, change: (inout StatusDocument) -> Void)] = [
-            ("disk_writes", { $0.evidence?.diskBlocked = true }),
+            ("disk_writes", { $0.evidence.diskBlocked = true }),
             ("nodeos_not_ready", { $0.nodeos?.reachable = false }),
-            ("p2p_links", { $0.evidence?.chain?.expectsLinks = true }),
-            ("signer_failed", { $0.evidence?.chain?.signerTest = .init(problem: "locked") }),
+            ("p2p_links", { $0.evidence.chain?.expectsLinks = true }),
+            ("signer_failed", { $0.evidence.chain?.signerTest = .init(problem: "locked") }),
         ]
         for (name, change) in faults {
             var regions = TwoRegions()
@@ -337,8 +340,7 @@ let flaws: [Flaw] = [
             var reports = regions.reports
             var answer = try #require(reports[5].answer)
             answer.status.nodeos?.p2p = .init()
-            answer.status.evidence = .init(service: "prodha@3")
-            answer.status.evidence?.chain = .init()
+            answer.status.evidence.chain = .init()
             change(&answer.status)
             reports[5].outcome = .success(answer)
             let both = view(reports).regions
@@ -362,9 +364,8 @@ let flaws: [Flaw] = [
         var reports = regions.reports
         for index in 3...5 {
             var answer = try #require(reports[index].answer)
-            answer.status.evidence = .init(service: "prodha")
-            answer.status.evidence?.chain = .init()
-            answer.status.evidence?.chain?.signerTest = .init(problem: "locked")
+            answer.status.evidence.chain = .init()
+            answer.status.evidence.chain?.signerTest = .init(problem: "locked")
             reports[index].outcome = .success(answer)
         }
         let refusals = Preflight(view(reports).regions, to: "west", kind: .planned, acceptsFaults: true).refusals
@@ -510,7 +511,7 @@ let flaws: [Flaw] = [
             ), "\(none.loss)")
         let most = try forcedPlan {
             $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 7000, report: heard, held: held(1030))] }
-            $0.west[1].hears?[0].held = held(1033)
+            $0.west[1].hears[0].held = held(1033)
         }
         #expect(
             most.loss.contains(
@@ -545,7 +546,7 @@ let flaws: [Flaw] = [
                         peers: [.init(id: 1, ageMS: 9000), .init(id: 2, trouble: "connection refused")])
                 ]
             }
-            regions.west[2].hears?[0].peers?[0] = .init(id: 1, ageMS: 7000, trouble: "no answer within 900 ms")
+            regions.west[2].hears[0].peers[0] = .init(id: 1, ageMS: 7000, trouble: "no answer within 900 ms")
         }
         let tried = plan.tried
         #expect(tried.count == 3)

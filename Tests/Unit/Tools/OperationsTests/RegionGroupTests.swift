@@ -201,25 +201,13 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
         }
     }
 
-    @Test func theBlocksThatOnlyOneRegionHasAreListedWithTheirTransactions() async throws {
-        let found = try await losses(loss(2, truncated: false), Array("no".utf8))
-        #expect(found.map(\.peerID) == [1])
-        let text = Report<RegionLoss>(format: .table, width: 100).text(found)
+    /// The report must not claim that nothing is lost.
+    @Test func aLossWithoutARecordIsNamedAsSuch() async throws {
+        let found = try await losses(loss(0, truncated: true), Array("no".utf8))
         #expect(
-            text.hasPrefix(
-                "east: west continued from block 1030, epoch 1000000; 2 blocks with 2 transactions exist only here\n"
-                    + "- This region learned of the switch at 2026-09-21T14:13:20.000Z.\n! This list is from an older"),
-            "\(text)")
-        #expect(text.contains("1031  00000400  t1 t2") && text.contains("1032  00000401  none"), "\(text)")
-        let tsv = Report<RegionLoss>(format: .tsv, width: 100).text(found)
-        #expect(tsv.contains("east\twest\t1000000\t1031\t00000400\tt1 t2\tlost\n"), "\(tsv)")
-        let written = Report<RegionLoss>(format: .json, width: 100).text(found)
-        let json = try JSONDecoder().decode(JSONValue.self, from: Data(written.utf8))
-        guard case .object(let root) = json, case .array(let regions)? = root["regions"] else {
-            Issue.record("\(json)")
-            return
-        }
-        #expect(regions.count == 1)
+            Report<RegionLoss>(format: .table, width: 200).text(found)
+                == "east: west continued from block 1030, epoch 1000000; no peer that answers has a record of what was lost\n"
+        )
     }
 
     @Test func thePeerWithTheMostCompleteLossListIsPreferred() async throws {
@@ -227,24 +215,11 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
         #expect(found[0].peerID == 2 && found[0].document?.blocks.count == 3)
         let cut = try await losses(loss(2, truncated: true), loss(1, truncated: true))
         #expect(cut[0].peerID == 1)
-        #expect(
-            Report<RegionLoss>(format: .table, width: 300).text(cut).contains("at least 2 blocks with 2 transactions"))
-    }
-
-    /// The report must not claim that nothing is lost when that is unknown.
-    @Test func anUnknownForkReportsAllBlocksThatMayBeOrphaned() async throws {
         var unknown = try LossDocument(json: loss(3, truncated: false))
         unknown.forkKnown = false
-        let found = try await losses(unknown.json(), loss(2, truncated: false))
-        #expect(found[0].peerID == 2, "a peer that knows the fork is preferred")
-        let none = LossDocument(
-            region: "east", superseded: .init(by: "west", epoch: 1_000_000), forkKnown: false)
-        for (told, words) in [(unknown, "up to 3 blocks"), (none, "up to 0 blocks")] {
-            let found = try await losses(told.json(), Array("no".utf8))
-            let text = Report<RegionLoss>(format: .table, width: 500).text(found)
-            #expect(
-                text.contains("is not known here: \(words)") && !text.contains("no block exists only here"), "\(text)")
-        }
+        #expect(
+            try await losses(unknown.json(), loss(2, truncated: false))[0].peerID == 2,
+            "a peer that knows the fork is preferred")
     }
 
     /// These peers answer `loss/blocks` with another document.
@@ -336,7 +311,7 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
         #expect(
             find(entries) { $0.eachOfWest { $0.hears = [.init(name: "east", ageMS: 61_000, report: again)] } }.givenUp
                 == nil)
-        #expect(find(entries) { $0.eachOfWest { $0.hears = nil } }.givenUp != nil)
+        #expect(find(entries) { $0.eachOfWest { $0.hears = [] } }.givenUp != nil)
     }
 }
 

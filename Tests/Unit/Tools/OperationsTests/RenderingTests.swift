@@ -38,10 +38,10 @@ private enum Scene: String, CaseIterable {
         case .well:
             return ClusterView(
                 Inspection(
-                    reports: [PeerFixture.follower(1, change: big), .leader(change: big), .follower(3, change: big)]
-                        .map(
+                    reports: hearingEachOther(
+                        [PeerFixture.follower(1, change: big), .leader(change: big), .follower(3, change: big)].map(
                             \.report)
-                        + standby("west")))
+                            + standby("west"))))
         case .degraded:
             return ClusterView(
                 Inspection(
@@ -88,7 +88,7 @@ private enum Scene: String, CaseIterable {
                         .follower(3) {
                             $0.cutOff = [1]
                             $0.epoch = 4
-                            $0.version = "0.2.0"
+                            $0.version = "0.7.0"
                         },
                     ].map(\.report), quorumInFile: ["east": 3]))
         case .fiveByTwo:
@@ -102,7 +102,7 @@ private enum Scene: String, CaseIterable {
                     ).report
                 }
             }
-            return ClusterView(Inspection(reports: reports))
+            return ClusterView(Inspection(reports: hearingEachOther(reports)))
         case .halfway:
             var regions = TwoRegions()
             regions.eachOfEast {

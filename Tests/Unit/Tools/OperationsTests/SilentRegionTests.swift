@@ -16,8 +16,8 @@ import Vocabulary
     private func lose(_ region: String, heard: Milliseconds = 60_000, by failure: PeerFailure = silence) -> TwoRegions {
         var regions = TwoRegions()
         regions.silent[region] = [1: failure, 2: failure, 3: failure]
-        regions.eachOfWest { $0.hears?[0].ageMS = heard }
-        regions.eachOfEast { $0.hears?[0].ageMS = heard }
+        regions.eachOfWest { $0.hears[0].ageMS = heard }
+        regions.eachOfEast { $0.hears[0].ageMS = heard }
         return regions
     }
 
@@ -56,9 +56,8 @@ import Vocabulary
                 report.target.api = ServiceURL(endpoint: HostPort(host: "10.9.0.\(report.target.id ?? 0)", port: 9988))
                 return report
             }
-            answer.status.evidence = .init(service: "prodha@1")
-            answer.status.evidence?.chain = .init()
-            answer.status.evidence?.chain?.headAgeMS = 60_000
+            answer.status.evidence.chain = .init()
+            answer.status.evidence.chain?.headAgeMS = 60_000
             report.outcome = .success(answer)
             return report
         }

@@ -39,7 +39,8 @@ let situations: [Situation] = [
         "the group is healthy", reports(of: .follower(1), .leader(), .follower(3)), .well, "producing",
         "east is producing, peer 2 leads, 3 of 3 up"),
     .init(
-        "a well standby region", standby("east"), .well, "standby", "east is standby, peer 1 leads, 3 of 3 up"),
+        "the only region is standby", standby("east"), .degraded, "standby",
+        "east is standby, peer 1 leads, 3 of 3 up, the only region is standby, so nothing produces"),
     .init(
         "a dead follower is in the list and in the sentence",
         [missing(1)] + reports(of: .leader { $0.cutOff = [1] }, .follower(3) { $0.cutOff = [1] }), .degraded,
@@ -88,8 +89,8 @@ let situations: [Situation] = [
             }.report,
             missing(3, silence),
         ], .degraded, "stopped",
-        "east cannot produce, as far as can be seen from here: no quorum, 1 of 3 up, peers 1 and 3 unreachable (no "
-            + "answer within 2000 ms)"),
+        "east cannot produce, as far as can be seen from here: no quorum, 1 of 3 up, peers 1 and 3 unreachable, nothing produces"
+    ),
     .init(
         "the only peer that answers leads and produces: followers are up, their APIs are not reached",
         [missing(1, silence)] + reports(of: .leader()) + [missing(3, silence)], .degraded, "producing",
@@ -264,7 +265,7 @@ let situations: [Situation] = [
                     $0.reason = .noQuorum
                 }, .leader(), .follower(3)), .degraded, "producing",
         "ALARM: peers 1 and 2 both say that they lead in term 7; east is producing: peer 2 still may, though peer 1 "
-            + "leads now, 3 of 3 up, they disagree about the leader"),
+            + "leads now, 3 of 3 up, peer 1 hears no quorum"),
     .init(
         "a deposed leader still holds its lease while the new one waits for it",
         reports(
@@ -299,7 +300,7 @@ let situations: [Situation] = [
                 $0.leader = -1
                 $0.reason = .noLeader
             }, .follower(3)), .degraded, "stopped",
-        "east cannot produce: no leader, 3 of 3 up, they disagree about the leader"),
+        "east cannot produce: no leader, 3 of 3 up"),
     .init(
         "a candidate with a higher term does not hide the leader",
         reports(
@@ -310,7 +311,7 @@ let situations: [Situation] = [
                 $0.leader = -1
                 $0.role = .candidate
             }), .degraded,
-        "producing", "east is producing, peer 2 leads, 3 of 3 up, they disagree about the leader"),
+        "producing", "east is producing, peer 2 leads, 3 of 3 up, peer 3 knows no leader"),
     .init(
         "a lagging peer",
         reports(of: .follower(1) { $0.commit = 99 }, .leader(), .follower(3) { $0.commit = 100 }), .degraded,
@@ -336,7 +337,8 @@ let situations: [Situation] = [
     .init(
         "quorums differ",
         reports(of: .follower(1) { $0.quorum = 3 }, .leader(), .follower(3)), .degraded, "producing",
-        "east is producing, peer 2 leads, 3 of 3 up, they disagree about the quorum"),
+        "east is producing, peer 2 leads, 3 of 3 up, peer 1 has no links to a quorum without the leader, they disagree about the quorum"
+    ),
     .init(
         "a member that the file does not list is in the list",
         reports(

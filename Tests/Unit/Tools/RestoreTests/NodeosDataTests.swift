@@ -6,6 +6,7 @@ import ChainFiles
 import Checks
 import Foundation
 import Operations
+import POSIX
 import ScratchFiles
 import Testing
 import Vocabulary
@@ -167,6 +168,8 @@ private func plan(for data: NodeosData, _ chain: Chain, replacing: Bool = false)
     @Test func theStoreKeepsTheNewestAndNoOtherFileIsDeleted() throws {
         let (scratch, chain) = (try Scratch(), try Chain())
         let store = SnapshotStore(dataDirectory: scratch.path)
+        let claim = try #require(try store.claim())
+        defer { close(claim) }
         for number in [5, 9, 7, 3] {
             let file = try OpenFile(reading: scratch.put("s.bin", chain.snapshot(number)))
             let kept = try store.add(file, chain: chainID, isRequested: number == 3)
@@ -175,7 +178,7 @@ private func plan(for data: NodeosData, _ chain: Chain, replacing: Bool = false)
         try scratch.write("snapshots/snapshot-mine.bin", "")
         #expect(try store.keepNewest(1, where: \.requested).isEmpty)
         #expect(try store.keepNewest(2).map(\.blockNum) == [5, 3] && store.snapshots.map(\.blockNum) == [9, 7])
-        #expect(fileNames(in: store.folder).count == 5)
+        #expect(fileNames(in: store.folder).count { $0 != ".claim" } == 5)
     }
 
     @Test func theNodeosThatLoadsHasNoKeyAndNoLink() {

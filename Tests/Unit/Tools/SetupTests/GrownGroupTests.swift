@@ -280,13 +280,15 @@ private struct Folder {
             region: "west", peer: 1, epoch: 5, state: .active, paused: false, activatedEpoch: 5, current: true,
             leaderID: 1, term: 1)
         return StatusDocument(
-            peer: .init(id: 2, region: "east", address: "", api: "", version: "", uptimeMS: 0),
+            peer: .init(
+                id: 2, region: "east", address: "", api: "", version: "", uptimeMS: 0, time: UTCInstant(seconds: 0)),
             raft: .init(
                 role: .leader, term: 1, leaderID: 2, commitIndex: 1, appliedIndex: 1, lastIndex: 1, snapshotIndex: 0,
                 quorumSize: 2, lease: .init(held: true, remainingMS: 1, expiryMS: 1)), peers: [],
             production: .init(
-                regionActive: epoch != nil, activatedEpoch: epoch ?? .unset, epoch: epoch ?? 1, paused: false,
-                canProduce: false), regions: [.init(name: "west", report: west)])
+                state: epoch == nil ? .standby : .active, activatedEpoch: epoch ?? .unset, epoch: epoch ?? 1,
+                paused: false,
+                canProduce: false), regions: [.init(name: "west", report: west)], evidence: .init(service: "prodha"))
     }
 
     @Test func theActiveRegionIsRemovedOnlyAfterASwitch() throws {

@@ -167,11 +167,13 @@ private final class Machine: OwnPeer {
     @Test func theWaitForAKeyIsOnlyForALeaderThatCanActivateOne() {
         func status(_ state: StatusDocument.FinalizerActivation.State?, isPaused: Bool = false) -> StatusDocument {
             var status = StatusDocument(
-                peer: .init(id: 2, region: "east", address: "", api: "", version: "", uptimeMS: 0),
+                peer: .init(
+                    id: 2, region: "east", address: "", api: "", version: "", uptimeMS: 0, time: UTCInstant(seconds: 0)),
                 raft: .init(
                     role: .leader, term: 1, leaderID: 2, commitIndex: 1, appliedIndex: 1, lastIndex: 1,
                     snapshotIndex: 0, quorumSize: 2, lease: .init(held: true, remainingMS: 1, expiryMS: 1)), peers: [],
-                production: .init(regionActive: true, activatedEpoch: 1, epoch: 1, paused: isPaused, canProduce: true))
+                production: .init(state: .active, activatedEpoch: 1, epoch: 1, paused: isPaused, canProduce: true),
+                evidence: .init(service: "prodha"))
             status.nodeos = .init(http: "", reachable: true)
             status.nodeos?.finalizerActivation = state.map { .init(finalizerKey: "", state: $0) }
             return status

@@ -13,7 +13,7 @@ public struct DeactivateAct: Act {
 
     public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? {
         // A new group that waits for its peers would become active by itself.
-        let mayStart: Bool = region.epoch == .first && region.leaderStatus?.evidence?.standbyReason != nil
+        let mayStart: Bool = region.epoch == .first && region.leaderStatus?.evidence.standbyReason != nil
         return mayStart ? nil : run.settled(region, toBeActive: false)
     }
 
@@ -40,7 +40,7 @@ extension RegionView {
     /// The region that was active before this one was forced. A peer that has just started may not know which one that was.
     fileprivate var regionLeftByForce: String? {
         guard activatedEpoch?.isForced == true else { return nil }
-        return heard?.max { $0.report?.activatedEpoch ?? .unset < $1.report?.activatedEpoch ?? .unset }
+        return heard.max { $0.report?.activatedEpoch ?? .unset < $1.report?.activatedEpoch ?? .unset }
             .map { printable($0.name, limit: 64) }
     }
 }

@@ -21,11 +21,11 @@ extension ActRunner {
         do throws(CommandError) {
             let region = try inspect(name, &run)
             let answers = inspector.lossDocuments(of: region)
-            let keepers = answers.filter { $0.document.records?.contains { $0.superseded.epoch == epoch } == true }
+            let keepers = answers.filter { $0.document.records.contains { $0.superseded.epoch == epoch } }
             let silent = region.peers.compactMap(\.id).filter { id in !answers.contains { $0.peer.id == id } }
             var remaining = silent.isEmpty ? [] : ["\(peerNames(silent)) did not answer"]
             guard !keepers.isEmpty else {
-                let epochs = Set(answers.flatMap { $0.document.records ?? [] }.map(\.superseded.epoch)).sorted()
+                let epochs = Set(answers.flatMap { $0.document.records }.map(\.superseded.epoch)).sorted()
                 let others = epochs.isEmpty ? [] : ["it has records of \(enumeration(epochs.map(\.description)))"]
                 let text = ["nothing was done: no record of a loss at epoch \(epoch) was found in \(region.label)"]
                 return run.outcome(

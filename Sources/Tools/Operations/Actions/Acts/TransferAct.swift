@@ -30,9 +30,6 @@ public struct TransferAct: Act {
             let hint = region.sites.isEmpty ? "" : "; there is \(enumeration(region.sites.map { printable($0.name) }))"
             throw .usage("there is no site \(printable(site)) in \(region.label)\(hint)")
         }
-        if let leader = region.peers.first(where: \.isLeader), let status = leader.status, status.peer.witness == nil {
-            throw .usage("\(leader.name) leads and runs a version that knows no sites: give --to, or update it")
-        }
         return known.name
     }
 
@@ -69,12 +66,12 @@ public struct TransferAct: Act {
                 slots: slots)
         }
         if isBetweenTurns { return done(missing: 0) }
-        guard let target = region.target(of: leader), let (block, log) = runner.firstBlock(of: term, at: target) else {
+        guard let target = region.target(of: leader), let block = runner.firstBlock(of: term, at: target) else {
             return done("no block was committed since: see prodha status", slots: nil)
         }
         let history = try? runner.inspector.document(Endpoints.history, of: target)
-        return log.missedSlots(before: block, history: history).map(done(missing:))
-            ?? done("it has committed a block, but does not report missed slots", slots: nil)
+        return history?.missedSlots(before: block).map(done(missing:))
+            ?? done("it has committed a block, but has not said which slots were missed", slots: nil)
     }
 }
 
@@ -82,19 +79,17 @@ extension ActRunner {
     private static let entriesAroundATransfer: UInt64 = 200
 
     /// Waits for the first block of a new leader. Nil if none arrives.
-    fileprivate func firstBlock(of term: UInt64, at target: PeerTarget) -> (LogEntryDocument, log: [LogEntryDocument])?
-    {
+    fileprivate func firstBlock(of term: UInt64, at target: PeerTarget) -> LogEntryDocument? {
         let poll = Poll(every: Self.interval, timeout: .seconds(3), progress: progress)
-        return poll.run { () -> Poll.Step<(LogEntryDocument, log: [LogEntryDocument])> in
-            // The last block of the former leader shows where the gap began.
+        return poll.run { () -> Poll.Step<LogEntryDocument> in
+            // After a block of the former leader, the new one's first block cannot be further back.
             let read = try? inspector.newestLogEntries(Self.entriesAroundATransfer, of: target) { page in
                 page.contains { $0.block != nil && $0.term < term }
             }
-            let log = read ?? []
-            guard let first = log.first(where: { $0.block != nil && $0.term >= term }) else {
+            guard let first = read?.first(where: { $0.block != nil && $0.term >= term }) else {
                 return .waiting("waiting for the first block of the new leader")
             }
-            return .done((first, log))
+            return .done(first)
         }.value
     }
 }

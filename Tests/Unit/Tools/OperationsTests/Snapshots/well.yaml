@@ -13,13 +13,33 @@ regions:
     active: true
     epoch: 3
     standing: active
-    activated_epoch: null
+    activated_epoch: 3
     switch: null
     superseded: null
     last_drill: null
     ready: null
     readiness: null
-    heard: []
+    heard:
+      - region: west
+        by: 1
+        age_ms: 300
+        report:
+          activated_epoch: 0
+          base: null
+          current: true
+          epoch: 2
+          head:
+            block_id: "0000040a5c"
+            block_num: 1000
+          inherited: null
+          leader_id: 1
+          paused: false
+          peer: 1
+          region: west
+          schema_version: 1
+          state: standby
+          switch: null
+          term: 4
     pause: null
     maintenance: []
     leader_id: 2
@@ -53,61 +73,96 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
-          evidence: null
+          evidence:
+            authorities: []
+            chain: null
+            clock_offset_ms: null
+            disk:
+              free_bytes: 85899345920
+              path: "/var/lib/prodha"
+              total_bytes: 107374182400
+            disk_blocked: false
+            disk_threshold: null
+            file: "/etc/prodha/group.yaml"
+            files:
+              changed: []
+              needs_restart: false
+              problem: null
+            forbidden_by_file: false
+            in_quorum: true
+            links:
+              - address: "10.0.0.2:8988"
+                copies: []
+                peer: 2
+                problem: null
+              - address: "10.0.0.3:8988"
+                copies: []
+                peer: 3
+                problem: null
+            nodeos_disks: null
+            peers_of_other_groups: []
+            service: "prodha@1"
+            services: []
+            shutting_down: false
+            snapshots: null
+            stay: null
+            voter: true
           group: null
-          maintenance: null
+          maintenance: []
           nodeos: null
           peer:
             address: "10.0.0.1:8988"
             api: "http://10.0.0.1:9988"
-            certificates: null
+            certificates: []
             id: 1
-            joining: null
+            joining: false
             region: east
             site: null
-            time: null
+            time: "2026-09-21T14:13:20.000Z"
             uptime_ms: 1209600000
-            version: "0.1.0"
-            witness: null
+            version: "0.6.0"
+            witness: false
           peers:
             - address: "10.0.0.2:8988"
               api: null
               connected: true
               id: 2
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
             - address: "10.0.0.3:8988"
               api: null
               connected: true
               id: 3
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
           production:
-            activated_epoch: null
+            activated_epoch: 3
             can_produce: false
-            control: null
+            control: external
             epoch: 3
             head:
               block_id: "0000040a5c"
               block_num: 412345678
               committed_at: "2026-09-21T14:13:19.600Z"
+            holds_last_block: false
             last_drill: null
-            missed_slots: null
+            looks_for_survivor: false
+            missed_slots: {}
             pause: null
             paused: false
             reason: not_leader
             region_active: true
-            state: null
+            state: active
             superseded: null
             switch: null
             turn_ends_in_ms: null
@@ -120,14 +175,35 @@ regions:
               expiry_ms: 750
               held: false
               remaining_ms: 0
-            members_index: null
+            members_index: 0
             outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
             snapshot_index: 0
             term: 112
-          regions: null
+          regions:
+            - age_ms: 300
+              held: null
+              name: west
+              peers: []
+              report:
+                activated_epoch: 0
+                base: null
+                current: true
+                epoch: 2
+                head:
+                  block_id: "0000040a5c"
+                  block_num: 1000
+                inherited: null
+                leader_id: 1
+                paused: false
+                peer: 1
+                region: west
+                schema_version: 1
+                state: standby
+                switch: null
+                term: 4
           schema_version: 1
           transactions: null
         error: null
@@ -145,61 +221,96 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
-          evidence: null
+          evidence:
+            authorities: []
+            chain: null
+            clock_offset_ms: null
+            disk:
+              free_bytes: 85899345920
+              path: "/var/lib/prodha"
+              total_bytes: 107374182400
+            disk_blocked: false
+            disk_threshold: null
+            file: "/etc/prodha/group.yaml"
+            files:
+              changed: []
+              needs_restart: false
+              problem: null
+            forbidden_by_file: false
+            in_quorum: true
+            links:
+              - address: "10.0.0.1:8988"
+                copies: []
+                peer: 1
+                problem: null
+              - address: "10.0.0.3:8988"
+                copies: []
+                peer: 3
+                problem: null
+            nodeos_disks: null
+            peers_of_other_groups: []
+            service: "prodha@2"
+            services: []
+            shutting_down: false
+            snapshots: null
+            stay: null
+            voter: true
           group: null
-          maintenance: null
+          maintenance: []
           nodeos: null
           peer:
             address: "10.0.0.2:8988"
             api: "http://10.0.0.2:9988"
-            certificates: null
+            certificates: []
             id: 2
-            joining: null
+            joining: false
             region: east
             site: null
-            time: null
+            time: "2026-09-21T14:13:20.000Z"
             uptime_ms: 1209600000
-            version: "0.1.0"
-            witness: null
+            version: "0.6.0"
+            witness: false
           peers:
             - address: "10.0.0.1:8988"
               api: null
               connected: true
               id: 1
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
             - address: "10.0.0.3:8988"
               api: null
               connected: true
               id: 3
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
           production:
-            activated_epoch: null
+            activated_epoch: 3
             can_produce: true
-            control: null
+            control: external
             epoch: 3
             head:
               block_id: "0000040a5c"
               block_num: 412345678
               committed_at: "2026-09-21T14:13:19.600Z"
+            holds_last_block: false
             last_drill: null
-            missed_slots: null
+            looks_for_survivor: false
+            missed_slots: {}
             pause: null
             paused: false
             reason: null
             region_active: true
-            state: null
+            state: active
             superseded: null
             switch: null
             turn_ends_in_ms: null
@@ -212,14 +323,35 @@ regions:
               expiry_ms: 750
               held: true
               remaining_ms: 712
-            members_index: null
+            members_index: 0
             outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: leader
             snapshot_index: 0
             term: 112
-          regions: null
+          regions:
+            - age_ms: 300
+              held: null
+              name: west
+              peers: []
+              report:
+                activated_epoch: 0
+                base: null
+                current: true
+                epoch: 2
+                head:
+                  block_id: "0000040a5c"
+                  block_num: 1000
+                inherited: null
+                leader_id: 1
+                paused: false
+                peer: 1
+                region: west
+                schema_version: 1
+                state: standby
+                switch: null
+                term: 4
           schema_version: 1
           transactions: null
         error: null
@@ -237,61 +369,96 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
-          evidence: null
+          evidence:
+            authorities: []
+            chain: null
+            clock_offset_ms: null
+            disk:
+              free_bytes: 85899345920
+              path: "/var/lib/prodha"
+              total_bytes: 107374182400
+            disk_blocked: false
+            disk_threshold: null
+            file: "/etc/prodha/group.yaml"
+            files:
+              changed: []
+              needs_restart: false
+              problem: null
+            forbidden_by_file: false
+            in_quorum: true
+            links:
+              - address: "10.0.0.1:8988"
+                copies: []
+                peer: 1
+                problem: null
+              - address: "10.0.0.2:8988"
+                copies: []
+                peer: 2
+                problem: null
+            nodeos_disks: null
+            peers_of_other_groups: []
+            service: "prodha@3"
+            services: []
+            shutting_down: false
+            snapshots: null
+            stay: null
+            voter: true
           group: null
-          maintenance: null
+          maintenance: []
           nodeos: null
           peer:
             address: "10.0.0.3:8988"
             api: "http://10.0.0.3:9988"
-            certificates: null
+            certificates: []
             id: 3
-            joining: null
+            joining: false
             region: east
             site: null
-            time: null
+            time: "2026-09-21T14:13:20.000Z"
             uptime_ms: 1209600000
-            version: "0.1.0"
-            witness: null
+            version: "0.6.0"
+            witness: false
           peers:
             - address: "10.0.0.1:8988"
               api: null
               connected: true
               id: 1
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
             - address: "10.0.0.2:8988"
               api: null
               connected: true
               id: 2
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
           production:
-            activated_epoch: null
+            activated_epoch: 3
             can_produce: false
-            control: null
+            control: external
             epoch: 3
             head:
               block_id: "0000040a5c"
               block_num: 412345678
               committed_at: "2026-09-21T14:13:19.600Z"
+            holds_last_block: false
             last_drill: null
-            missed_slots: null
+            looks_for_survivor: false
+            missed_slots: {}
             pause: null
             paused: false
             reason: not_leader
             region_active: true
-            state: null
+            state: active
             superseded: null
             switch: null
             turn_ends_in_ms: null
@@ -304,14 +471,35 @@ regions:
               expiry_ms: 750
               held: false
               remaining_ms: 0
-            members_index: null
+            members_index: 0
             outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
             snapshot_index: 0
             term: 112
-          regions: null
+          regions:
+            - age_ms: 300
+              held: null
+              name: west
+              peers: []
+              report:
+                activated_epoch: 0
+                base: null
+                current: true
+                epoch: 2
+                head:
+                  block_id: "0000040a5c"
+                  block_num: 1000
+                inherited: null
+                leader_id: 1
+                paused: false
+                peer: 1
+                region: west
+                schema_version: 1
+                state: standby
+                switch: null
+                term: 4
           schema_version: 1
           transactions: null
         error: null
@@ -337,13 +525,33 @@ regions:
     active: false
     epoch: 2
     standing: standby
-    activated_epoch: null
+    activated_epoch: 0
     switch: null
     superseded: null
     last_drill: null
     ready: true
     readiness: "ready, never rehearsed"
-    heard: []
+    heard:
+      - region: east
+        by: 1
+        age_ms: 300
+        report:
+          activated_epoch: 3
+          base: null
+          current: true
+          epoch: 3
+          head:
+            block_id: "0000040a5c"
+            block_num: 412345678
+          inherited: null
+          leader_id: 2
+          paused: false
+          peer: 2
+          region: east
+          schema_version: 1
+          state: active
+          switch: null
+          term: 112
     pause: null
     maintenance: []
     leader_id: 1
@@ -376,61 +584,96 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
-          evidence: null
+          evidence:
+            authorities: []
+            chain: null
+            clock_offset_ms: null
+            disk:
+              free_bytes: 85899345920
+              path: "/var/lib/prodha"
+              total_bytes: 107374182400
+            disk_blocked: false
+            disk_threshold: null
+            file: "/etc/prodha/group.yaml"
+            files:
+              changed: []
+              needs_restart: false
+              problem: null
+            forbidden_by_file: false
+            in_quorum: true
+            links:
+              - address: "10.0.0.2:8988"
+                copies: []
+                peer: 2
+                problem: null
+              - address: "10.0.0.3:8988"
+                copies: []
+                peer: 3
+                problem: null
+            nodeos_disks: null
+            peers_of_other_groups: []
+            service: "prodha@1"
+            services: []
+            shutting_down: false
+            snapshots: null
+            stay: null
+            voter: true
           group: null
-          maintenance: null
+          maintenance: []
           nodeos: null
           peer:
             address: "10.0.0.1:8988"
             api: "http://10.0.0.1:9988"
-            certificates: null
+            certificates: []
             id: 1
-            joining: null
+            joining: false
             region: west
             site: null
-            time: null
+            time: "2026-09-21T14:13:20.000Z"
             uptime_ms: 93000
-            version: "0.1.0"
-            witness: null
+            version: "0.6.0"
+            witness: false
           peers:
             - address: "10.0.0.2:8988"
               api: null
               connected: true
               id: 2
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
             - address: "10.0.0.3:8988"
               api: null
               connected: true
               id: 3
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
           production:
-            activated_epoch: null
+            activated_epoch: 0
             can_produce: false
-            control: null
+            control: external
             epoch: 2
             head:
               block_id: "0000040a5c"
               block_num: 1000
               committed_at: null
+            holds_last_block: false
             last_drill: null
-            missed_slots: null
+            looks_for_survivor: false
+            missed_slots: {}
             pause: null
             paused: false
             reason: region_standby
             region_active: false
-            state: null
+            state: standby
             superseded: null
             switch: null
             turn_ends_in_ms: null
@@ -443,14 +686,35 @@ regions:
               expiry_ms: 750
               held: true
               remaining_ms: 712
-            members_index: null
+            members_index: 0
             outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: leader
             snapshot_index: 0
             term: 4
-          regions: null
+          regions:
+            - age_ms: 300
+              held: null
+              name: east
+              peers: []
+              report:
+                activated_epoch: 3
+                base: null
+                current: true
+                epoch: 3
+                head:
+                  block_id: "0000040a5c"
+                  block_num: 412345678
+                inherited: null
+                leader_id: 2
+                paused: false
+                peer: 2
+                region: east
+                schema_version: 1
+                state: active
+                switch: null
+                term: 112
           schema_version: 1
           transactions: null
         error: null
@@ -468,61 +732,96 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
-          evidence: null
+          evidence:
+            authorities: []
+            chain: null
+            clock_offset_ms: null
+            disk:
+              free_bytes: 85899345920
+              path: "/var/lib/prodha"
+              total_bytes: 107374182400
+            disk_blocked: false
+            disk_threshold: null
+            file: "/etc/prodha/group.yaml"
+            files:
+              changed: []
+              needs_restart: false
+              problem: null
+            forbidden_by_file: false
+            in_quorum: true
+            links:
+              - address: "10.0.0.1:8988"
+                copies: []
+                peer: 1
+                problem: null
+              - address: "10.0.0.3:8988"
+                copies: []
+                peer: 3
+                problem: null
+            nodeos_disks: null
+            peers_of_other_groups: []
+            service: "prodha@2"
+            services: []
+            shutting_down: false
+            snapshots: null
+            stay: null
+            voter: true
           group: null
-          maintenance: null
+          maintenance: []
           nodeos: null
           peer:
             address: "10.0.0.2:8988"
             api: "http://10.0.0.2:9988"
-            certificates: null
+            certificates: []
             id: 2
-            joining: null
+            joining: false
             region: west
             site: null
-            time: null
+            time: "2026-09-21T14:13:20.000Z"
             uptime_ms: 93000
-            version: "0.1.0"
-            witness: null
+            version: "0.6.0"
+            witness: false
           peers:
             - address: "10.0.0.1:8988"
               api: null
               connected: true
               id: 1
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
             - address: "10.0.0.3:8988"
               api: null
               connected: true
               id: 3
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
           production:
-            activated_epoch: null
+            activated_epoch: 0
             can_produce: false
-            control: null
+            control: external
             epoch: 2
             head:
               block_id: "0000040a5c"
               block_num: 1000
               committed_at: null
+            holds_last_block: false
             last_drill: null
-            missed_slots: null
+            looks_for_survivor: false
+            missed_slots: {}
             pause: null
             paused: false
             reason: not_leader
             region_active: false
-            state: null
+            state: standby
             superseded: null
             switch: null
             turn_ends_in_ms: null
@@ -535,14 +834,35 @@ regions:
               expiry_ms: 750
               held: false
               remaining_ms: 0
-            members_index: null
+            members_index: 0
             outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
             snapshot_index: 0
             term: 4
-          regions: null
+          regions:
+            - age_ms: 300
+              held: null
+              name: east
+              peers: []
+              report:
+                activated_epoch: 3
+                base: null
+                current: true
+                epoch: 3
+                head:
+                  block_id: "0000040a5c"
+                  block_num: 412345678
+                inherited: null
+                leader_id: 2
+                paused: false
+                peer: 2
+                region: east
+                schema_version: 1
+                state: active
+                switch: null
+                term: 112
           schema_version: 1
           transactions: null
         error: null
@@ -560,61 +880,96 @@ regions:
         answered_at: "2026-09-21T14:13:20.000Z"
         round_trip_ms: 1.25
         status:
-          evidence: null
+          evidence:
+            authorities: []
+            chain: null
+            clock_offset_ms: null
+            disk:
+              free_bytes: 85899345920
+              path: "/var/lib/prodha"
+              total_bytes: 107374182400
+            disk_blocked: false
+            disk_threshold: null
+            file: "/etc/prodha/group.yaml"
+            files:
+              changed: []
+              needs_restart: false
+              problem: null
+            forbidden_by_file: false
+            in_quorum: true
+            links:
+              - address: "10.0.0.1:8988"
+                copies: []
+                peer: 1
+                problem: null
+              - address: "10.0.0.2:8988"
+                copies: []
+                peer: 2
+                problem: null
+            nodeos_disks: null
+            peers_of_other_groups: []
+            service: "prodha@3"
+            services: []
+            shutting_down: false
+            snapshots: null
+            stay: null
+            voter: true
           group: null
-          maintenance: null
+          maintenance: []
           nodeos: null
           peer:
             address: "10.0.0.3:8988"
             api: "http://10.0.0.3:9988"
-            certificates: null
+            certificates: []
             id: 3
-            joining: null
+            joining: false
             region: west
             site: null
-            time: null
+            time: "2026-09-21T14:13:20.000Z"
             uptime_ms: 93000
-            version: "0.1.0"
-            witness: null
+            version: "0.6.0"
+            witness: false
           peers:
             - address: "10.0.0.1:8988"
               api: null
               connected: true
               id: 1
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
             - address: "10.0.0.2:8988"
               api: null
               connected: true
               id: 2
-              joining: null
+              joining: false
               last_contact_ms: 13
               match_index: null
               rtt_ms: 0.4
               site: null
               state: replicating
-              witness: null
+              witness: false
           production:
-            activated_epoch: null
+            activated_epoch: 0
             can_produce: false
-            control: null
+            control: external
             epoch: 2
             head:
               block_id: "0000040a5c"
               block_num: 1000
               committed_at: null
+            holds_last_block: false
             last_drill: null
-            missed_slots: null
+            looks_for_survivor: false
+            missed_slots: {}
             pause: null
             paused: false
             reason: not_leader
             region_active: false
-            state: null
+            state: standby
             superseded: null
             switch: null
             turn_ends_in_ms: null
@@ -627,14 +982,35 @@ regions:
               expiry_ms: 750
               held: false
               remaining_ms: 0
-            members_index: null
+            members_index: 0
             outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
             snapshot_index: 0
             term: 4
-          regions: null
+          regions:
+            - age_ms: 300
+              held: null
+              name: east
+              peers: []
+              report:
+                activated_epoch: 3
+                base: null
+                current: true
+                epoch: 3
+                head:
+                  block_id: "0000040a5c"
+                  block_num: 412345678
+                inherited: null
+                leader_id: 2
+                paused: false
+                peer: 2
+                region: east
+                schema_version: 1
+                state: active
+                switch: null
+                term: 112
           schema_version: 1
           transactions: null
         error: null
