@@ -15,8 +15,10 @@ public struct ForwardedCall: Document {
     public var permission: Permission
     /// The caller's address and means of authentication.
     public var from: String
-    /// The caller showed no credentials, because the forwarding peer demands none. Older peers leave this out.
+    /// The caller showed no credentials, because the forwarding peer demands none. Absent otherwise.
     public var anonymous: Bool?
+    /// The highest block of another region with which the forwarding peer has answered a transaction. A read must show it.
+    public var relayedBlockNum: UInt32?
 
     public init(
         method: String, path: String, query: [QueryItem], accept: String?, permission: Permission, from: String

@@ -21,7 +21,7 @@ final class Exchange {
     private let pool: ConnectionPool
     private let timeout: MovingTimeout
     /// Nil once it need not hear of this call any more.
-    private var lateCalls: LateCalls?
+    private(set) var lateCalls: LateCalls?
 
     init(_ call: HTTPCall, pool: ConnectionPool, eventLoop: any EventLoop) {
         self.call = call

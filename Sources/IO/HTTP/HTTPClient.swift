@@ -86,11 +86,14 @@ public final class HTTPClient: Sendable {
         guard call.body.readableBytes == 0 || call.method == .POST || call.method == .GET else {
             return eventLoop.makeFailedFuture(HTTPClientError.badURL("\(call.url): only POST and GET may have a body"))
         }
-        let lateCalls = call.waitsForStalledServer ? pool.value.lateCalls : nil
         let exchange = Exchange(call, pool: pool.value, eventLoop: eventLoop)
         exchange.connectAgain = { self.connect(for: exchange) }
         cancellation?.assumeIsolated().whenComplete { _ in exchange.fail(.cancelled) }
-        if let lateCalls { lateCalls.admit(exchange) { self.start(exchange) } } else { start(exchange) }
+        if let lateCalls: LateCalls = exchange.lateCalls {
+            lateCalls.admit(exchange) { self.start(exchange) }
+        } else {
+            start(exchange)
+        }
         return exchange.promise.futureResult
     }
 

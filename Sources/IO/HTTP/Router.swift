@@ -20,10 +20,9 @@ public struct Router {
     public mutating func on(_ methods: [HTTPMethod], _ path: String, _ handler: @escaping Handler) {
         precondition(path.hasPrefix("/"), "the path \(path) does not start with a slash")
         for method in methods {
-            precondition(method == .HEAD || routes[path]?[method.rawValue] == nil, "\(method) \(path) is routed twice")
+            precondition(routes[path]?[method.rawValue] == nil, "\(method) \(path) is routed twice")
             routes[path, default: [:]][method.rawValue] = handler
         }
-        if methods.contains(.GET), routes[path]?["HEAD"] == nil { routes[path]?["HEAD"] = handler }
     }
 
     public func handle(_ request: Request) -> EventLoopFuture<Response> {
@@ -32,7 +31,10 @@ public struct Router {
         }
         guard let handlers = routes[request.path] else { return refuse(.notFound(path: request.path)) }
         let method = request.method.rawValue
-        if let handler = handlers[method] { return handler(request) }
-        return refuse(.methodNotAllowed(method: method, path: request.path, allowed: handlers.keys.sorted()))
+        if let handler = handlers[method] ?? (request.method == .HEAD ? handlers["GET"] : nil) {
+            return handler(request)
+        }
+        let allowed: Set<String> = Set(handlers.keys).union(handlers["GET"] == nil ? [] : ["HEAD"])
+        return refuse(.methodNotAllowed(method: method, path: request.path, allowed: allowed.sorted()))
     }
 }

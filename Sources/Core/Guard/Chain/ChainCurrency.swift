@@ -6,8 +6,8 @@
 struct ChainCurrency {
     /// Who makes the chain's blocks.
     enum Source {
-        /// This group alone, whose last one has this height.
-        case log(head: UInt32)
+        /// This group alone.
+        case log
         /// Nil unless all regions have just reported.
         case otherRegion(head: UInt32?)
         case otherProducers
@@ -20,6 +20,9 @@ struct ChainCurrency {
     /// Of the local nodeos.
     var head: UInt32
     var headAge: Duration
+    /// The last block with which this peer may have confirmed a transaction. Say west is standby, and its nodeos lose their links
+    /// at block 100. West passes a transaction on, and returns east's answer for block 101. Block 100 is still recent then.
+    var confirmed: UInt32
     /// See `Replica.isCurrent`.
     var knowsGroup: Bool
     var lagsBehindPeer: Bool
@@ -27,7 +30,8 @@ struct ChainCurrency {
     /// An old head may be the chain's last one, as when a producer is absent. Then all who could know better must have been heard.
     var isCurrent: Bool {
         switch source {
-        case .log(let committed): knowsGroup && head >= committed
+        case _ where head < confirmed: false
+        case .log: knowsGroup
         case _ where headAge <= Self.recentHead: true
         case .otherRegion(let reported): knowsGroup && !lagsBehindPeer && head >= reported ?? .max
         case .otherProducers: knowsGroup && !lagsBehindPeer

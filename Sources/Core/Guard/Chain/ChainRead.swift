@@ -39,7 +39,7 @@ extension NodeosGuard {
     ///
     /// A nodeos that `mayGetOrphanedBlocks` could apply one of them during a read, so it serves none.
     /// - Parameters:
-    ///   - info: read anew, because the status may be older than nodeos's last block.
+    ///   - info: from a call that was made for this read, because the guard's status may be older than nodeos's last block.
     ///   - unappliedProducer: of `info.unapplied`; nil if it is not known.
     package func mayShowChain(of info: NodeosInfo, unappliedProducer: Name?, _ facts: Facts) -> Bool {
         guard facts.state.chainID ?? info.chainID == info.chainID, isOnBranchOfActiveRegion(facts) else { return false }
@@ -50,12 +50,14 @@ extension NodeosGuard {
     }
 
     /// See `ChainCurrency`.
-    /// - Parameter committed: the height of the group's head when the read came, or later.
-    package func isCurrent(_ info: NodeosInfo, committed: UInt32, _ facts: Facts) -> Bool {
+    /// - Parameters:
+    ///   - committed: the height of the group's head when the read came, or later.
+    ///   - relayed: the height of the last block of another region whose confirmation this region had passed on by then.
+    package func isCurrent(_ info: NodeosInfo, committed: UInt32, relayed: UInt32, _ facts: Facts) -> Bool {
         let elsewhere: UInt32 = facts.replica.regions.activated(after: facts.state)?.head?.blockNumber ?? 0
         let source: ChainCurrency.Source =
             if facts.isActive, !isAmongOthers {
-                .log(head: committed)
+                .log
             } else if facts.followsOtherRegion {
                 .otherRegion(head: facts.replica.knowsAllRegions(at: facts.now) ? elsewhere : nil)
             } else {
@@ -64,6 +66,7 @@ extension NodeosGuard {
         return ChainCurrency(
             source: source, head: info.head.blockNumber,
             headAge: .milliseconds(facts.wallClock - info.headTime.unixMilliseconds),
+            confirmed: facts.isActive ? committed : relayed,
             knowsGroup: facts.replica.isCurrent(at: facts.now), lagsBehindPeer: lagOnStandby(facts) != nil
         ).isCurrent
     }

@@ -3,6 +3,7 @@
 import APITypes
 import Configuration
 import HTTP
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import Raft
@@ -49,7 +50,7 @@ struct Forwarding {
     func handle(_ request: Request) -> EventLoopFuture<Response> {
         let target = ForwardedPath(request.path)
         let method = request.method.rawValue
-        // The router does not see these requests, and a released peer would pass any method on to its nodeos.
+        // The router does not see these requests, and no other method may reach a nodeos.
         if target != nil || ChainReads.isRead(request.path), !Self.methods.contains(method) {
             let refusal = HTTPRefusal.methodNotAllowed(method: method, path: request.path, allowed: Self.methods)
             return group.eventLoop.makeFailedFuture(refusal)
@@ -107,6 +108,7 @@ struct Forwarding {
     func received(_ bytes: [UInt8]) -> EventLoopFuture<[UInt8]> {
         do {
             let (call, body) = try peers.calls.unpack(bytes[...])
+            group.workers.readEpoch.withLockedValue { $0.noteRelayed(call.relayedBlockNum ?? 0) }
             var request = Request(
                 method: HTTPMethod(rawValue: call.method), path: call.path,
                 query: Query(call.query),

@@ -2,6 +2,7 @@
 
 import APITypes
 import HTTP
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import Raft
@@ -28,6 +29,7 @@ final class PeerRequests {
             from:
                 "\(request.originText)\(caller.proof.map { " (\($0))" } ?? "") by way of peer \(group.id)")
         if !caller.hasCredentials { call.anonymous = true }
+        call.relayedBlockNum = group.workers.readEpoch.withLockedValue(\.relayedHeight)
         let bytes = PeerCall.request(calls.pack(call, with: Array(buffer: request.body))).encoded()
         return links.call(bytes, to: peer, timeout: timeout).assumeIsolated().map { self.response($0, from: peer) }
             .recover { error in
@@ -40,7 +42,8 @@ final class PeerRequests {
 
     private func response(_ bytes: [UInt8], from peer: PeerID) -> Response {
         guard let (answer, body) = PeerCall.answer(to: bytes).flatMap({ try? answers.unpack($0) }) else {
-            return Forwarding.unreachable("peer \(peer) does not accept forwarded calls: update its prodha")
+            return .error(
+                .peerSilent, message: "the answer of peer \(peer) cannot be read; the call may have been carried out")
         }
         let headers: HTTPHeaders = answer.contentType.map { ["content-type": $0] } ?? [:]
         let status = HTTPResponseStatus(statusCode: answer.status)

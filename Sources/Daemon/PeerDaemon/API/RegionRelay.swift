@@ -1,8 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Antelope
 import Checks
 import HTTP
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import Raft
@@ -124,7 +126,9 @@ final class RegionRelay {
         request.query.items.append(.init(name: "timeout_ms", value: "\(Int(rest.inMilliseconds))"))
         send(request, to: region, timeout: rest + Self.margin).assumeIsolated().whenSuccess { [self] response in
             openCalls -= 1
-            if !client.isHandedInHere || Self.isCommit(response) { answer(ticket, response) }
+            let block: BlockID? = Self.committedBlock(in: response)
+            if let block { group.workers.readEpoch.withLockedValue { $0.noteRelayed(block.blockNumber) } }
+            if !client.isHandedInHere || block != nil { answer(ticket, response) }
         }
     }
 
@@ -133,10 +137,11 @@ final class RegionRelay {
     }
 
     /// Only the answer for a committed transaction ends with its block's id, of 64 digits.
-    private static func isCommit(_ response: Response) -> Bool {
-        guard response.status == .accepted, case .bytes(let body) = response.body else { return false }
+    private static func committedBlock(in response: Response) -> BlockID? {
+        guard response.status == .accepted, case .bytes(let body) = response.body else { return nil }
         let name = #","block_id":""#.utf8
-        return body.readableBytesView.dropLast(64 + 2).suffix(name.count).elementsEqual(name)
+        let end: ByteBufferView = body.readableBytesView.dropLast(2).suffix(name.count + 64)
+        return end.starts(with: name) ? BlockID(hex: String(decoding: end.dropFirst(name.count), as: UTF8.self)) : nil
     }
 
     // MARK: - Look-ups

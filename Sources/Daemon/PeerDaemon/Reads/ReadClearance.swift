@@ -23,6 +23,10 @@ struct ReadEpoch: Hashable, Sendable {
     /// Counts the applied blocks and changes of the region. A read that comes after one needs a new permit.
     var changes: UInt64 = 0
     var revocations: UInt64 = 0
+    /// The highest block of another region with which this peer has answered a transaction, or a peer that passes its reads to this one.
+    private(set) var relayedHeight: UInt32 = 0
+
+    mutating func noteRelayed(_ height: UInt32) { relayedHeight = max(relayedHeight, height) }
 }
 
 /// Asks nodeos for its head and the guard for its judgement, and revokes the permits when that changes. Runs on the node's event loop.
@@ -68,10 +72,14 @@ final class ReadClearance {
     /// Fails with `ReadElsewhere`.
     func permit(for scope: ChainRead.Scope) -> EventLoopFuture<ReadPermit> {
         let committed: UInt32 = attachment.group.replica.state.head?.block.number ?? 0
-        return look(scope, committed: committed, pause: RetryPause(first: Self.firstPause, longest: Self.longestPause))
+        let relayed: UInt32 = epoch.withLockedValue(\.relayedHeight)
+        return look(
+            scope, after: (committed, relayed), pause: RetryPause(first: Self.firstPause, longest: Self.longestPause))
     }
 
-    private func look(_ scope: ChainRead.Scope, committed: UInt32, pause: RetryPause) -> EventLoopFuture<ReadPermit> {
+    private func look(_ scope: ChainRead.Scope, after heights: (committed: UInt32, relayed: UInt32), pause: RetryPause)
+        -> EventLoopFuture<ReadPermit>
+    {
         func lookAgain() -> EventLoopFuture<ReadPermit>? {
             // The leader's nodeos must not be asked so often, and `ReadFallback` repeats its reads.
             guard scope == .state else { return nil }
@@ -80,14 +88,13 @@ final class ReadClearance {
             var next: RetryPause = pause
             next.extend()
             return loop.assumeIsolated().flatScheduleTask(deadline: .now() + TimeAmount(pause.length)) { [self, next] in
-                look(scope, committed: committed, pause: next)
+                look(scope, after: heights, pause: next)
             }.futureResult
         }
         guard let read: ChainRead = attachment.nodeosGuard.beginChainRead(of: scope, attachment.facts) else {
             // There may be no other follower.
             if attachment.nodeosGuard.isTestingProduction, let later = lookAgain() { return later }
-            let why: String = attachment.status.isReachable ? "may be producing" : "does not answer"
-            return loop.makeFailedFuture(ReadElsewhere("this peer's nodeos \(why)"))
+            return loop.makeFailedFuture(attachment.status.isReachable ? ReadElsewhere.mayProduce : .unreachable)
         }
         return head().assumeIsolated().flatMap { [self] info, producer in
             let facts: NodeosGuard.Facts = attachment.facts
@@ -95,7 +102,8 @@ final class ReadClearance {
             // The leader's gate may bring nodeos a block before this peer has heard of its commit.
             guard holds(new, facts), attachment.nodeosGuard.mayShowChain(of: info, unappliedProducer: producer, facts)
             else { return lookAgain() ?? loop.makeFailedFuture(ReadElsewhere.notShown) }
-            let isCurrent: Bool = attachment.nodeosGuard.isCurrent(info, committed: committed, facts)
+            let isCurrent: Bool = attachment.nodeosGuard.isCurrent(
+                info, committed: heights.committed, relayed: heights.relayed, facts)
             if !isCurrent, let later = lookAgain() { return later }
             if isCurrent, scope == .state { unready.reset() }
             review()
@@ -115,21 +123,4 @@ final class ReadClearance {
             }
         }.flatMapErrorThrowing { throw ReadElsewhere($0) }.nonisolated()
     }
-}
-
-/// Why the local nodeos does not serve a read.
-struct ReadElsewhere: Error, Hashable, CustomStringConvertible {
-    static let notShown: ReadElsewhere = ReadElsewhere(
-        "the head of this peer's nodeos is neither committed nor public, or not known to be on the active "
-            + "region's branch")
-    static let revoked: ReadElsewhere = ReadElsewhere("this peer's nodeos may have begun to produce")
-    static let notCurrent: ReadElsewhere = ReadElsewhere(
-        "this peer cannot know that its nodeos has the latest blocks: it is behind, or hears no leader or no active region"
-    )
-
-    let description: String
-
-    init(_ reason: String) { description = reason }
-
-    init(_ error: any Error) { self = error as? ReadElsewhere ?? ReadElsewhere("this peer's nodeos: \(error)") }
 }

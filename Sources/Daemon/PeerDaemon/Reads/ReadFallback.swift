@@ -81,7 +81,7 @@ final class ReadFallback {
             .flatMapError { retry(because: "\($0)") }.nonisolated()
     }
 
-    /// The error keeps the name that it was released with.
+    /// The error has the name that the API reference gives it.
     private func noNodeos(_ why: String) -> EventLoopFuture<Response> {
         let kind: ErrorKind = ErrorKind(
             name: ErrorKind.overloaded.name, status: ErrorKind.overloaded.status,

@@ -78,7 +78,7 @@ final class ReadService {
                 return loop.makeFailedFuture(ReadElsewhere.revoked)
             }
             guard loop.now < deadline else {
-                return loop.makeFailedFuture(ReadElsewhere("this peer's nodeos is too busy"))
+                return loop.makeFailedFuture(ReadElsewhere.busy)
             }
             return reader.read(request, under: permit)
         }

@@ -52,7 +52,7 @@ extension ReadService.Node {
         (reader, epoch) = (own?.reader, workers.readEpoch)
         permit = {
             loop.flatSubmit {
-                clearance.value?.permit(for: .state) ?? loop.makeFailedFuture(ReadElsewhere("this peer has no nodeos"))
+                clearance.value?.permit(for: .state) ?? loop.makeFailedFuture(ReadElsewhere.noNodeos)
             }
         }
         readElsewhere = { [outerLoop = workers.outerLoop] request, reason in

@@ -28,7 +28,7 @@ final class TransactionExecutor {
     private static let longestReply: Int = 8 << 20
 
     /// The next message waits for this one, so a short call of the queue is made on the node's loop: waking the other thread twice
-    /// would take longer than the work. A longer response is read there all the same.
+    /// would take longer than the work. The node's loop also reads that call's response, however long it is.
     private static let shortBytes: Int = 8 << 10
 
     private let group: any Group

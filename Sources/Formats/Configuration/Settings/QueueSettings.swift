@@ -53,8 +53,8 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
         FileKey(
             "queue_size", \.queueSize, .integer(1...65535),
             """
-            How many messages the broker sends before it waits for acknowledgements. Each takes about its own size in \
-            memory.
+            How many messages the broker sends before it waits for acknowledgements. Each takes its own size in memory, \
+            and about 1.6 KB more.
             """),
         FileKey(
             "ack_mode", \.ackMode, .choice,

@@ -9,22 +9,31 @@ import Testing
 
 @Suite struct ChainCurrencyTests {
     private func isCurrent(
-        _ source: ChainCurrency.Source, age: Duration = .seconds(60), knowsGroup: Bool = true, lags: Bool = false
+        _ source: ChainCurrency.Source, age: Duration = .seconds(60), knowsGroup: Bool = true, lags: Bool = false,
+        confirmed: UInt32 = 100
     ) -> Bool {
-        ChainCurrency(source: source, head: 100, headAge: age, knowsGroup: knowsGroup, lagsBehindPeer: lags).isCurrent
+        ChainCurrency(
+            source: source, head: 100, headAge: age, confirmed: confirmed, knowsGroup: knowsGroup, lagsBehindPeer: lags
+        ).isCurrent
     }
 
     @Test(arguments: [Duration.zero, .seconds(60)]) func aSoleProducersPeerNeedsItsLeaderAndItsLastBlock(age: Duration)
     {
-        #expect(isCurrent(.log(head: 100), age: age))
-        #expect(!isCurrent(.log(head: 101), age: age))
-        #expect(!isCurrent(.log(head: 100), age: age, knowsGroup: false))
+        #expect(isCurrent(.log, age: age))
+        #expect(!isCurrent(.log, age: age, confirmed: 101))
+        #expect(!isCurrent(.log, age: age, knowsGroup: false))
     }
 
     @Test func aRecentHeadNeedsNoGroupWhereOthersMakeTheBlocks() {
         for source in [ChainCurrency.Source.otherProducers, .otherRegion(head: nil)] {
             #expect(isCurrent(source, age: .milliseconds(500), knowsGroup: false))
             #expect(!isCurrent(source, age: .seconds(2), knowsGroup: false))
+        }
+    }
+
+    @Test(arguments: [Duration.zero, .seconds(60)]) func noHeadBelowAConfirmedBlockIsCurrent(age: Duration) {
+        for source in [ChainCurrency.Source.otherProducers, .otherRegion(head: 100)] {
+            #expect(isCurrent(source, age: age) && !isCurrent(source, age: age, confirmed: 101))
         }
     }
 
@@ -41,6 +50,6 @@ import Testing
             chainID: .zero, head: head.id, headTime: head.slot, bestBlock: head.id, irreversible: head.id)
         peer.facts.now = peer.facts.now + .seconds(15)
         #expect(peer.value.mayShowChain(of: info, unappliedProducer: nil, peer.facts))
-        #expect(!peer.value.isCurrent(info, committed: head.number, peer.facts))
+        #expect(!peer.value.isCurrent(info, committed: head.number, relayed: 0, peer.facts))
     }
 }
