@@ -263,6 +263,14 @@ groups:
           summary: "{{ $labels.job }}: region {{ $labels.region }}: lists differ"
           description: "prodha doctor has the finding. Expected: all nodeos have the same whitelists and blacklists."
           action: "compare what each nodeos answers at /v1/producer/get_whitelist_blacklist"
+      - alert: ProdhaTransactionsLost
+        expr: max by (job, region) (prodha_check_failed{check="lost_transactions"} and on (job, region, peer) prodha_is_leader == 1) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: region {{ $labels.region }}: transactions lost"
+          description: "prodha doctor has the finding. Expected: no record of a forced switch has a transaction that the chain lacks."
+          action: "prodha history --loss lists them; when their senders have been told, run the command that it names"
       - alert: ProdhaReplicationLag
         expr: max by (job, region) (prodha_check_failed{check="replication_lag"} and on (job, region, peer) prodha_is_leader == 1) == 1 unless on (job, region) prodha_snapshot_pause == 1
         for: 30s
@@ -422,7 +430,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: p2p peer down"
           description: "prodha doctor has the finding. Expected: all of nodeos.p2p.peers are linked."
-          action: "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: on its machine, take it out of nodeos.p2p.peers in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}. If the local nodeos closes the link, give it max-clients = 0"
+          action: "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: on its machine, take it out of nodeos.p2p.peers in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}. If that node closes the link, raise its max-clients and p2p-max-nodes-per-host; if the local nodeos does, give it max-clients = 0"
       - alert: ProdhaNodeForked
         expr: prodha_check_failed{check="p2p_fork"} == 1
         for: 1m
@@ -463,6 +471,14 @@ groups:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: finalizer key"
           description: "prodha doctor has the finding. Expected: the file names nodeos's finalizer key, which is registered, and which no other peer or nodeos has."
           action: "give each nodeos a key of its own, and register it: cleos push action eosio regfinkey"
+      - alert: ProdhaFinalizerActivation
+        expr: prodha_check_failed{check="finalizer_activation"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: cannot activate"
+          description: "prodha doctor has the finding. Expected: nodeos and the chain would accept the transaction that activates the finalizer key."
+          action: "give the account of nodeos.finalizer CPU, NET and the permission for actfinkey; prodha doctor says which"
       - alert: ProdhaNoFinalizerVotes
         expr: prodha_check_failed{check="finalizer_votes"} == 1 unless on (job, region, peer) prodha_snapshot_pause == 1
         for: 1m
@@ -495,6 +511,14 @@ groups:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: test failed"
           description: "prodha doctor has the finding. Expected: nodeos asks for the right signature in a slot of the producer."
           action: "on its machine, check producer-name and signature-provider in nodeos's config.ini, and restart nodeos"
+      - alert: ProdhaDiskSlow
+        expr: prodha_check_failed{check="disk_speed"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: disk slow"
+          description: "prodha doctor has the finding. Expected: the store's writes take less than 400 ms, so that a commit fits into a slot."
+          action: "on its machine, take other load off the disk of data_dir, or move that folder to a faster disk"
       - alert: ProdhaDiskNearlyFull
         expr: prodha_check_failed{check="disk_space"} == 1
         for: 1m

@@ -31,11 +31,8 @@ struct Cause: Sendable {
     }
 
     /// The faults with which a leader loses blocks.
-    static let obstacles = [
-        "running", "disk_writes", "file_allows", "nodeos_answers", "nodeos_fits", "clock", "signer", "producer_key",
-        "p2p_node", "p2p_gate",
-        "p2p_links", "nodeos_branch", "nodeos_head", "finalizer_votes", "nodeos_obeys", "production_test",
-    ]
+    static let obstacles: [String] = Check.ofPeer.filter { $0.severity >= .fault && $0.subject.costsLeaderBlocks }
+        .map(\.name)
 
     /// The peers are no longer one group with one process each.
     static let split = anywhere("group_current", "one_group", "one_process")
@@ -44,7 +41,8 @@ struct Cause: Sendable {
 
     static let twoBranches = anywhere("region_active").when { $0.choiceOfBranch != nil }
 
-    static let ofLostBlocks = [anywhere("production", "quorum"), Cause(scope: .leader, checks: obstacles)]
+    static let slowQuorum: Cause = anywhere("disk_speed").when { !$0.slowPeersInQuorum(without: []).isEmpty }
+    static let ofLostBlocks = [anywhere("production", "quorum"), Cause(scope: .leader, checks: obstacles), slowQuorum]
 }
 
 /// The results of all checks of a region, in which each finding names its root cause.
@@ -140,10 +138,15 @@ extension Finding {
     }
 
     /// Complaints come before planned work and notes. Of two with the same impact, the one that cannot be a mere
-    /// consequence comes first, or one with a deadline.
-    fileprivate var urgency: (Int, Check.Severity, Int) {
-        (isComplaint ? 1 : 0, impact, check.causes.isEmpty || check == .chainFinal ? 2 : peer == nil ? 0 : 1)
+    /// consequence comes first, or one with a deadline. A broken p2p link often has its cause at the other end.
+    private var urgency: (Int, Check.Severity, Int) {
+        let ofPeer: Int = Check.p2p.contains(check) ? 1 : 2
+        return (
+            isComplaint ? 1 : 0, impact, check.causes.isEmpty || check == .chainFinal ? 3 : peer == nil ? 0 : ofPeer
+        )
     }
+
+    public func isMoreUrgent(than other: Finding) -> Bool { urgency > other.urgency }
 
     /// A root cause that somebody should mend.
     public var isComplaint: Bool { cause == nil && severity >= .warning && !isExpected }
@@ -151,7 +154,7 @@ extension Finding {
 
 extension [Finding] {
     /// The findings that no other explains, the most urgent first.
-    public var rootCauses: [Finding] { filter { $0.cause == nil }.sorted { $0.urgency > $1.urgency } }
+    public var rootCauses: [Finding] { filter { $0.cause == nil }.sorted { $0.isMoreUrgent(than: $1) } }
 
     public var complaints: [Finding] { rootCauses.filter(\.isComplaint) }
 

@@ -58,6 +58,33 @@ public struct Check: Hashable, Sendable {
         case irrelevant
     }
 
+    /// What a failure of the check says. A switch, a restart and the search for causes go by this, and not by the check's name.
+    public enum Subject: Sendable {
+        /// Two producers may sign.
+        case safety
+        /// A peer gives no status.
+        case presence
+        /// A peer lacks entries.
+        case log
+        /// A nodeos is not at the chain's head.
+        case chainHead
+        case signer
+        case clock
+        /// The peer would lose blocks as the leader, for another reason than those above.
+        case production
+        /// The peer would make its blocks if it led, but may not take over, or has used up a margin.
+        case reserve
+        /// Anything else about a whole region.
+        case group
+
+        var costsLeaderBlocks: Bool {
+            switch self {
+            case .chainHead, .signer, .clock, .production: true
+            case .safety, .presence, .log, .reserve, .group: false
+            }
+        }
+    }
+
     /// The Prometheus alert of a check.
     public struct Alert: Sendable {
         public let name: String
@@ -76,6 +103,7 @@ public struct Check: Hashable, Sendable {
     /// Used in JSON and in metrics, so it never changes.
     public let name: String
     public let severity: Severity
+    public let subject: Subject
     /// The failure in two or three words, for the table of `status`.
     public let label: String
     /// What holds while the check passes.
@@ -90,11 +118,13 @@ public struct Check: Hashable, Sendable {
     let evaluate: @Sendable (Facts) -> Outcome
 
     init(
-        _ name: String, _ severity: Severity, label: String, promise: String, remedy: String, alert: Alert?,
-        explainedBy causes: [Cause] = [], bearing: Bearing = .reported, evaluate: @escaping @Sendable (Facts) -> Outcome
+        _ name: String, _ severity: Severity, about subject: Subject, label: String, promise: String, remedy: String,
+        alert: Alert?, explainedBy causes: [Cause] = [], bearing: Bearing = .reported,
+        evaluate: @escaping @Sendable (Facts) -> Outcome
     ) {
         self.name = name
         self.severity = severity
+        self.subject = subject
         self.label = label
         self.promise = promise
         remedyTemplate = remedy

@@ -5,7 +5,7 @@
 
 extension Check {
     private init(_ name: String, _ severity: Severity, _ promise: String) {
-        self.init(name, severity, label: name, promise: promise, remedy: "", alert: nil) { _ in
+        self.init(name, severity, about: .group, label: name, promise: promise, remedy: "", alert: nil) { _ in
             .skipped("only a command can check it")
         }
     }
@@ -62,19 +62,6 @@ extension Check {
     public static let versionsDiffer = Check("versions_differ", .warning, "all peers run the same version")
     public static let clocksDiffer = Check("clocks_differ", .warning, "the clocks of all peers agree")
     public static let regionSilent = Check("region_silent", .warning, "every further region answers")
-
-    /// The row under whose name `prodha failover` reports a finding of this one.
-    public var inSwitch: Check {
-        switch name {
-        case "safety": .alarm
-        case "log": .peerBehind
-        case "peers_answer", "local_peer": .peerMissing
-        case "snapshot_pause", "nodeos_answers", "nodeos_fits", "nodeos_branch", "nodeos_head": .nodeosNotReady
-        case "signer": .signerFailed
-        case "clock": .clocksDiffer
-        default: self
-        }
-    }
 
     // MARK: - prodha validate --live. A fault is an error.
 

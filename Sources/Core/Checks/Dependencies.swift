@@ -36,7 +36,9 @@ extension Facts {
 
     /// Why it cannot be known whether these peers would go on.
     func doubt(about candidates: [StatusDocument], in outage: Outage) -> String? {
-        if let doubt = doubtAboutFinality(in: outage) { return doubt }
+        if let doubt = doubtAboutFinality(in: outage) ?? doubtAboutActivation(by: candidates, in: outage) {
+            return doubt
+        }
         guard !outage.machines.isEmpty || outage.region != nil else { return nil }
         func isPlaceUnknown(_ address: String) -> Bool {
             peers(at: address).isEmpty && outage.region?.peers(at: address, calledBy: self).isEmpty != false
@@ -148,6 +150,20 @@ extension Facts {
         return "finality needs finalizers elsewhere, and no peer reports whether they vote"
     }
 
+    /// `needForVotes` counts on each activation that is not known to fail. One peer's test proves the account for all.
+    private func doubtAboutActivation(by candidates: [StatusDocument], in outage: Outage) -> String? {
+        let (gone, left): ([String], [String]) = votingKeys(in: outage)
+        guard isAmongOthers, !gone.isEmpty, left.isEmpty,
+            candidates.allSatisfy({ $0.liveChain?.activationTest == nil })
+        else { return nil }
+        return "no peer that is left has tested whether the chain would let it activate its finalizer key"
+    }
+
+    private func votingKeys(in outage: Outage) -> (gone: [String], left: [String]) {
+        let ofRegion: [String] = outage.region.map { $0.finalizerKeys(of: Set($0.members)) } ?? []
+        return (finalizerKeys(of: outage.peers) + ofRegion, finalizerKeys(of: Set(members).subtracting(outage.peers)))
+    }
+
     /// For a forced switch, when nobody can say which keys the lost region has.
     public var riskToFinalityAlone: Symptom? {
         guard !isAmongOthers, let policy = finalizerPolicy, !policy.isReached(by: finalizerKeys(of: Set(members)))
@@ -181,12 +197,12 @@ extension Facts {
     }
 
     private func needForVotes(of candidates: [StatusDocument], in outage: Outage) -> Dependency? {
-        let gone = finalizerKeys(of: outage.peers) + (outage.region.map { $0.finalizerKeys(of: Set($0.members)) } ?? [])
-        let left = finalizerKeys(of: Set(members).subtracting(outage.peers))
+        let (gone, left): ([String], [String]) = votingKeys(in: outage)
         guard !gone.isEmpty else { return nil }
         let ids = candidates.map(\.peer.id)
         let canActivate = ofEachPeer.filter { ids.contains($0.status.peer.id) }.allSatisfy {
             $0.status.nodeos?.finalizerActivation != nil && !$0.isFinalizerKeyUnregistered
+                && $0.status.liveChain?.activationTest?.obstacle == nil
         }
         // Before a restart, the next leader activates its key while the old one still votes.
         let isReplacedFirst = isAmongOthers && canActivate && outage.machines.isEmpty && outage.region == nil
@@ -195,6 +211,12 @@ extension Facts {
             if need != nil || !isAmongOthers { return need }
         }
         guard left.isEmpty, !canActivate || !isAmongOthers else { return nil }
+        for status in candidates where isAmongOthers {
+            guard let symptom = status.liveChain?.activationTest?.symptom else { continue }
+            let finding: Finding = Finding(
+                .finalizerActivation, symptom.about(status.peer.id), at: whereabouts(of: status.peer.id))
+            return Dependency(duty: .votes, text: finding.sentence, remedy: finding.remedy)
+        }
         return Dependency(
             duty: .votes, text: "the only usable finalizer key is there",
             remedy:

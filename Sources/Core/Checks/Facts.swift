@@ -118,6 +118,8 @@ public enum Margin {
     static let schedule: Int64 = 252
     /// nodeos stamps its blocks, and a slot lasts 500 ms.
     public static let clock = Milliseconds(clockTolerance)
+    /// A commit needs a write and a round trip within a slot. Syncs of 300 ms have cost no block, and of 700 ms half of them.
+    static let write: Milliseconds = Milliseconds(400)
     /// nodeos's time arrives with a delay, so a small difference means nothing, and a late clock even less.
     static let nodeosClock = -5000.0...1000.0
     public static let certificate = Milliseconds(14 * 86_400_000)

@@ -5,7 +5,7 @@ import Vocabulary
 
 extension Check {
     static let chainFinal = Check(
-        "chain_final", .critical, label: "no finality", promise: "blocks become irreversible",
+        "chain_final", .critical, about: .group, label: "no finality", promise: "blocks become irreversible",
         remedy: "compare the head with a node outside: the group may be on a fork of its own, or finalizers are down",
         alert: Alert("ProdhaNoFinality", "critical"),
         explainedBy: [

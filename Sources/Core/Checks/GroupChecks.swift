@@ -8,12 +8,13 @@ import Vocabulary
 extension Check {
     public static let ofGroup: [Check] =
         [oneGroup, oneProcess] + surveyed + chain + redundancy + [
-            regionLoss, replicationLag, snapshots, snapshotRuns, queueSize,
+            lostTransactions, regionLoss, replicationLag, snapshots, snapshotRuns, queueSize,
         ]
 
     /// Peers that lose their data begin a group of their own if they are a quorum and reach nobody who has it.
     private static let oneGroup = Check(
-        "one_group", .critical, label: "two groups", promise: "all peers have the data of the same group",
+        "one_group", .critical, about: .group, label: "two groups",
+        promise: "all peers have the data of the same group",
         remedy:
             "choose the group that continues; stop the other one's peers, empty their data directories, and start them again",
         alert: Alert("ProdhaTwoGroups", "critical", after: "30s"), explainedBy: [.anywhere("group_current")]
@@ -34,7 +35,7 @@ extension Check {
     }
 
     private static let oneProcess = Check(
-        "one_process", .critical, label: "runs twice", promise: "no copy of a peer runs beside it",
+        "one_process", .critical, about: .group, label: "runs twice", promise: "no copy of a peer runs beside it",
         remedy: "on the copy: systemctl disable --now {service}; stop the copy's nodeos, too",
         alert: Alert("ProdhaPeerRunsTwice", "critical", after: "0s")
     ) { facts in
@@ -57,14 +58,14 @@ extension Check {
     private static let surveyed: [Check] = [
         safety, production, quorum, localPeer, peersAnswer, peersAgree,
         Check(
-            "timings", .fault, label: "timings too short",
+            "timings", .fault, about: .group, label: "timings too short",
             promise: "a round trip to a quorum is short enough for an election",
             remedy:
                 "write a longer election_timeout_lower_bound_ms and leadership_expiry_ms into every file, and restart the peers",
             alert: nil
         ) { $0.withSurvey(\.timings) },
         Check(
-            "abandoned_block", .fault, label: "abandoned block",
+            "abandoned_block", .fault, about: .group, label: "abandoned block",
             promise: "a running nodeos can continue from the committed block",
             remedy:
                 "bring back the peer that made the committed block; only if it is lost, on the machine of this nodeos: prodha reinit",
@@ -74,7 +75,8 @@ extension Check {
     ]
 
     public static let safety = Check(
-        "safety", .critical, label: "alarm", promise: "one peer at most may produce, and nobody else has the key",
+        "safety", .critical, about: .safety, label: "alarm",
+        promise: "one peer at most may produce, and nobody else has the key",
         remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's", alert: nil
     ) { facts in
         let secondSigner = SecondSigner(seenBy: facts.all, at: facts.now).map { [Symptom($0.text, remedy: $0.remedy)] }
@@ -83,18 +85,19 @@ extension Check {
 
     /// Its symptom involves the peers that could be to blame.
     public static let production = Check(
-        "production", .critical, label: "cannot produce", promise: "the leader may produce, or the region is standby",
+        "production", .critical, about: .group, label: "cannot produce",
+        promise: "the leader may produce, or the region is standby",
         remedy: "look again; if it stays, the reason is on {host}, in: journalctl -u {service}", alert: nil,
         explainedBy: [
             .split, .anywhere("safety").when { $0.survey?.alarms.isEmpty == false },
             .anywhere("quorum", "timings", "abandoned_block"),
-            Cause(scope: .leader, checks: Cause.obstacles),
+            Cause(scope: .leader, checks: Cause.obstacles), .slowQuorum,
             .oneInvolved("disk_writes", "peers_answer", "peer_links", "file_allows"),
         ]
     ) { $0.withSurvey(\.production) }
 
     public static let quorum = Check(
-        "quorum", .critical, label: "no quorum", promise: "a quorum of the peers answers",
+        "quorum", .critical, about: .group, label: "no quorum", promise: "a quorum of the peers answers",
         remedy:
             "start the missing peers; if their machines are certainly off, and not only cut off: prodha survive{region}",
         alert: nil, explainedBy: [.split, .oneInvolved("peers_answer")]
@@ -110,7 +113,7 @@ extension Check {
     }
 
     public static let localPeer = Check(
-        "local_peer", .fault, label: "peer down", promise: "this machine's peer runs",
+        "local_peer", .fault, about: .presence, label: "peer down", promise: "this machine's peer runs",
         remedy:
             "systemctl start {service}; if it ends again, the reason is in: journalctl -u {service}; if it is active, it hangs: systemctl restart {service}",
         alert: nil
@@ -121,23 +124,25 @@ extension Check {
         "on {host}: systemctl restart {service}; if that machine is off or cut off, bring it back"
 
     public static let peersAnswer = Check(
-        "peers_answer", .fault, label: "peer down", promise: "every peer answers", remedy: restartRemedy, alert: nil,
+        "peers_answer", .fault, about: .presence, label: "peer down", promise: "every peer answers",
+        remedy: restartRemedy, alert: nil,
         explainedBy: [.own("local_peer", "one_process"), .anywhere("group_current", "one_group")]
     ) { facts in Outcome(facts.silentPeers.map { facts.symptom(of: $0).about($0.id) }) }
 
     public static let peersAgree = Check(
-        "peers_agree", .fault, label: "disagreement", promise: "the peers agree on the group and its state",
+        "peers_agree", .fault, about: .group, label: "disagreement",
+        promise: "the peers agree on the group and its state",
         remedy: "look again; if it stays: prodha validate --live", alert: nil,
         explainedBy: [.split, .oneInvolved("in_quorum", "disk_writes", "peer_links", "log")]
     ) { $0.withSurvey(\.agreement) }
 
     public static let regionsAnswer = Check(
-        "regions_answer", .warning, label: "region down", promise: "every other region answers",
+        "regions_answer", .warning, about: .group, label: "region down", promise: "every other region answers",
         remedy: "start its peers, or repair the network to them", alert: nil
     ) { facts in facts.withSurvey { $0.silentRegions.compactMap(facts.symptom) } }
 
     public static let regionSwitch = Check(
-        "region_switch", .fault, label: "not ready for a switch",
+        "region_switch", .fault, about: .group, label: "not ready for a switch",
         promise: "no switch is open, and a standby region could take over",
         remedy:
             "the peers end it within 10 s of its command if the regions hear each other; otherwise prodha failover --resume continues it, and --rollback undoes it",
@@ -151,7 +156,7 @@ extension Check {
     }
 
     public static let regionActive = Check(
-        "region_active", .critical, label: "nothing produces", promise: "a region is active",
+        "region_active", .critical, about: .group, label: "nothing produces", promise: "a region is active",
         remedy: "when no other nodeos produces with the key: prodha activate{region}",
         alert: Alert("ProdhaNothingProduces", "critical")
     ) { facts in
@@ -182,7 +187,8 @@ extension Check {
     }
 
     public static let blocksMade = Check(
-        "blocks_made", .critical, label: "no blocks", promise: "a scheduled producer has made a block within 3 minutes",
+        "blocks_made", .critical, about: .group, label: "no blocks",
+        promise: "a scheduled producer has made a block within 3 minutes",
         remedy: "read the log of the leader's nodeos, on {host}", alert: nil,
         explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances")]
     ) { facts in
@@ -201,7 +207,7 @@ extension Check {
     private static let chain: [Check] = [
         regionActive,
         Check(
-            "chain_advances", .critical, label: "no recent block", promise: "the chain's head is recent",
+            "chain_advances", .critical, about: .group, label: "no recent block", promise: "the chain's head is recent",
             remedy:
                 "if the head of a nodeos rises, wait until it has caught up; otherwise check the p2p links of every nodeos, and compare the head with a node outside",
             alert: Alert("ProdhaHeadIsOld", "critical", after: "30s"),
@@ -224,19 +230,22 @@ extension Check {
         },
         chainFinal,
         Check(
-            "last_turn", .critical, label: "turn missed", promise: "the chain has kept blocks of the last turn",
+            "last_turn", .critical, about: .group, label: "turn missed",
+            promise: "the chain has kept blocks of the last turn",
             remedy: "prodha history says why", alert: Alert("ProdhaLastTurnEmpty", after: "0s"),
             explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances", "safety"), .silentActiveRegion]
         ) { $0.lastTurnOutcome },
         Check(
-            "short_turns", .critical, label: "short turns", promise: "the turns do not lose blocks repeatedly",
+            "short_turns", .critical, about: .group, label: "short turns",
+            promise: "the turns do not lose blocks repeatedly",
             remedy: "prodha history says why; if the leader's machine is slow or badly linked: prodha transfer{region}",
             alert: Alert("ProdhaTurnsShort", "critical", after: "0s"),
             explainedBy: Cause.ofLostBlocks + [.anywhere("chain_advances", "safety"), .silentActiveRegion]
         ) { $0.shortTurnsOutcome },
         blocksMade,
         Check(
-            "producer_registered", .warning, label: "not registered", promise: "the system contract knows the producer",
+            "producer_registered", .warning, about: .group, label: "not registered",
+            promise: "the system contract knows the producer",
             remedy: "correct nodeos.producers, or register it: cleos system regproducer",
             alert: Alert("ProdhaProducerNotRegistered")
         ) { facts in
@@ -246,7 +255,7 @@ extension Check {
             return names.isEmpty ? .passed : .failed("the chain has no registered producer \(enumeration(names))")
         },
         Check(
-            "finalizer_active", .fault, label: "no finalizer",
+            "finalizer_active", .fault, about: .group, label: "no finalizer",
             promise: "the producer's active finalizer key is on a living machine, and votes",
             remedy:
                 "set nodeos.finalizer in every file, or activate the leader's key: cleos push action eosio actfinkey",
@@ -254,7 +263,7 @@ extension Check {
             // While the group produces, the key should have moved, so this finding has a remedy of its own.
             explainedBy: [
                 .anywhere("group_current", "quorum"), .silentActiveRegion,
-                Cause(scope: .leader, checks: ["finalizer_key"]),
+                Cause(scope: .leader, checks: ["finalizer_key", "finalizer_activation"]),
             ]
         ) { facts in
             guard let active = facts.all.lazy.compactMap(\.liveChain?.activeFinalizers).first, !active.isEmpty else {
@@ -269,7 +278,7 @@ extension Check {
     private static let redundancy: [Check] = [
         // It has no causes, so that it is shown beside the leader's fault, and not as one of its effects.
         Check(
-            "hand_over", .warning, label: "leader stays", promise: "a leader that fails hands over",
+            "hand_over", .warning, about: .group, label: "leader stays", promise: "a leader that fails hands over",
             remedy: "prodha transfer{region}", alert: nil
         ) { facts in
             guard let leader = facts.status(of: facts.status.raft.leaderID), let stay = leader.evidence.stay else {
@@ -279,7 +288,8 @@ extension Check {
             return .failed(Symptom(text, remedy: printable(stay.remedy, limit: 300), relation: .unrelated))
         },
         Check(
-            "successor", .fault, label: "no successor", promise: "a peer besides the leader is ready to take over",
+            "successor", .fault, about: .group, label: "no successor",
+            promise: "a peer besides the leader is ready to take over",
             remedy: "correct the findings of the followers: prodha doctor",
             alert: Alert("ProdhaNoSuccessor", "critical"),
             explainedBy: [.eachInvolved("snapshot_pause"), Cause(scope: .eachInvolved, checks: nil)]
@@ -300,19 +310,21 @@ extension Check {
             return .failed(Symptom("no peer is ready to take over", involving: spares))
         },
         Check(
-            "independent", .warning, label: "single point of failure",
+            "independent", .warning, about: .group, label: "single point of failure",
             promise: "no machine has the only finalizer key, or a relay, keosd or broker that the others need",
             remedy: "give the other machines what only this one has; prodha doctor names it",
             alert: Alert("ProdhaSinglePointOfFailure", after: "10m"),
-            explainedBy: [.anywhere("finalizer_key"), .anywhere("queue")]
+            explainedBy: [.anywhere("finalizer_key", "finalizer_activation"), .anywhere("queue")]
         ) { Outcome($0.singlePointsOfFailure) },
         Check(
-            "nodeos_versions", .note, label: "versions differ", promise: "all nodeos have the same version",
+            "nodeos_versions", .note, about: .group, label: "versions differ",
+            promise: "all nodeos have the same version",
             remedy: "finish the upgrade", alert: Alert("ProdhaNodeosVersionsDiffer", "info", after: "24h")
         ) { facts in facts.difference(in: \.version) { "the versions of nodeos differ: " + $0.joined(separator: "; ") }
         },
         Check(
-            "nodeos_lists", .note, label: "lists differ", promise: "all nodeos have the same whitelists and blacklists",
+            "nodeos_lists", .note, about: .group, label: "lists differ",
+            promise: "all nodeos have the same whitelists and blacklists",
             remedy: "compare what each nodeos answers at /v1/producer/get_whitelist_blacklist",
             alert: Alert("ProdhaNodeosListsDiffer", "info", after: "1h")
         ) { facts in

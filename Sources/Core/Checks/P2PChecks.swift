@@ -16,7 +16,7 @@ extension Check {
     private static let ofSilentRegion = Cause(scope: .hostsOfSources, checks: ["regions_answer"])
 
     private static let p2pNode = Check(
-        "p2p_node", .fault, label: "p2p port closed", promise: "the gate reaches nodeos's p2p port",
+        "p2p_node", .fault, about: .production, label: "p2p port closed", promise: "the gate reaches nodeos's p2p port",
         remedy:
             "on {host}, write nodeos's p2p-listen-endpoint into nodeos.p2p.node in {file}, then: systemctl restart {service}",
         alert: Alert("ProdhaP2PNodeUnreached"), explainedBy: [.own("snapshot_pause", "nodeos_fits")]
@@ -27,7 +27,8 @@ extension Check {
     }
 
     public static let p2pLinks = Check(
-        "p2p_links", .fault, label: "no p2p link", promise: "nodeos has p2p links that need no other peer",
+        "p2p_links", .fault, about: .production, label: "no p2p link",
+        promise: "nodeos has p2p links that need no other peer",
         remedy:
             "on {host}, list nodes outside the group in nodeos.p2p.peers in {file}, then: systemctl reload {service}",
         alert: Alert("ProdhaNoP2PLinks"),
@@ -63,7 +64,7 @@ extension Check {
                     .its, "\(text): it cannot link to \(listing(down))",
                     remedy: chain.areOfOtherChains(down)
                         ? otherChainRemedy
-                        : "start the listed nodes, or repair the network to them; or on {host}, add others to nodeos.p2p.peers in {file}, then: systemctl reload {service}",
+                        : "start the listed nodes, repair the network to them, or raise max-clients of one that closes the link; or on {host}, add others to nodeos.p2p.peers in {file}, then: systemctl reload {service}",
                     severity: severity, involving: machines.contains([]) ? [] : Array(machines.joined())
                 ).from(sources))
         }
@@ -74,11 +75,11 @@ extension Check {
         + "on {host}, list only nodes of this chain in nodeos.p2p.peers in {file}, then: systemctl reload {service}"
 
     private static let p2pPeers = Check(
-        "p2p_peers", .warning, label: "p2p peer down", promise: "all of nodeos.p2p.peers are linked",
+        "p2p_peers", .warning, about: .reserve, label: "p2p peer down", promise: "all of nodeos.p2p.peers are linked",
         remedy:
             "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: "
             + "on {host}, take it out of nodeos.p2p.peers in {file}, then: systemctl reload {service}. "
-            + "If the local nodeos closes the link, give it max-clients = 0",
+            + "If that node closes the link, raise its max-clients and p2p-max-nodes-per-host; if the local nodeos does, give it max-clients = 0",
         alert: Alert("ProdhaP2PPeerDown", after: "10m"),
         explainedBy: [
             .own("group_current"), Cause(scope: .own, checks: ofLostLinks),
@@ -91,6 +92,7 @@ extension Check {
             let hasEnough = Set(chain.linkedNodes).subtracting(facts.ownNodes).count >= Margin.outsideLinks
             let down = p2p.peers.filter {
                 !$0.linked && $0.failures >= Margin.dials && chain.forkedNodes?.contains($0.address) != true
+                    && !facts.isGateOfDeadNodeosElsewhere($0.address)
             }
             // The entries on another peer's machine, or in another region, may have a cause there.
             let remote = down.filter { facts.isInSilentRegion($0.address) }
@@ -112,7 +114,8 @@ extension Check {
     }
 
     private static let p2pFork = Check(
-        "p2p_fork", .warning, label: "forked node", promise: "no node has other irreversible blocks than nodeos",
+        "p2p_fork", .warning, about: .reserve, label: "forked node",
+        promise: "no node has other irreversible blocks than nodeos",
         remedy:
             "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. "
             + "If prodha guards it, run there: prodha reinit; otherwise start it from a snapshot of this chain. "
@@ -138,7 +141,8 @@ extension Check {
     }
 
     private static let p2pGate = Check(
-        "p2p_gate", .fault, label: "link past gate", promise: "nodeos has no p2p link past the gate",
+        "p2p_gate", .fault, about: .production, label: "link past gate",
+        promise: "nodeos has no p2p link past the gate",
         remedy:
             "on {host}, stop a node that dials nodeos's own p2p port, or give it the gate's address. Otherwise let nodeos "
             + "listen for p2p on loopback only, remove p2p-peer-address from nodeos's file and command line, and restart nodeos",
@@ -191,6 +195,15 @@ extension Facts {
 
     fileprivate func withGate(_ check: (StatusDocument.P2P, StatusDocument.Chain) -> Check.Outcome) -> Check.Outcome {
         withChain { nodeos, chain in nodeos.p2p.map { check($0, chain) } ?? .skipped("there is no p2p gate") }
+    }
+
+    /// The other region has the finding for that nodeos, and its gate takes no links without it.
+    fileprivate func isGateOfDeadNodeosElsewhere(_ address: String) -> Bool {
+        peers(at: address).isEmpty
+            && regions.dropFirst().contains { other in
+                let owners: [Int] = other.peers(at: address, calledBy: self)
+                return !owners.isEmpty && owners.allSatisfy { other.status(of: $0)?.nodeos?.reachable == false }
+            }
     }
 
     fileprivate func otherPeers(at address: String) -> [Int] { peers(at: address).filter { $0 != status.peer.id } }

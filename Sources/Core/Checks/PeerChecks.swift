@@ -11,11 +11,11 @@ extension Check {
 
     private static let membership: [Check] = [
         Check(
-            "running", .fault, label: "shutting down", promise: "the peer is not shutting down",
+            "running", .fault, about: .production, label: "shutting down", promise: "the peer is not shutting down",
             remedy: "on {host}: systemctl start {service}", alert: Alert("ProdhaPeerStopping"), bearing: .observed
         ) { $0.status.evidence.shuttingDown ? .it("is shutting down") : .passed },
         Check(
-            "group_current", .fault, label: "superseded",
+            "group_current", .fault, about: .reserve, label: "superseded",
             promise: "no survivor has continued the group without the peer",
             remedy: "on {host}: prodha rejoin", alert: Alert("ProdhaGroupSuperseded", "critical"), bearing: .observed
         ) { facts in
@@ -23,12 +23,12 @@ extension Check {
                 ? .failed("a survivor has continued the group without it") : .passed
         },
         Check(
-            "disk_writes", .fault, label: "disk blocked", promise: "the disk takes writes",
+            "disk_writes", .fault, about: .production, label: "disk blocked", promise: "the disk takes writes",
             remedy: "on {host}, free some space or repair the disk of data_dir; the peer then continues by itself",
             alert: Alert("ProdhaDiskFull", "critical", after: "0s"), explainedBy: [.own("disk_space")]
         ) { $0.status.evidence.diskBlocked ? .its("disk is full or hangs") : .passed },
         Check(
-            "vote", .fault, label: "no vote", promise: "the peer's vote counts",
+            "vote", .fault, about: .reserve, label: "no vote", promise: "the peer's vote counts",
             remedy:
                 "wait: it gets its vote a few seconds after it has caught up; if not: prodha transfer{region}",
             alert: Alert("ProdhaNoVote", after: "10m"), explainedBy: [.own("one_process", "in_quorum", "disk_writes")],
@@ -39,7 +39,8 @@ extension Check {
                 : .failed(Symptom(.it, "has no vote yet, because it started without data", isExpected: true))
         },
         Check(
-            "in_quorum", .fault, label: "cut off", promise: "the peer follows a leader, or leads a quorum",
+            "in_quorum", .fault, about: .reserve, label: "cut off",
+            promise: "the peer follows a leader, or leads a quorum",
             remedy: "start the other peers, or repair the network to them", alert: Alert("ProdhaPeerCutOff"),
             explainedBy: [.split, .own("running", "disk_writes", "peer_links"), .anywhere("quorum", "production")],
             bearing: .observed
@@ -48,7 +49,8 @@ extension Check {
             return .it(facts.status.raft.role == .leader ? "hears no quorum" : "knows no leader")
         },
         Check(
-            "file_allows", .fault, label: "file says false", promise: "the peer's file lets it produce",
+            "file_allows", .fault, about: .production, label: "file says false",
+            promise: "the peer's file lets it produce",
             remedy: "on {host}, write is_active_raft_cluster: true into {file}, then: systemctl reload {service}",
             alert: Alert("ProdhaForbiddenByFile"), bearing: .observed
         ) { facts in
@@ -56,7 +58,7 @@ extension Check {
         },
         maintenance, spareQuorum, peerLinks,
         Check(
-            "log", .fault, label: "log behind", promise: "the peer has applied the group's log",
+            "log", .fault, about: .log, label: "log behind", promise: "the peer has applied the group's log",
             remedy: "wait until it has caught up; if this lasts, check its disk and its network",
             alert: Alert("ProdhaPeerBehind"),
             explainedBy: [.split, .own("disk_writes", "in_quorum", "vote", "peer_links")], bearing: .observed
@@ -74,7 +76,8 @@ extension Check {
     ]
 
     public static let peerLinks = Check(
-        "peer_links", .warning, label: "link down", promise: "the peer has a link to every peer that runs",
+        "peer_links", .warning, about: .reserve, label: "link down",
+        promise: "the peer has a link to every peer that runs",
         remedy: "repair the network between them; the reason is in: journalctl -u {service}",
         alert: Alert("ProdhaLinksDown"),
         explainedBy: [.split, .eachInvolved("peers_answer", "running", "peer_links")]
@@ -95,7 +98,7 @@ extension Check {
     }
 
     public static let maintenance = Check(
-        "maintenance", .fault, label: "maintenance", promise: "the peer is not in maintenance",
+        "maintenance", .fault, about: .reserve, label: "maintenance", promise: "the peer is not in maintenance",
         remedy: "prodha maintenance off {peer}{region}", alert: Alert("ProdhaMaintenance", "info", after: "12h"),
         bearing: .observed
     ) { facts in
@@ -107,7 +110,8 @@ extension Check {
     }
 
     public static let spareQuorum = Check(
-        "spare_quorum", .fault, label: "too few links", promise: "the peer has links to a quorum without the leader",
+        "spare_quorum", .fault, about: .reserve, label: "too few links",
+        promise: "the peer has links to a quorum without the leader",
         remedy: "start the other peers, or repair the network to them", alert: Alert("ProdhaNoSpareQuorum"),
         explainedBy: [.split, .own("peer_links"), .oneInvolved("peers_answer", "vote"), .anywhere("successor")],
         bearing: .irrelevant
@@ -131,7 +135,7 @@ extension Check {
     /// A call to any peer counts for all, because a producer may call only the leader. It is no fault, so that an operator can
     /// still move the lead or the region.
     public static let producerGuarded: Check = Check(
-        "producer_guarded", .warning, label: "unguarded",
+        "producer_guarded", .warning, about: .reserve, label: "unguarded",
         promise: "a nodeos is attached, or another producer asks the group before it makes a block",
         remedy:
             "add the section nodeos to {file}; if another program asks can_produce before each block, start it, or write external_producer_control: true",
@@ -144,7 +148,7 @@ extension Check {
     }
 
     public static let nodeosAnswers = Check(
-        "nodeos_answers", .fault, label: "nodeos down", promise: "nodeos answers",
+        "nodeos_answers", .fault, about: .chainHead, label: "nodeos down", promise: "nodeos answers",
         remedy:
             "on {host}, after a crash or a power failure: prodha reinit{config}. Otherwise start nodeos; if it does not start, its log says why, "
             + "such as a full disk or a full state database. If it hangs, \(restartUnlessBusy). "
@@ -165,7 +169,7 @@ extension Check {
     }
 
     public static let nodeosBranch = Check(
-        "nodeos_branch", .fault, label: "diverged", promise: "nodeos is on the group's branch",
+        "nodeos_branch", .fault, about: .chainHead, label: "diverged", promise: "nodeos is on the group's branch",
         remedy: "if this lasts, on {host}: prodha reinit{config}",
         alert: Alert("ProdhaNodeosDiverged"),
         explainedBy: [
@@ -188,7 +192,7 @@ extension Check {
     private static let nodeos: [Check] = [
         producerGuarded, snapshotPause, nodeosAnswers,
         Check(
-            "nodeos_fits", .fault, label: "wrong nodeos",
+            "nodeos_fits", .fault, about: .chainHead, label: "wrong nodeos",
             promise:
                 "nodeos is of a supported version, is on the chain of the group and of the active region, and accepts its blocks",
             remedy:
@@ -214,7 +218,7 @@ extension Check {
             }
         },
         Check(
-            "nodeos_tried", .note, label: "untried nodeos",
+            "nodeos_tried", .note, about: .reserve, label: "untried nodeos",
             promise: "nodeos is not newer than the versions that prodha was tried with",
             remedy: "try a failover on a test chain, and look for a newer prodha", alert: nil
         ) { facts in
@@ -229,7 +233,7 @@ extension Check {
         },
         nodeosBranch,
         Check(
-            "nodeos_head", .fault, label: "nodeos behind", promise: "nodeos is at the chain's head",
+            "nodeos_head", .fault, about: .chainHead, label: "nodeos behind", promise: "nodeos is at the chain's head",
             remedy:
                 "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if it has reached a pause_at_block, which is not supported (use prodha pause), call its /v1/producer/resume; if its head stands still for another reason, on {host} \(restartUnlessBusy), and if that does not help: prodha reinit{config}",
             alert: Alert("ProdhaNodeosBehind"),
@@ -254,7 +258,8 @@ extension Check {
 
     private static let keys: [Check] = [
         Check(
-            "signer", .fault, label: "cannot sign", promise: "every key of the signer makes a test signature",
+            "signer", .fault, about: .signer, label: "cannot sign",
+            promise: "every key of the signer makes a test signature",
             remedy:
                 "start keosd or unlock its wallet, as prodha doctor says; or on {host}, correct nodeos.signer in {file}, then: systemctl reload {service}",
             alert: Alert("ProdhaSignerFails")
@@ -272,7 +277,7 @@ extension Check {
                 ).from(facts.sourcesOfSigner(problem)))
         },
         Check(
-            "producer_key", .fault, label: "wrong key",
+            "producer_key", .fault, about: .production, label: "wrong key",
             promise: "the signer's keys satisfy the producer's block signing authority, as scheduled and as registered",
             remedy:
                 "on {host}, put the private key into a file, and run: prodha key add KEY_FILE --config {file} (with --force if no peer has the key). "
@@ -294,7 +299,7 @@ extension Check {
             }
         },
         Check(
-            "finalizer_key", .fault, label: "finalizer key",
+            "finalizer_key", .fault, about: .reserve, label: "finalizer key",
             promise:
                 "the file names nodeos's finalizer key, which is registered, and which no other peer or nodeos has",
             remedy: "give each nodeos a key of its own, and register it: cleos push action eosio regfinkey",
@@ -310,15 +315,20 @@ extension Check {
                 if let symptom = facts.foreignFinalizerKey { return .failed(symptom) }
                 if chain.finalizerRegistered == false { return .its("finalizer key is not registered") }
                 if activation.state == .failed {
-                    var symptom = Symptom(.its, "finalizer key was not activated: \(activation.problem ?? "")")
+                    let remedy: String = "correct what the chain's answer names; the leader then tries again by itself"
+                    var symptom: Symptom =
+                        chain.activationTest?.symptom
+                        ?? Symptom(.its, "finalizer key was not activated: \(activation.problem ?? "")", remedy: remedy)
                     symptom.comesWithLead = true
                     return .failed(symptom)
                 }
                 return chain.finalizerRegistered == nil ? .skipped("the chain has no table finkeys") : .passed
             }
         },
+        finalizerActivation,
         Check(
-            "finalizer_votes", .fault, label: "no votes arrive", promise: "the other finalizers' votes arrive",
+            "finalizer_votes", .fault, about: .production, label: "no votes arrive",
+            promise: "the other finalizers' votes arrive",
             remedy: "link nodeos to nodes that pass votes on, which need vote-threads",
             alert: Alert("ProdhaNoFinalizerVotes"),
             explainedBy: [.own("snapshot_pause", "clock", "p2p_links", "nodeos_head")]
@@ -336,7 +346,8 @@ extension Check {
 
     private static let machine: [Check] = [
         Check(
-            "clock", .fault, label: "clock off", promise: "the clock is within 250 ms of most peers' clocks",
+            "clock", .fault, about: .clock, label: "clock off",
+            promise: "the clock is within 250 ms of most peers' clocks",
             remedy: "on {host}: timedatectl set-ntp true", alert: Alert("ProdhaClockOff"), bearing: .observed
         ) { facts in
             let evidence: StatusDocument.Evidence = facts.status.evidence
@@ -350,7 +361,8 @@ extension Check {
             return evidence.chain?.obstacle == .nodeosClockOff ? .its("nodeos's clock is off") : .passed
         },
         Check(
-            "nodeos_obeys", .fault, label: "nodeos stuck", promise: "nodeos pauses and produces on request",
+            "nodeos_obeys", .fault, about: .production, label: "nodeos stuck",
+            promise: "nodeos pauses and produces on request",
             remedy: "on {host}, read nodeos's log; if it hangs, \(restartUnlessBusy)",
             alert: Alert("ProdhaNodeosUnwell"),
             explainedBy: [
@@ -365,9 +377,9 @@ extension Check {
                 return nodeos.condition == .well && !chain.steady ? .its("nodeos hangs or makes no block") : .passed
             }
         },
-        productionTest, spareTested, diskSpace, stateSpace, stopTimeout,
+        productionTest, firstChecks, spareTested, diskSpeed, diskSpace, stateSpace, stopTimeout,
         Check(
-            "certificates", .warning, label: "certificate",
+            "certificates", .warning, about: .reserve, label: "certificate",
             promise: "the certificates and their authorities are valid for 14 more days",
             remedy: "make new ones with prodha certificate, install them on {host}, then: systemctl reload {service}",
             alert: Alert("ProdhaCertificateExpires", after: "0s")
@@ -392,7 +404,8 @@ extension Check {
             return expiring.isEmpty ? .passed : .its(expiring.joined(separator: "; its "), remedy: remedy).from(days)
         },
         Check(
-            "reboots", .warning, label: "reboots itself", promise: "unattended-upgrades does not reboot the machine",
+            "reboots", .warning, about: .reserve, label: "reboots itself",
+            promise: "unattended-upgrades does not reboot the machine",
             remedy:
                 "on {host}, set Unattended-Upgrade::Automatic-Reboot to false in /etc/apt, and reboot one machine at a time yourself",
             alert: Alert("ProdhaAutomaticReboot", after: "10m")
@@ -407,7 +420,7 @@ extension Check {
         },
         files,
         Check(
-            "queue", .warning, label: "queue fails", promise: "the message queue can be consumed",
+            "queue", .warning, about: .reserve, label: "queue fails", promise: "the message queue can be consumed",
             remedy: "start the broker, or correct the keys under amqp in {file}",
             alert: Alert("ProdhaQueueFailing", "critical")
         ) { facts in
@@ -428,7 +441,7 @@ extension Check {
     ]
 
     public static let files = Check(
-        "files", .warning, label: "files differ", promise: "what runs is what the files say",
+        "files", .warning, about: .reserve, label: "files differ", promise: "what runs is what the files say",
         remedy: "prodha validate, then systemctl reload {service}, or restart where the finding says so",
         alert: Alert("ProdhaFilesDiffer", after: "10m")
     ) { facts in

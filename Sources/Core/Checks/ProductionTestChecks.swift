@@ -2,11 +2,11 @@
 
 import APITypes
 
-// The rows about the production test.
+// The rows about whether a spare has been tried.
 
 extension Check {
     public static let productionTest = Check(
-        "production_test", .fault, label: "test failed",
+        "production_test", .fault, about: .production, label: "test failed",
         promise: "nodeos asks for the right signature in a slot of the producer",
         remedy: "on {host}, check producer-name and signature-provider in nodeos's config.ini, and restart nodeos",
         alert: Alert("ProdhaProductionTestFailed"), explainedBy: [.own("nodeos_fits", "clock", "producer_key")]
@@ -17,8 +17,23 @@ extension Check {
         }
     }
 
+    /// The checks of keys and tables are skipped while their facts are missing, and that must not count as a pass. Say the wallets
+    /// of peers 1 and 2 are locked, and peer 2 has just started. Peer 1 would hand the lead to it.
+    static let firstChecks: Check = Check(
+        "first_checks", .fault, about: .reserve, label: "not checked yet",
+        promise: "the peer has tested its signer, and has read nodeos's tables",
+        remedy: "wait a few seconds; if this lasts, nodeos or keosd on {host} answers too slowly", alert: nil,
+        explainedBy: [.own("snapshot_pause", "nodeos_fits", "signer")]
+    ) { facts in
+        facts.withChain { _, chain in
+            guard chain.awaitsFirstChecks == true else { return .passed }
+            if facts.status.raft.role == .leader { return .skipped("it leads, so its blocks will show") }
+            return .failed(Symptom(.it, "has not finished its first checks", isExpected: true))
+        }
+    }
+
     static let spareTested = Check(
-        "spare_tested", .note, label: "not tested",
+        "spare_tested", .note, about: .reserve, label: "not tested",
         promise: "nodeos was tested since its start and the last change of keys",
         remedy: "wait for a turn of the producer whose blocks come neither early nor late", alert: nil
     ) { facts in

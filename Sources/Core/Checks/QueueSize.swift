@@ -7,7 +7,8 @@ extension Check {
     /// A quorum queue appends returned messages to those that were returned before. Say peer 1 returns messages 1 to 10, and
     /// peer 2, with a size of 3, takes 1 to 3 and returns them, too. The next leader then gets 4 to 10 first.
     static let queueSize = Check(
-        "queue_size", .warning, label: "queue sizes differ", promise: "all peers have the same amqp.queue_size",
+        "queue_size", .warning, about: .group, label: "queue sizes differ",
+        promise: "all peers have the same amqp.queue_size",
         remedy:
             "write the same amqp.queue_size into every file, and restart the peers; lower it only while the queue is empty",
         alert: nil

@@ -11,7 +11,8 @@ extension Check {
     public static let locksRunbook = "see \"The final branch is gone\" in sole-producer.md"
 
     public static let regionLoss = Check(
-        "region_loss", .warning, label: "needs other region", promise: "the region could serve without any other one",
+        "region_loss", .warning, about: .group, label: "needs other region",
+        promise: "the region could serve without any other one",
         remedy: "give this region what only the other one has; prodha doctor names it", alert: nil
     ) { facts in
         facts.withSurvey { _ in

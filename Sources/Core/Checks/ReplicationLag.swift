@@ -52,7 +52,7 @@ extension Facts {
 
 extension Check {
     static let replicationLag = Check(
-        "replication_lag", .warning, label: "replication lag",
+        "replication_lag", .warning, about: .group, label: "replication lag",
         promise: "a standby's nodeos has all but the last \(Margin.replication) blocks of the active region",
         remedy:
             "a forced switch would lose these blocks; check the p2p links between the regions, and the load of the nodeos",

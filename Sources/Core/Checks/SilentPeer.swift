@@ -22,6 +22,8 @@ public struct SilentPeer: Sendable {
     let kind: Kind
     let seen: String
 
+    var isUnasked: Bool { if case .unasked = kind { true } else { false } }
+
     /// - Parameter seen: the way that was tried, and its error.
     public init(_ id: Int, _ kind: Kind, seen: String) {
         self.id = id

@@ -6,7 +6,7 @@ import Vocabulary
 extension Check {
     /// It never passes, so that `doctor` always shows the age.
     static let snapshots = Check(
-        "snapshots", .note, label: "snapshots",
+        "snapshots", .note, about: .group, label: "snapshots",
         promise: "the age of the region's newest snapshot of nodeos, from which prodha reinit can restore all of them",
         remedy: "prodha snapshot makes one on a follower's machine, and its manual page describes a timer for that",
         alert: nil
@@ -34,7 +34,7 @@ extension Check {
 
     /// The leader always refuses, so refusals count only while no other machine of the region makes a snapshot.
     static let snapshotRuns = Check(
-        "snapshot_runs", .warning, label: "snapshots fail",
+        "snapshot_runs", .warning, about: .group, label: "snapshots fail",
         promise: "the last prodha snapshot has not failed on any machine, nor has it refused on all for 16 hours",
         remedy: "correct that, and run on that machine: prodha snapshot",
         alert: Alert("ProdhaSnapshotsFail", after: "10m")
@@ -67,7 +67,8 @@ extension Check {
 
     /// The cause of whatever else a nodeos fails meanwhile, because it does nothing else.
     public static let snapshotPause = Check(
-        "snapshot_pause", .fault, label: "writes snapshot", promise: "nodeos is not busy with a snapshot",
+        "snapshot_pause", .fault, about: .chainHead, label: "writes snapshot",
+        promise: "nodeos is not busy with a snapshot",
         remedy: "wait until it has finished and caught up; the alerts allow that for two hours", alert: nil,
         bearing: .observed
     ) { facts in
@@ -87,6 +88,8 @@ extension Check {
 
     public var snapshotAllowance: SnapshotAllowance? {
         let scopes = causes.filter { $0.checks?.contains("snapshot_pause") == true }.map(\.scope)
+            // A leader that writes a snapshot loses blocks, so its pause excuses nothing.
+            .filter { $0 != .leader }
         return scopes.isEmpty ? nil : scopes.allSatisfy { $0 == .own } ? .ownPeer : .anyPeer
     }
 }

@@ -7,7 +7,7 @@ import Vocabulary
 
 extension Check {
     static let diskSpace = Check(
-        "disk_space", .warning, label: "disk nearly full",
+        "disk_space", .warning, about: .reserve, label: "disk nearly full",
         promise:
             "the disks of data_dir and of nodeos are more than five percentage points below the share at which nodeos stops, or as far from its absolute limit as nodeos demands",
         remedy: "free some space on that disk", alert: Alert("ProdhaDiskNearlyFull")
@@ -31,7 +31,7 @@ extension Check {
     }
 
     static let stateSpace = Check(
-        "state_space", .warning, label: "state nearly full",
+        "state_space", .warning, about: .reserve, label: "state nearly full",
         promise: "nodeos's state database has a tenth of its size free, besides its guard",
         remedy: "on {host}, raise chain-state-db-size-mb in nodeos's config.ini, and restart nodeos",
         alert: Alert("ProdhaStateNearlyFull")
@@ -53,7 +53,7 @@ extension Check {
     }
 
     static let stopTimeout = Check(
-        "stop_timeout", .warning, label: "stop too short",
+        "stop_timeout", .warning, about: .reserve, label: "stop too short",
         promise: "systemd gives nodeos the time to write its state at 100 MB/s when it is stopped",
         remedy: "on {host}, set TimeoutStopSec=infinity in nodeos's unit",
         alert: Alert("ProdhaStopTimeoutShort", after: "10m")
@@ -115,13 +115,15 @@ extension Facts {
             gibibytes: stopsNodeos ? status.evidence.diskReserveGibibytes : nil)
         guard disk.hasReached(limit.warning) else { return nil }
         let hasStoppedNodeos = stopsNodeos && disk.hasReached(limit) && status.nodeos?.reachable == false
+        // nodeos does not report `resource-monitor-not-shutdown-on-threshold-exceeded`.
+        let isLimitDisabled: Bool = disk.hasReached(limit) && !hasStoppedNodeos
         let goal =
             if case .percent = limit { "is less than \(limit.warning.text) full" } else { "has \(limit.warning.text)" }
         let hasStoppedProdha = holdsStore && disk.share >= 99 && status.evidence.diskBlocked
         return Symptom(
             .its,
             "disk of \(path) is \(disk.share) % full, with \(sizeText(disk.freeBytes)) free"
-                + (stopsNodeos ? "; nodeos stops itself at \(limit.text)" : ""),
+                + (stopsNodeos && !isLimitDisabled ? "; nodeos stops itself at \(limit.text)" : ""),
             remedy: "on {host}, free space on that disk until it \(goal)"
                 + (holdsStore ? ", but remove nothing in \(path)" : "")
                 + (hasStoppedNodeos ? "; then start nodeos" : ""),

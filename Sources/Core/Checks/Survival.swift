@@ -8,6 +8,8 @@ public enum Survival: Hashable, Sendable {
     /// What would stop although blocks go on.
     public enum Duty: String, Sendable {
         case votes, finality, queue
+        /// Each slot of the producer gets its block.
+        case slots
         /// Nodes outside the group, such as API nodes, get the blocks.
         case outsideNodes = "outside_nodes"
         /// The regions hear each other, so that the old one stops after a forced switch.
@@ -33,6 +35,7 @@ extension Survival {
 
     private static func end(of duty: Duty) -> String {
         switch duty {
+        case .slots: "slots are missed"
         case .votes: "votes stop"
         case .finality: "finality stops"
         case .queue: "the queue stops"
@@ -53,7 +56,13 @@ struct Outage {
 }
 
 extension Facts {
-    public func survival(ofLosing lost: Set<Int>) -> Survival { survival(of: Outage(peers: lost, machines: lost)) }
+    public func survival(ofLosing lost: Set<Int>) -> Survival {
+        let survival: Survival = survival(of: Outage(peers: lost, machines: lost))
+        // A peer that refuses this command's token may well vote and lead.
+        let unasked: [Int] = silentPeers.filter { $0.isUnasked && !lost.contains($0.id) }.map(\.id)
+        guard case .stops = survival, !unasked.isEmpty else { return survival }
+        return .unknown(because: "\(peerNames(unasked)) could not be asked")
+    }
 
     /// For a standby, this is what follows a forced switch.
     public func survival(ofLosing region: Facts) -> Survival { survival(of: Outage(region: region)) }
@@ -109,7 +118,7 @@ extension Facts {
         }
         guard !able.isEmpty else { return .stops(because: reasons.joined(separator: "; ")) }
         if let reason = objection(able) { return .unknown(because: reason) }
-        let needs = dependencies(of: able, in: outage)
+        let needs = dependencies(of: able, in: outage) + needForFastDisks(without: outage.peers)
         if let fatal = needs.first(where: { $0.duty == nil }) { return .stops(because: fatal.text) }
         if !needs.isEmpty {
             return .impaired(needs.compactMap(\.duty), because: needs.map(\.text).joined(separator: "; "))
@@ -122,5 +131,5 @@ extension Facts {
 }
 
 extension StatusDocument {
-    fileprivate var canVote: Bool { !peer.joining && evidence.voter && !evidence.diskBlocked }
+    var canVote: Bool { !peer.joining && evidence.voter && !evidence.diskBlocked }
 }

@@ -62,11 +62,20 @@ extension Replica {
         guard progress.isVoter, raft.members.voters.contains(peer) else { return .noVote }
         let behind = raft.lastIndex - min(progress.match, raft.lastIndex)
         if need != .anyChance, behind > SuccessionObstacle.maxLag { return .behind(entries: behind) }
-        guard hasNodeos, state.region.activity == .active else { return nil }
-        if need == .anyChance { return fitness(of: peer) == .unusable ? .silentNodeos : nil }
+        let isActive: Bool = state.region.activity == .active
+        guard hasNodeos, isActive || state.region.activity == .standby else { return nil }
+        if need == .anyChance { return isActive && fitness(of: peer) == .unusable ? .silentNodeos : nil }
+        guard let obstacle = obstacleToReadiness(of: peer) else { return nil }
+        // A standby owes no blocks, so its maintenance must work even while all its nodeos wait for a restore.
+        let isTolerable: Bool = obstacle == .failedCheck || !isActive
+        return need == .health && isTolerable && flawlessSuccessors.isEmpty ? nil : obstacle
+    }
+
+    /// Nil if the peer has reported that it is ready. The region's state does not matter: if both peers of a standby fail a
+    /// check, and each took the other for ready, they would pass the lead to and fro.
+    private func obstacleToReadiness(of peer: PeerID) -> SuccessionObstacle? {
         guard fitness(of: peer) == .healthy else { return .unhealthyNodeos }
-        guard leadingRecords[peer]?.failsCheck == true else { return nil }
-        return need == .health && flawlessSuccessors.isEmpty ? nil : .failedCheck
+        return leadingRecords[peer]?.failsCheck == true ? .failedCheck : nil
     }
 
     public func possibleSuccessors(hasNodeos: Bool, need: SuccessionNeed = .readiness) -> Set<PeerID> {
@@ -77,7 +86,9 @@ extension Replica {
     }
 
     /// They are ready, and are not known to lose blocks.
-    var flawlessSuccessors: Set<PeerID> { possibleSuccessors(hasNodeos: true).filter { expectedLoss(of: $0) == 0 } }
+    var flawlessSuccessors: Set<PeerID> {
+        possibleSuccessors(hasNodeos: false).filter { obstacleToReadiness(of: $0) == nil && expectedLoss(of: $0) == 0 }
+    }
 
     func expectedLoss(of peer: PeerID) -> Int { Int(leadingRecords[peer]?.expectedLoss ?? 0) }
 

@@ -230,6 +230,13 @@ extension LossRecord {
         return search.hasPassed(expiration) ? .expired : .pending
     }
 
+    /// Nil until the search for them has begun.
+    public var lostTransactions: LostTransactions? {
+        guard let search = verdicts.search else { return nil }
+        let all: Int = blocks.reduce(0) { $0 + $1.transactions.count }
+        return LostTransactions(epoch: superseded.epoch, count: all - search.found.count)
+    }
+
     public func summary(isSaved: Bool, problems: [String]) -> LossRecordDocument {
         LossRecordDocument(
             superseded: superseded, blockCount: blocks.count, decided: isDecided, truncated: isTruncated,

@@ -15,6 +15,8 @@ extension StatusDocument {
         public var forbiddenByFile = false
         /// The store takes no writes: its disk is full or hangs.
         public var diskBlocked = false
+        /// The median time of the store's last writes. Absent unless it has lately made enough of them.
+        public var writeMS: Milliseconds?
         /// The peers that run with the data of another group than this peer's.
         public var peersOfOtherGroups: [Int] = []
         @Nullable public var disk: Disk?
@@ -220,6 +222,8 @@ extension StatusDocument {
     public struct Chain: Codable, Hashable, Sendable {
         /// False once nodeos has been hung, behind or diverged for longer than a block explains.
         public var steady = true
+        /// Only present until the peer has read nodeos's tables once, and has tested each key of its signer.
+        public var awaitsFirstChecks: Bool?
         /// Why nodeos could not produce if this peer led.
         @Nullable public var obstacle: CanProduceReason?
         @Nullable public var version: String?
@@ -266,6 +270,8 @@ extension StatusDocument {
         @Nullable public var unregistered: [String]?
         /// Whether the system contract has `nodeos.finalizer.finalizer_key`.
         @Nullable public var finalizerRegistered: Bool?
+        /// Absent without `nodeos.finalizer`, and until nodeos has answered.
+        public var activationTest: ActivationTest?
         /// One for each of the group's scheduled producers. Null without Savanna.
         @Nullable public var activeFinalizers: [ActiveFinalizer]?
         /// Blocks since nodeos passed on another producer's vote; null where that cannot be seen.

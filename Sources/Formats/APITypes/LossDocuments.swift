@@ -105,6 +105,18 @@ public struct LossRecordDocument: Codable, Hashable, Sendable {
     }
 }
 
+/// How many transactions of one loss's orphaned blocks have not been found in the continued chain.
+public struct LostTransactions: Codable, Hashable, Sendable {
+    /// Names the record.
+    public var epoch: Epoch
+    public var count: Int
+
+    public init(epoch: Epoch, count: Int) {
+        self.epoch = epoch
+        self.count = count
+    }
+}
+
 /// The answer of `loss/blocks`: a page of a record's blocks, oldest first.
 public struct OrphanedBlocksDocument: Document {
     public var schemaVersion = SchemaVersion.current

@@ -234,6 +234,8 @@ public struct StatusDocument: Document {
         @Nullable public var superseded: LossDocument.Superseded?
         /// The epochs of the losses of which this peer has a record on its disk. Only present if it has any.
         public var keptLosses: [Epoch]?
+        /// One for each record of a loss that this peer has compared with the chain. Only present if there is any.
+        public var lostTransactions: [LostTransactions]?
         /// Grows with each change of the region's state.
         public var epoch: Epoch
         public var paused: Bool

@@ -17,6 +17,8 @@ public struct LoadResult: Sendable {
     public var directory: PeerDirectory?
     /// Errors and warnings, by position.
     public var diagnostics: [Diagnostic]
+    /// What a tool can use of a file with errors. Nil unless they all concern other keys than those that lead to the peers.
+    public var directoryDespiteErrors: PeerDirectory?
     /// The positions of the top-level keys.
     var positions: [String: Position] = [:]
 
@@ -90,7 +92,12 @@ public enum ConfigurationLoader {
             configuration: configuration, findings: findings, overrides: overrides, environment: environment,
             tlsCheck: tlsCheck, isSelfGiven: isSelfGiven)
         rules.apply()
-        if findings.hasErrors { return LoadResult(diagnostics: findings.sorted) }
+        if findings.hasErrors {
+            let leadsToPeers: Bool = findings.hasValid("peers") && findings.isValid("region", "regions")
+            return LoadResult(
+                diagnostics: findings.sorted, directoryDespiteErrors: leadsToPeers ? rules.configuration.directory : nil
+            )
+        }
         return LoadResult(
             configuration: isSelfGiven ? rules.configuration : nil, directory: rules.configuration.directory,
             diagnostics: findings.sorted, positions: Dictionary(members.map { ($0.key, $0.keyPosition) }) { $1 })

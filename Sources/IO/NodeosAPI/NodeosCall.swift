@@ -11,16 +11,16 @@ enum NodeosPlugin: String {
     case databaseSize = "db_size"
 }
 
-/// A call of nodeos's HTTP API: its path, its arguments, its bounds, and the parser of its answer. This file declares all
-/// that prodha makes. Each may be repeated without harm.
+/// A call of nodeos's HTTP API: its path, its arguments, its bounds, and the parser of its answer. This file and
+/// `AccountCalls.swift` declare all that prodha makes. Each may be repeated without harm.
 public struct NodeosCall<Answer: Sendable>: Sendable {
     let api: NodeosPlugin
     let name: String
     var body = "{}"
     var timeout = TimeAmount(NodeosRequest.usualTimeout)
     var maxAnswerBytes = 256 << 10
-    /// If set, it is no failure that nodeos lacks the block.
-    var answerForUnknownBlock: Answer?
+    /// The errors of nodeos that are answers, by their codes.
+    var answersInErrors: [Int64: Answer] = [:]
     /// Otherwise all plug-ins but `chain` are expected at the address of the producer API.
     var isBesideChainAPI = false
     let read: @Sendable ([UInt8]) throws -> Answer
@@ -39,7 +39,7 @@ public struct NodeosCall<Answer: Sendable>: Sendable {
     public var ifBlockIsKnown: NodeosCall<Answer?> {
         NodeosCall<Answer?>(
             api: api, name: name, body: body, timeout: timeout, maxAnswerBytes: maxAnswerBytes,
-            answerForUnknownBlock: .some(nil), isBesideChainAPI: isBesideChainAPI, read: { [read] in try read($0) })
+            answersInErrors: [unknownBlock: nil], isBesideChainAPI: isBesideChainAPI, read: { [read] in try read($0) })
     }
 }
 
@@ -47,6 +47,9 @@ public struct NodeosCall<Answer: Sendable>: Sendable {
 private let longestHeader = 2 << 20
 /// The same for lists that grow with the chain or with nodeos's configuration.
 private let longestList = 4 << 20
+/// `unknown_block_exception`. `block_validate_exception` belongs to the same family but is not meant here.
+private let unknownBlock: Int64 = 3_100_002
+
 private let anotherBlock = NodeosFailure.garbage("it is about another block")
 
 // MARK: - nodeos itself

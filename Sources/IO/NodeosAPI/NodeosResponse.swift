@@ -6,9 +6,6 @@ import Vocabulary
 
 /// nodeos's response to a call. Parsing a full block takes tens of milliseconds, so the caller chooses the thread.
 public struct NodeosResponse<Answer: Sendable>: Sendable {
-    /// `unknown_block_exception`. `block_validate_exception` belongs to the same family but is not meant here.
-    private static var unknownBlock: Int64 { 3_100_002 }
-
     let call: NodeosCall<Answer>
     let server: ServiceURL
     let status: Int
@@ -38,7 +35,7 @@ public struct NodeosResponse<Answer: Sendable>: Sendable {
             let start = onOneLine(String(decoding: json.prefix(80), as: UTF8.self))
             throw .garbage("HTTP status \(status), \"\(start)\"")
         }
-        if error.code == Self.unknownBlock, let answer = call.answerForUnknownBlock { return answer }
+        if let code = error.code, let answer = call.answersInErrors[code] { return answer }
         throw .refused(status: status, message: error.message)
     }
 }

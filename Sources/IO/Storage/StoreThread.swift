@@ -34,6 +34,7 @@ public final class StoreThread: Sendable {
         public var syncs: UInt64 = 0
         public var total: Duration = .zero
         public var longest: Duration = .zero
+        public var recent: RecentWrites = RecentWrites()
     }
 
     private struct Shared {
@@ -217,6 +218,7 @@ public final class StoreThread: Sendable {
             $0.timings.syncs += 1
             $0.timings.total += took
             $0.timings.longest = max($0.timings.longest, took)
+            $0.timings.recent.add(took, endedAt: start + took)
         }
         if backlog.full != nil { deliver(.roomAgain) }
         backlog.full = nil

@@ -31,7 +31,8 @@ struct ClusterEvent: Equatable, Sendable {
         let regions = new.regions.flatMap { region in
             old.regions.first { $0.name == region.name }.map { between($0, region) } ?? []
         }
-        return alarms + endOfAlarms(old, new) + regions + switches(old, new)
+        let (begun, ended): ([ClusterEvent], [ClusterEvent]) = switches(old, new)
+        return alarms + endOfAlarms(old, new) + begun + regions + ended
     }
 
     /// The alarms within one region are findings, whose ends are announced anyway.
@@ -57,7 +58,8 @@ struct ClusterEvent: Equatable, Sendable {
             }
             switch (before.report.failure, peer.report.failure) {
             case (nil, let failure?):
-                add(.peerDown, "\(peer.name) does not answer (\(printable(failure.message)))", peer: peer.id)
+                let problem: String = failure.isDenial ? "refuses the token" : "does not answer"
+                add(.peerDown, "\(peer.name) \(problem) (\(printable(failure.message)))", peer: peer.id)
             case (_?, nil): add(.peerUp, "\(peer.name) answers now", peer: peer.id)
             case (nil, nil), (_?, _?): break
             }
@@ -98,7 +100,9 @@ struct ClusterEvent: Equatable, Sendable {
     }
 
     /// A switch is in the logs of both regions, but makes only one event.
-    private static func switches(_ old: ClusterView, _ new: ClusterView) -> [ClusterEvent] {
+    private static func switches(_ old: ClusterView, _ new: ClusterView) -> (
+        begun: [ClusterEvent], ended: [ClusterEvent]
+    ) {
         let before = old.regions.compactMap(\.openSwitch)
         let now = new.regions.compactMap(\.openSwitch)
         func event(_ switches: [OpenSwitch], notIn others: [OpenSwitch], _ end: String) -> [ClusterEvent] {
@@ -108,8 +112,8 @@ struct ClusterEvent: Equatable, Sendable {
         }
         let begun = event(now, notIn: before, "has begun")
         // It may still be open in a region that does not answer.
-        guard new.regions.allSatisfy({ $0.up > 0 }) else { return begun }
-        return begun + event(before, notIn: now, "has ended: history shows how")
+        guard new.regions.allSatisfy({ $0.up > 0 }) else { return (begun, []) }
+        return (begun, event(before, notIn: now, "has ended: history shows how"))
     }
 
     /// "-- 12:01:07 east: peer 2 leads now (was peer 1), term 8".

@@ -76,10 +76,13 @@ struct CommandTable: Sendable {
             var value: Grammar.Value {
                 if let words = allValues { return .words(words) }
                 if completionKind?["file"] != nil || completionKind?["directory"] != nil { return .file }
+                // The dump does not say which list a custom completion has, so the value's name tells them apart.
+                let isListed: Bool = completionKind?["custom"] != nil
                 switch valueName {
-                case "peer": return .peer
-                case "region": return .region
-                case "host:port": return .api
+                case "peer" where isListed: return .peer
+                case "region" where isListed: return .region
+                case "site" where isListed: return .site
+                case "host:port" where isListed: return .api
                 case "index": return .index
                 default: return .text
                 }

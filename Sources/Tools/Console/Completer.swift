@@ -132,6 +132,10 @@ struct Completer {
             candidates = regions.compactMap { region in
                 region.name.map { Candidate(word: $0, help: "\(region.up) of \(region.total) up") }
             }
+        case .site:
+            candidates = regions.filter { $0.name == region }.flatMap(\.sites).map {
+                Candidate(word: $0.name, help: "\($0.up) of \($0.peers.count) up")
+            }
         case .api: candidates = regions.flatMap(\.peers).map(api(of:))
         case .command: candidates = grammar.commands.map { Candidate(word: $0.name, help: $0.help) }
         case .words(let words): candidates = words.map { Candidate(word: $0, help: help) }

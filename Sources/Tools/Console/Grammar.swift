@@ -9,7 +9,7 @@ struct Grammar: Sendable {
     enum Value: Hashable, Sendable {
         /// A peer of the region on which the command acts.
         case peer
-        case anyPeer, region, api, file
+        case anyPeer, region, site, api, file
         /// An entry of the log.
         case index
         /// A command of this grammar.

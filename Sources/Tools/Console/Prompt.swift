@@ -29,7 +29,7 @@ struct Prompt: Equatable {
     /// `ok`, why the peer may not produce, or the answer's age.
     var state: String?
     var colour: Colour
-    /// `ALARM`, `!east` for a region with a finding, and `!east:unreachable`.
+    /// `ALARM`, `!east` for a region with a finding, `!east:unreachable`, and `!east:denied` for a refused token.
     var marks: [String] = []
     var isEnabled: Bool
 
@@ -41,7 +41,9 @@ struct Prompt: Equatable {
         if let view {
             marks =
                 (view.hasAlarm ? ["ALARM"] : [])
-                + view.troubledRegions.map { "!" + printable($0.label, limit: 64) + ($0.up == 0 ? ":unreachable" : "") }
+                + view.troubledRegions.map {
+                    "!" + printable($0.label, limit: 64) + ($0.isDenied ? ":denied" : $0.up == 0 ? ":unreachable" : "")
+                }
         }
         guard let last else {
             label = printable(target.label, limit: 64)

@@ -42,6 +42,8 @@ final class Session: Sendable {
         var source: PeerSource
         var timeout: Duration
         var choice: CredentialChoice
+        /// An operator can replace the token while a session is open.
+        var secrets: [String]
     }
 
     private static let maxInspectors = 8
@@ -116,13 +118,12 @@ final class Session: Sendable {
         let source = source ?? self.source
         let timeout = timeout ?? options.timeout
         let choice = credentials == CredentialChoice() ? options.credentials : credentials
-        let key = InspectorKey(source: source, timeout: timeout, choice: choice)
+        let present: Credentials = try choice.credentials(for: source, environment: options.environment)
+        let key = InspectorKey(source: source, timeout: timeout, choice: choice, secrets: present.secrets)
         if let known = state.withLockedValue({ state in state.inspectors.first { $0.key == key }?.inspector }) {
             return known
         }
-        let made = Inspector(
-            source: source, timeout: timeout,
-            credentials: try choice.credentials(for: source, environment: options.environment), eventLoop: loop)
+        let made = Inspector(source: source, timeout: timeout, credentials: present, eventLoop: loop)
         state.withLockedValue { state in
             if state.inspectors.count >= Self.maxInspectors { state.inspectors.removeFirst() }
             state.inspectors.append((key, made))

@@ -25,6 +25,8 @@ struct GroupSight {
         var isChainPaused: Bool
 
         var nodeosFault: String? { region.nodeosFault(of: status) }
+        /// As `prodha status` says.
+        var isReady: Bool { region.peers.contains { $0.id == id && region.isReady($0) == true } }
         var isOffTheChain: Bool { [.diverged, .wrongChain].contains(status.nodeos?.condition) }
         var isLive: Bool { status.liveChain?.headAgeMS.map { $0 < GroupSight.liveHead } ?? false }
         var head: UInt32? { status.reachableHead }

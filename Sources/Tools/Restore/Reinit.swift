@@ -133,8 +133,7 @@ public struct Reinit {
                     site.folder.remove()
                 }
                 let line = "nodeos is healthy, so nothing was changed; --force restores it all the same"
-                let isReady = sight.own.region.isReady(sight.own.id)
-                return ReinitReport(outcome: .unchanged, lines: [heading, line], isReady: isReady)
+                return ReinitReport(outcome: .unchanged, lines: [heading, line], isReady: sight.own.isReady)
             }
             if attempt == 0 { try requireLoadable(site, commands) }
             var stock = try supply.stock(sight, from: namedFile == nil ? options.from : nil, outside: outside)
@@ -149,8 +148,7 @@ public struct Reinit {
             (facts.obstacles, facts.isSourceNamed) = (stock.obstacles, options.from != nil)
             let plan: RestorePlan
             do { plan = try decide(facts, sight, site) } catch {
-                failure?.description +=
-                    "; without that source, \(error.description.trimmingPrefix(CommandError.unchanged))"
+                failure?.reason += "; without that source, \(error.reason)"
                 throw failure ?? error
             }
             var lines = plan.lines(
@@ -319,9 +317,8 @@ public struct Reinit {
             return offer
         } catch {
             site.folder.remove()
-            let text = "\(error)".trimmingPrefix(CommandError.unchanged).replacing(
-                site.folder.snapshotFile, with: origin)
-            throw .refused(String(text))
+            let reason: String = (error as? CommandError)?.reason ?? "\(error)"
+            throw .refused(reason.replacing(site.folder.snapshotFile, with: origin))
         }
     }
 

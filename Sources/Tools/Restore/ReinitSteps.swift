@@ -147,7 +147,7 @@ extension Reinit {
         do {
             let (line, isReady) = try sequence.catchUp(to: sight().chainHeight, outlastsSilence: options.wait == nil)
             report.lines.append(line)
-            report.isReady = isReady
+            report.isReady = isReady && (try? sight().own.isReady) == true
         } catch {
             if Invocation.current.isStopped { throw Self.unfinished(error) }
             var record = pending
@@ -161,7 +161,7 @@ extension Reinit {
 
     private static func unfinished(_ error: CommandError) -> CommandError {
         .halfway(
-            "\(error.description.trimmingPrefix(CommandError.unchanged)). \(RestartSequence.adviceToRepeat); it continues where it has stopped"
+            "\(error.reason). \(RestartSequence.adviceToRepeat); it continues where it has stopped"
         )
     }
 }

@@ -69,9 +69,7 @@ struct SnapshotRun {
 
     /// Notes why the run has failed, or why it has not asked nodeos.
     mutating func record(_ error: CommandError) {
-        attempt.fail(
-            String(error.description.trimmingPrefix(CommandError.unchanged)),
-            isRefusal: error.exitCode == OutcomeKind.refused.exitCode)
+        attempt.fail(error.reason, isRefusal: error.exitCode == OutcomeKind.refused.exitCode)
         try? account.perform { try store.record(attempt) }
     }
 

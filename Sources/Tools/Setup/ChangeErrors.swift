@@ -6,10 +6,10 @@ import Operations
 // How a command ends that changes the files or the nodeos of this machine.
 
 extension CommandError {
-    package static let unchanged = "nothing was changed: "
-
     package static func refused(_ reason: String) -> Self {
-        Self(unchanged + reason, name: "refused", exitCode: OutcomeKind.refused.exitCode)
+        var error: Self = Self(reason, name: "refused", exitCode: OutcomeKind.refused.exitCode)
+        error.isRefusal = true
+        return error
     }
 
     static func commandFailed(_ text: String) -> Self { Self(text, name: "command_failed", exitCode: 1) }

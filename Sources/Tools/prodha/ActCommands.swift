@@ -72,6 +72,13 @@ struct ActOptions: ParsableArguments {
         }
     }
 
+    /// The same for an act after which the region is meant to produce.
+    func startProduction(_ act: any Act, skipsChecks: Bool = false) throws {
+        try conclude(act.name, skipsChecks: skipsChecks) { runner, metadata, _ in
+            runner.namingNextStep(after: runner.carryOut(act, region: region, metadata))
+        }
+    }
+
     /// - Parameters:
     ///   - name: the prefix of the operation id.
     ///   - body: does the work. It can print intermediate text through the closure that it receives.
@@ -155,6 +162,8 @@ struct ResumeCommand: ActCommand {
     @OptionGroup var options: ActOptions
 
     var act: any Act { PauseAct(isPaused: false) }
+
+    func execute() throws { try options.startProduction(act) }
 }
 
 struct ConfirmCommand: ActCommand {
@@ -177,6 +186,8 @@ struct ConfirmCommand: ActCommand {
     @OptionGroup var options: ActOptions
 
     var act: any Act { ConfirmAct(word: start.word) }
+
+    func execute() throws { try options.startProduction(act) }
 }
 
 struct TransferCommand: ActCommand {

@@ -64,7 +64,7 @@ struct ActivateCommand: ActCommand {
         }
     }
 
-    func execute() throws { try options.carryOut(act, isNow: false, skipsChecks: force) }
+    func execute() throws { try options.startProduction(act, skipsChecks: force) }
 }
 
 struct DeactivateCommand: ActCommand {

@@ -24,7 +24,7 @@ struct DoctorCommand: ClientCommand, SessionCommand {
 
     @OptionGroup var target: TargetOptions
 
-    @Flag(name: .shortAndLong, help: "Also list the checks that pass or do not apply.")
+    @Flag(name: .shortAndLong, help: "Also list the checks that pass or do not apply, and the p2p links.")
     var all = false
 
     func execute() throws {

@@ -43,7 +43,8 @@ struct FailoverCommand: ClientCommand, SessionCommand {
             configuration file cannot be used.
             """)
 
-    @Option(help: ArgumentHelp("The region to activate, or the site to lead.", valueName: "name"), completion: .regions)
+    @Option(
+        help: ArgumentHelp("The region to activate, or the site to lead.", valueName: "region"), completion: .regions)
     var region: String?
 
     @Flag(help: "Show what would be done, and whether it would begin; change nothing.")

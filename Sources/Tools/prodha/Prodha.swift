@@ -54,22 +54,28 @@ struct Prodha: ParsableCommand {
 
     static func main() {
         let arguments = ProgramArguments.own
-        var isJSON = false
+        var isJSON: Bool = asksForJSON(arguments)
         do {
-            if let mistake = unknownCommand(in: arguments) { throw ExitCode(mistake.report(isJSON: false)) }
+            if let mistake = unknownCommand(in: arguments) { throw ExitCode(mistake.report(isJSON: isJSON)) }
             var command = try parseAsRoot(arguments)
             isJSON = (command as? any Command)?.printsErrorsAsJSON == true
             try command.run()
         } catch {
-            let end = report(error, among: arguments)
+            let end = report(error, among: arguments, isJSON: isJSON)
             if exitCode(for: end) == .usage { Invocation.current.hintAtPasting(in: arguments, isJSON: isJSON) }
             exit(withError: end)
         }
     }
 
+    /// For a command line that cannot be parsed.
+    private static func asksForJSON(_ arguments: [String]) -> Bool {
+        let words: [Substring] = arguments.prefix { $0 != "--" }.flatMap { $0.split(separator: "=", maxSplits: 1) }
+        return zip(words, words.dropFirst()).contains { ["-o", "--output"].contains($0) && $1 == "json" }
+    }
+
     /// ArgumentParser repeats an argument that it cannot use, which may be a secret or have control characters. So this
     /// function writes the message of a failure, and returns only the exit code.
-    private static func report(_ error: any Error, among arguments: [String]) -> any Error {
+    private static func report(_ error: any Error, among arguments: [String], isJSON: Bool) -> any Error {
         var text = fullMessage(for: error)
         guard exitCode(for: error) != .success, !text.isEmpty else { return error }
         let values = arguments.map {
@@ -77,6 +83,9 @@ struct Prodha: ParsableCommand {
         }
         func clean(_ message: String) -> String {
             values.filter { !$0.isEmpty }.reduce(message) { $0.replacing($1, with: Scrubber.quotable($1)) }
+        }
+        if isJSON, exitCode(for: error) == .usage {
+            return ExitCode(CommandError.usage(clean(message(for: error))).report(isJSON: true))
         }
         text = clean(text)
         // Otherwise all line breaks in the message are ArgumentParser's own.

@@ -65,6 +65,9 @@ struct TargetOptions: ParsableArguments {
     /// The peers to call.
     func source() throws(CommandError) -> PeerSource {
         let (source, invocation) = (try group(), Invocation.current)
+        if let error = source.errorOfFile, source != invocation.peers.defaultSource {
+            note("a peer would not start with this file: \(error)")
+        }
         guard let name = choice.peerName else { return source }
         return try invocation.inspector(source, timeout: timeout.duration, credentials.choice).locate(name).source
     }

@@ -86,8 +86,7 @@ extension Acceptance {
             }
         }
 
-        /// Calls all routes at once, because a wrong token is refused only after a second. The malformed body and
-        /// `timeout_ms` make a permitted call end without a change.
+        /// Calls all routes at once. The malformed body and `timeout_ms` make a permitted call end without a change.
         private func check(
             _ peer: Peer, prefix: String, _ credential: Credential,
             expecting refusal: @escaping @Sendable (Need) -> Int?

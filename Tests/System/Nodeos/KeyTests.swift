@@ -69,33 +69,33 @@ extension Guarded {
             try await withGuardedChain(prepare: configure) { chain in
                 // A contract that lets any action pass.
                 try await chain.producer().nodeos.push([try HostCallContract.schedule.install()])
-                let first = try await expectActivatedKey(chain)
-                try await expectActivatedKey(chain, after: first)
-            }
-        }
-
-        /// Waits until the key of a leader other than `earlier` is active, and returns that leader.
-        ///
-        /// The lead can also move by itself: the contract registers no key, so each peer fails `finalizer_key` once it
-        /// has asked its nodeos, and a slow one counts as ready until then.
-        @discardableResult
-        private func expectActivatedKey(_ chain: GuardedChain, after earlier: Machine? = nil) async throws -> Machine {
-            let (leader, id) = try await value("the key is activated", within: .seconds(120)) {
-                let leader = try await chain.producer()
-                guard leader !== earlier else {
+                // It registers no key, so the lead comes to rest only when every peer has read its table.
+                for machine in chain.machines {
+                    try await eventually("peer \(machine.peer.id) has read finkeys", within: .seconds(90)) {
+                        let isRegistered = try await machine.peer.status()["evidence.chain.finalizer_registered"]
+                        return try await machine.peer.get("/health/ready").status != 200 && isRegistered == false
+                    }
+                }
+                for _ in 0..<2 {
+                    let leader = try await chain.producer()
+                    let id = try await value("the key is activated", within: .seconds(120)) {
+                        let activation = try await leader.status()["finalizer_activation"]
+                        guard activation?["state"]?.string == "active" else {
+                            throw TimedOut(description: "\(activation ?? .null)")
+                        }
+                        return activation?["transaction_id"]?.string
+                    }
+                    let reported = try await value("the chain has \(id)") {
+                        try await activatedKey(by: id, chain.outside)
+                    }
+                    #expect(reported == key(of: leader, chain))
+                    let test = try await leader.peer.status()["evidence.chain.activation_test"]
+                    #expect(test == ["account": "eosio", "permission": "active", "obstacle": .null])
                     let next = try #require(chain.others(than: leader).first)
                     let moved = try await leader.peer.post("/v1/prodha/transfer", ["to": .int(next.peer.id)])
-                    throw TimedOut(description: "the transfer: \(moved)")
+                    #expect(moved.status == 200, "\(moved)")
                 }
-                let activation = try await leader.status()["finalizer_activation"]
-                guard activation?["state"]?.string == "active", let id = activation?["transaction_id"]?.string else {
-                    throw TimedOut(description: "peer \(leader.peer.id): \(activation ?? .null)")
-                }
-                return (leader, id)
             }
-            let reported = try await value("the chain has \(id)") { try await activatedKey(by: id, chain.outside) }
-            #expect(reported == key(of: leader, chain))
-            return leader
         }
 
         private func key(of machine: Machine, _ chain: GuardedChain) -> String? {

@@ -137,12 +137,6 @@ struct Access {
 
     private static let guardedPaths = Set(Endpoints.all.filter { $0.permission.covers(.reading) }.map(\.path))
 
-    /// Whether the request will be refused for its token, which is slow on purpose.
-    /// - Parameter path: the one that this peer serves; nil if it forwards the request.
-    func delaysRefusal(of request: Request, at path: String?) -> Bool {
-        verdict(path.map(Self.guardedPaths.contains) ?? true ? .reading : .chain, request) == .tokenWrong
-    }
-
     /// The caller's highest permission, for forwarding its request. It is at least `reading`.
     func permission(of request: Request) -> (Permission, Caller) {
         // Browsers may not change anything.
@@ -164,28 +158,17 @@ struct Access {
     }
 }
 
-/// Delays the response to a wrong token, which makes guessing slow.
+/// Counts the requests with a wrong token. They are refused at once: `Token.length` rules out guessing, and a client would take a
+/// slow refusal for an outage.
 struct WrongTokens {
-    static let delay = TimeAmount.seconds(1)
-    /// Limit for delayed responses. Further requests are rejected at once as overload.
-    static let most = 64
-
-    private(set) var waiting = 0
     private(set) var count: UInt64 = 0
     private var warnings = WarningLimiter(interval: .seconds(60))
 
-    /// Returns false if too many responses are delayed already.
-    mutating func begin() -> Bool {
+    /// Counts one. Once a minute, returns the number of wrong tokens since the last warning.
+    mutating func add(at now: ContinuousClock.Instant) -> Int? {
         count += 1
-        guard waiting < Self.most else { return false }
-        waiting += 1
-        return true
+        return warnings.pass("", at: now).map { $0 + 1 }
     }
-
-    mutating func end() { waiting -= 1 }
-
-    /// Once a minute, returns the number of wrong tokens since the last warning.
-    mutating func countToReport(at now: ContinuousClock.Instant) -> Int? { warnings.pass("", at: now).map { $0 + 1 } }
 }
 
 extension Request {

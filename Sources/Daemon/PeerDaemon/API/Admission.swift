@@ -86,17 +86,11 @@ struct Admission {
 
     private func refuseToken(_ request: Request) -> EventLoopFuture<Response> {
         let response = Response.error(.unauthorized, message: "the token is none of this peer's; nothing was done")
-        if let times = traffic.wrongTokens.countToReport(at: .now) {
+        if let times = traffic.wrongTokens.add(at: .now) {
             group.logger.warning(
                 "a call of the API with a wrong token, \(printable(request.path)) from \(request.originText)\(times > 1 ? "; \(times) in all lately" : "")"
             )
         }
-        guard traffic.wrongTokens.begin() else {
-            return answer(.error(.overloaded, message: "too many wrong tokens"))
-        }
-        return group.eventLoop.assumeIsolated().scheduleTask(in: WrongTokens.delay) {
-            traffic.wrongTokens.end()
-        }
-        .futureResult.map { response }
+        return answer(response)
     }
 }

@@ -122,7 +122,7 @@ struct Forwarding {
                 ChainReads.isRead(request.path)
                 ? serve(request)
                 : lanes.pass(
-                    request, admission.live.access, to: RemoteHandler(on: group.eventLoop, handler: serve),
+                    request, to: RemoteHandler(on: group.eventLoop, handler: serve),
                     from: group.eventLoop)
             return response.flatMapErrorThrowing { error in
                 guard let refusal = error as? HTTPRefusal else { throw error }

@@ -83,7 +83,7 @@ struct NodeAPI {
             guard let read = ChainReads.endpoint(at: request.path),
                 Forwarding.methods.contains(request.method.rawValue),
                 case .permitted = access.verdict(read.permission, request)
-            else { return lanes.pass(request, access, to: handler, from: loop) }
+            else { return lanes.pass(request, to: handler, from: loop) }
             return reads.serve(request, from: loop)
         }
         let chainErrors = admission.live.configuration.chainErrors

@@ -57,24 +57,22 @@ struct RequestLanes: Sendable {
 
     /// The request's lane, and its topic in it. A flood of one route does not hold up another route of the same client,
     /// which may be a proxy.
-    func place(of request: Request, _ access: Access) -> (kind: Kind, topic: String) {
+    func place(of request: Request) -> (kind: Kind, topic: String) {
         let target = ForwardedPath(request.path)
         let path = target?.path ?? request.path
         let topic = Self.paths.contains(path) ? path : ""
         if request.isTrusted { return (.trusted, topic) }
         let isOwn = target.map { $0.region == region && $0.id == id } ?? true
-        // A slow refusal must not occupy a lane that has few places.
-        if access.delaysRefusal(of: request, at: isOwn ? path : nil) { return (.other, topic) }
         if ChainReads.isRead(path), !isOwn { return (.relayed, topic) }
         guard Self.pathsOfStore.contains(path) else { return (.other, topic) }
         return (isOwn ? .stored : .relayed, topic)
     }
 
     /// Fails with `HTTPRefusal.tooManyRequests`.
-    func pass(_ request: Request, _ access: Access, to handler: RemoteHandler, from loop: any EventLoop)
+    func pass(_ request: Request, to handler: RemoteHandler, from loop: any EventLoop)
         -> EventLoopFuture<Response>
     {
-        let (kind, topic) = place(of: request, access)
+        let (kind, topic) = place(of: request)
         return pass(request, kind, topic: topic, to: handler, from: loop)
     }
 

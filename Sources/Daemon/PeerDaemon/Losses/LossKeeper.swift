@@ -102,6 +102,8 @@ final class LossKeeper {
 
     var savedEpochs: [Epoch] { kept.filter(\.loss.isSaved).map(\.loss.record.superseded.epoch) }
 
+    var lostTransactions: [LostTransactions] { kept.compactMap(\.loss.record.lostTransactions) }
+
     /// Completes when each record has been read and compared once, or after `firstComparison`.
     func firstVerdicts() -> EventLoopFuture<Void> {
         advance()

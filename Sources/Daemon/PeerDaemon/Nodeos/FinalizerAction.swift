@@ -12,6 +12,8 @@ import Vocabulary
 
 /// The configuration of `nodeos.finalizer`: the finalizer key that must be active while this peer leads.
 struct FinalizerSettings {
+    static let action: String = "actfinkey"
+
     /// The finalizer key of this peer's nodeos, which was registered with `regfinkey`.
     var finalizerKey: FinalizerKey
     /// The account of the system contract.
@@ -39,7 +41,7 @@ extension NodeosAttachment {
             data.append(varuint32: UInt32(clamping: key.count))
             data += key
             let signed = try finalizer.key.signedTransaction(
-                contract: finalizer.systemAccount, action: try Name("actfinkey"), actor: finalizer.account,
+                contract: finalizer.systemAccount, action: try Name(FinalizerSettings.action), actor: finalizer.account,
                 permission: finalizer.permission, data: data, chainID: transaction.chainID,
                 reference: transaction.reference, expiration: transaction.expiration)
             return observer.submit(transaction: Array(signed.utf8), timeout: FinalizerActivation.Transaction.lifetime)

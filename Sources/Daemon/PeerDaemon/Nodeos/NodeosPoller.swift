@@ -20,8 +20,11 @@ struct NodeosReadings: Sendable {
     var finalizers: (info: FinalizerInfo, head: UInt32)?
     /// The keys that the account of `nodeos.finalizer` has registered.
     var finalizerKeys: [FinalizerKey]?
+    var activation: ActivationReadings = ActivationReadings()
     var blockLists: Checksum256?
     var databaseSize: DatabaseSize?
+    /// nodeos has answered or refused each call about the chain's tables at least once.
+    var hasTables: Bool = false
 }
 
 /// Polls nodeos's connections and what only the checks need, for `NodeosAttachment`. Runs on the node's event loop. The answers
@@ -122,6 +125,16 @@ final class NodeosPoller {
         if let finalizer = settings.finalizer {
             let call = NodeosCall.finalizerKeys(of: finalizer.account, contract: finalizer.systemAccount)
             queries.append(query(call) { self.readings.finalizerKeys = $0 })
+            queries += [
+                query(.account(finalizer.account)) { self.readings.activation.account = $0 },
+                query(.isSatisfied(finalizer.permission, of: finalizer.account, by: finalizer.key.publicKey)) {
+                    self.readings.activation.isKeySufficient = $0
+                },
+            ]
+        }
+        queries.append { [self] in
+            readings.hasTables = true
+            return eventLoop.makeSucceededVoidFuture()
         }
         return queries
     }
@@ -135,7 +148,9 @@ final class NodeosPoller {
                 if place == places.last || size != nil { self.readings.databaseSize = size }
             }
         }
+        let acceptance: Query = query(.acceptsTransactions) { self.readings.activation.acceptsTransactions = $0 }
         return [query(.blockLists) { self.readings.blockLists = $0 }] + sizes
+            + (settings.finalizer == nil ? [] : [acceptance])
     }
 
     private func query<Answer>(_ call: NodeosCall<Answer>, keep: @escaping (Answer?) -> Void) -> Query {
@@ -146,7 +161,7 @@ final class NodeosPoller {
                 return (try? response.answer(), response.isSuccess)
             }
             return parsed.hop(to: eventLoop).assumeIsolated().map { [self] answer, isSuccess in
-                if !isSuccess { refused.insert(call.key) }
+                if !isSuccess, answer == nil { refused.insert(call.key) }
                 keep(answer)
             }.nonisolated()
         }

@@ -28,20 +28,22 @@ struct NodeosProbe: Sendable {
     static let testDigest = Checksum256([0, 0, 0, 0] + "prodha: test of the signer..".utf8) ?? .zero
 
     private let producers: GuardedProducers
-    private let finalizerKey: FinalizerKey?
+    private let finalizer: FinalizerSettings?
     private let keosd: HTTPClient
 
     /// Only the members that this probe finds out are set.
     private(set) var chain = StatusDocument.Chain()
     /// Those of the finalizer policy that are not named after the group's producers.
     private(set) var otherFinalizerKeys: Set<FinalizerKey.Fingerprint> = []
+    /// `chain` has what nodeos's tables say.
+    private(set) var hasReadTables: Bool = false
     /// Those of the last test that passed.
     private var provedKeys: [PublicKey] = []
     /// A keosd may be slow once, so only the second failure is reported.
     private(set) var signerHasFailed = false
 
-    init(producers: GuardedProducers, finalizerKey: FinalizerKey?, keosd: HTTPClient) {
-        (self.producers, self.finalizerKey, self.keosd) = (producers, finalizerKey, keosd)
+    init(producers: GuardedProducers, finalizer: FinalizerSettings?, keosd: HTTPClient) {
+        (self.producers, self.finalizer, self.keosd) = (producers, finalizer, keosd)
     }
 
     /// A test that has passed says nothing about a key that was added since.
@@ -59,6 +61,7 @@ struct NodeosProbe: Sendable {
         guard let schedule = input.schedule else { return }
         judgeKeys(Set(input.keys.map(\.publicKey)), readings, schedule)
         judgeFinalizers(readings, schedule)
+        hasReadTables = readings.hasTables
     }
 
     private mutating func testSigner(_ keys: [SigningKey], isSigning: Bool) {
@@ -96,6 +99,9 @@ struct NodeosProbe: Sendable {
         }
         chain.finalizerPolicy = readings.finalizers?.info.policy
         otherFinalizerKeys = readings.finalizers?.info.keys(besides: producers) ?? []
-        chain.finalizerRegistered = finalizerKey.flatMap { readings.finalizerKeys?.contains($0) }
+        chain.finalizerRegistered = finalizer.flatMap { readings.finalizerKeys?.contains($0.finalizerKey) }
+        chain.activationTest = finalizer.flatMap {
+            readings.activation.test(of: $0.account, permission: $0.permission, contract: $0.systemAccount)
+        }
     }
 }

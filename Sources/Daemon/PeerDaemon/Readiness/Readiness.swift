@@ -60,7 +60,7 @@ final class Readiness {
             files: FileProbe(origin),
             nodeos: attachment.map {
                 NodeosProbe(
-                    producers: $0.settings.producers, finalizerKey: $0.settings.finalizer?.finalizerKey,
+                    producers: $0.settings.producers, finalizer: $0.settings.finalizer,
                     keosd: HTTPClient(eventLoop: group.eventLoop))
             })
         thread.start()

@@ -26,6 +26,7 @@ extension PeerSnapshot {
         evidence.shuttingDown = replica.isShuttingDown
         evidence.forbiddenByFile = replica.isForbidden()
         evidence.diskBlocked = replica.raft.storageIsBlocked || replica.raft.isBacklogged
+        evidence.writeMS = writeTime.map { Milliseconds($0) }
         evidence.peersOfOtherGroups = links.filter(\.value.isOfAnotherGroup).map(\.key.value).sorted()
         evidence.clockOffsetMS = clockLead.map { Milliseconds($0) }
         evidence.disk = probes.files.disk
@@ -86,6 +87,8 @@ extension NodeosAttachment {
         if nodeosGuard.isSignerFailing(at: now), chain.signerTest?.problem == nil {
             chain.signerTest = .init(problem: "nodeos's last requests got no signature")
         }
+        let isSignerTested: Bool = readiness.keys.isEmpty || chain.signerTest != nil
+        chain.awaitsFirstChecks = probe?.hasReadTables == true && isSignerTested ? nil : true
         let isStandby = group.replica.state.region.activity != .active
         chain.lagBlocks = isStandby ? nodeosGuard.lagOnStandby(facts) : nodeosGuard.lag(facts)
         if isAmongOthers, let clock = BlockTimestamp(containingUnixMilliseconds: wall),

@@ -58,6 +58,7 @@ extension PeerSnapshot {
         production.missedSlots = missedSlots?.countsByName ?? SlotLedger.noCounts
         production.turnEndsInMS = nodeos?.turnEndsIn.map { Milliseconds($0) }
         production.keptLosses = keptLosses.isEmpty ? nil : keptLosses
+        production.lostTransactions = lostTransactions.isEmpty ? nil : lostTransactions
         return production
     }
 

@@ -63,12 +63,15 @@ struct PeerSnapshot {
     let membersInFile: GroupMembers
     let otherRegions: [StatusDocument.OtherRegion]
     let keptLosses: [Epoch]
+    let lostTransactions: [LostTransactions]
     let nodeos: Nodeos?
     let transactions: Transactions
     let probes: Readiness.Probes
     let hosts: [StatusDocument.Host]
     let counters: Counters
     let store: StoreThread.Timings
+    /// See `RecentWrites.median`.
+    let writeTime: Duration?
     let requests: UInt64
     let wrongTokens: UInt64
     let hasProducerCalled: Bool
@@ -91,13 +94,15 @@ extension RunningPeer {
             obstacle: visibleObstacle(at: now),
             headAppliedAt: head.appliedAt, missedSlots: slots.informedLedger, membersInFile: problems.membersInFile,
             otherRegions: regions.documents(at: now), keptLosses: losses.savedEpochs,
+            lostTransactions: losses.lostTransactions,
             nodeos: attachment.map(snapshot(of:)),
             transactions: .init(
                 document: transactions.document, known: transactions.tracker.index.count,
                 commitTime: transactions.commitTime, queueCommitTime: queue?.commitTime, lostReplies: queue?.lostReplies
             ),
             probes: readiness.probes, hosts: readiness.hosts.found,
-            counters: node.counters, store: node.storeTimings, requests: apiTraffic.requests.withLockedValue { $0 },
+            counters: node.counters, store: node.storeTimings, writeTime: node.storeTimings.recent.median(at: .now),
+            requests: apiTraffic.requests.withLockedValue { $0 },
             wrongTokens: apiTraffic.wrongTokens.count, hasProducerCalled: apiTraffic.hasProducerCalled)
     }
 

@@ -50,10 +50,12 @@ extension NodeosConfigRules {
         }
         checkHostName()
         if !flag("api-accept-transactions", missing: true), let entry = config.last("api-accept-transactions") {
-            let hasQueue = peer?.amqp != nil
+            let needs: [String] =
+                (peer?.amqp == nil ? [] : [", also those of the queue"])
+                + (peer?.nodeos.finalizer == nil ? [] : [", also the one that activates its finalizer key"])
             report(
-                entry, as: hasQueue ? .error : .warning,
-                "nodeos refuses every transaction from prodha\(hasQueue ? ", also those of the queue" : "")",
+                entry, as: needs.isEmpty ? .warning : .error,
+                "nodeos refuses every transaction from prodha" + needs.joined(),
                 write: "true")
         }
     }

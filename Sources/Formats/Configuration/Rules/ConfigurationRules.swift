@@ -108,7 +108,8 @@ struct ConfigurationRules {
                     "peers",
                     "\(counted(count, "peer")), a group has "
                         + (count < 3 ? "\(Self.groupSize.lowerBound) or more" : "\(Self.groupSize.upperBound) at most"),
-                    "three or five are usual; with fewer than three, no peer may fail")
+                    "three or five are usual; with fewer than three, no peer may fail"
+                        + (count == 2 ? ". The third may be a witness without nodeos: see prodha setup --witness" : ""))
             }
             return
         }

@@ -8,7 +8,10 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The error's name in JSON output.
     public var name: String
     public var exitCode: Int32
-    public var description: String
+    /// The message, without the statement that nothing was changed. A command that fails later than the step that has thrown
+    /// this error passes on only the reason.
+    public var reason: String
+    package var isRefusal: Bool = false
     /// The warnings and errors of the configuration file. Only errors of peer discovery have this list.
     public var findings: [Diagnostic]?
 
@@ -16,11 +19,13 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     public private(set) var namesDenial = false
 
     package init(_ message: String, name: String, exitCode: Int32, findings: [Diagnostic]? = nil) {
-        description = message
+        reason = message
         self.name = name
         self.exitCode = exitCode
         self.findings = findings
     }
+
+    public var description: String { isRefusal ? "nothing was changed: \(reason)" : reason }
 
     package static func usage(_ message: String) -> Self { Self(message, name: "usage", exitCode: 64) }
     package static func unreachable(_ message: String) -> Self { Self(message, name: "unreachable", exitCode: 69) }

@@ -100,6 +100,12 @@ public struct Invocation: Sendable {
         sink.writeError(line: isJSON ? document.json(.oneLine) : text)
     }
 
+    /// Writes a line to standard error in place of the progress message, to which it would otherwise be appended.
+    package func announce(_ line: String) {
+        ProgressLine().clear()
+        sink.writeError(line: line)
+    }
+
     /// Writes a line about the command's work to standard error, unless a program reads that as JSON.
     package func narrate(_ line: String) {
         if !printsErrorsAsJSON { sink.writeError(line: line) }

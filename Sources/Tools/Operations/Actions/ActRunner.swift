@@ -207,7 +207,7 @@ public final class ActRunner: Sendable {
             let obstacle = "\(target.name): \(reply.text)"
             // A take-over can wait for minutes, and a script's log has no progress line.
             if run.hasProducerEnded, run.toldObstacles.insert(obstacle.filter { !$0.isNumber }).inserted {
-                Invocation.current.sink.writeError(line: "Still waiting: \(obstacle)")
+                Invocation.current.announce("Still waiting: \(obstacle)")
             }
             run.obstacle = (reply.name, obstacle)
             return nil

@@ -21,7 +21,7 @@ struct NodeosReadiness {
     /// - Parameter old: nil if it is lost.
     init(of new: RegionView, following old: RegionView?) {
         attached = new.peers.compactMap { peer in peer.status?.nodeos.map { (peer, $0) } }
-        let faults = new.findings.filter { $0.check.inSwitch == .nodeosNotReady }.uniqued(by: \.peer)
+        let faults = new.findings.filter { $0.check.subject == .chainHead }.uniqued(by: \.peer)
         // On a chain at rest, no new block makes a nodeos ask for those that it has missed. The switch brings only the last one.
         let reach = old.map { $0.isSeenProducing || $0.isAmongOthers } ?? true ? Self.reach : 1
         let sound = attached.filter { peer, _ in !faults.contains { $0.peer == peer.id } }

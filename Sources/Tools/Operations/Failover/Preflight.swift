@@ -104,10 +104,23 @@ public struct Preflight: Sendable {
         findings.append(Finding(check, Symptom(what, remedy: remedy, severity: severity), region: region?.name))
     }
 
+    /// The name under which a switch reports a finding of a region.
+    private static func row(for check: Check) -> Check {
+        switch check.subject {
+        case .safety: .alarm
+        case .presence: .peerMissing
+        case .log: .peerBehind
+        case .chainHead: .nodeosNotReady
+        case .signer: .signerFailed
+        case .clock: .clocksDiffer
+        case .production, .reserve, .group: check
+        }
+    }
+
     /// Lists one of the region's own findings, once.
     private mutating func adopt(_ finding: Finding, of region: RegionView, as severity: Check.Severity) {
         let symptom = Symptom("\(region.label): \(finding.sentence)", remedy: finding.remedy, severity: severity)
-        let adopted = Finding(finding.check.inSwitch, symptom, region: region.name)
+        let adopted = Finding(Self.row(for: finding.check), symptom, region: region.name)
         guard let index = findings.firstIndex(where: adopted.isLike) else { return findings.append(adopted) }
         findings[index].severity = max(findings[index].severity, severity)
     }
@@ -345,10 +358,10 @@ public struct Preflight: Sendable {
     private mutating func checkGroup(_ region: RegionView) {
         checkReach(region)
         guard region.up > 0 else { return }
-        for finding in region.findings where [.alarm, .peerMissing, .peerBehind].contains(finding.check.inSwitch) {
+        for finding in region.findings where [.safety, .presence, .log].contains(finding.check.subject) {
             // Choosing a branch is a way to end the signing of two regions.
-            let isRemedied = isOnOwnBranch && finding.check.inSwitch == .alarm && region.contradictions.isEmpty
-            adopt(finding, of: region, as: isRemedied ? .warning : finding.check.inSwitch.severity)
+            let isRemedied = isOnOwnBranch && finding.check.subject == .safety && region.contradictions.isEmpty
+            adopt(finding, of: region, as: isRemedied ? .warning : Self.row(for: finding.check).severity)
         }
         for disagreement in region.disagreements {
             let what = "\(region.label): \(disagreement.sentence)"
@@ -402,7 +415,14 @@ public struct Preflight: Sendable {
         let attached = readiness.attached
         let oldNodeos = (old?.peers ?? []).compactMap { peer in peer.status?.nodeos }
         guard !attached.isEmpty else {
-            if oldNodeos.isEmpty {
+            // `checkGroup` has refused already, and nothing is known about the nodeos.
+            guard new.up > 0 else { return }
+            let silent: [Int] = new.peers.filter { $0.status == nil && $0.isWitness != true }.compactMap(\.id)
+            if !oldNodeos.isEmpty, !silent.isEmpty {
+                add(
+                    .noNodeos, new, "no nodeos of \(new.label) is known, without a status of \(peerNames(silent))",
+                    "prodha status says why")
+            } else if oldNodeos.isEmpty {
                 add(.noNodeos, new, "no nodeos is attached to \(new.label), so no chain is compared", "", as: .note)
             } else {
                 add(

@@ -102,7 +102,7 @@ public struct RegionView: Hashable, Sendable {
     public var total: Int { peers.count }
     public var quorum: Int? { answers.map(\.status.raft.quorumSize).mostFrequent ?? quorumInFile }
     /// No peer returned a status, and at least one rejected the token.
-    var isDenied: Bool { up == 0 && peers.contains { $0.report.failure?.isDenial == true } }
+    public var isDenied: Bool { up == 0 && peers.contains { $0.report.failure?.isDenial == true } }
     var hasUnaskedPeer: Bool {
         peers.contains { if case .cannotBeCalled = $0.report.failure { true } else { false } }
     }

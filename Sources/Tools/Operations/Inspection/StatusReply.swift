@@ -117,7 +117,8 @@ public enum PeerFailure: Error, Hashable, Sendable {
         case .unlinked: ("cannot_connect", "not linked", "its peer port answers")
         case .brokenOff: ("broken_off", "unreadable", "the answer broke off; is it http or https?")
         case .garbage(let what): ("garbage", "unreadable", "not a status: \(what)")
-        case .httpError(let status, let name?, _): ("http_error", "unreadable", "HTTP \(status) \(name)")
+        case .httpError(let status, let name?, _):
+            ("http_error", isDenial ? "refusing the token" : "unreadable", "HTTP \(status) \(name)")
         case .httpError(let status, nil, _): ("http_error", "unreadable", "HTTP \(status)")
         case .otherSchemaVersion(let number):
             (

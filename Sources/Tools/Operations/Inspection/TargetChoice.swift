@@ -43,7 +43,7 @@ public struct TargetChoice: Hashable, Sendable {
             } catch {
                 throw Self.usage("\(error)")
             }
-            if let file { return try Self.read(file, environment) }
+            if let file { return try Self.read(file, environment, otherwise: machine) }
             let denial = UsualFile.denial(in: machine.folder)
             guard machine.hasAPI() else {
                 if let peerName, peerName.looksLikeHost {
@@ -99,14 +99,29 @@ public struct TargetChoice: Hashable, Sendable {
         CommandError(message, name: "usage", exitCode: 64, findings: [])
     }
 
-    private static func read(_ file: String, _ environment: [String: String]) throws(CommandError) -> PeerSource {
+    /// The peers go on with their old settings after a typo in their files, and must stay within the operator's reach.
+    /// - Parameter machine: its peer names the others, if the file cannot.
+    private static func read(_ file: String, _ environment: [String: String], otherwise machine: Machine? = nil)
+        throws(CommandError) -> PeerSource
+    {
         let result = ConfigurationLoader.load(file: file, environment: environment, purpose: .tool)
-        guard let directory = result.directory else {
-            let errors = counted(result.diagnostics.count { $0.severity == .error }, "error")
-            throw .badConfiguration(
-                "\(file) cannot be used: \(errors); see prodha validate", findings: result.diagnostics)
+        if let directory = result.directory {
+            return .directory(directory, result.configuration, environment: environment)
         }
-        return .directory(directory, result.configuration, environment: environment)
+        let errors: [Diagnostic] = result.diagnostics.filter { $0.severity == .error }
+        var source: PeerSource
+        if let directory = result.directoryDespiteErrors {
+            source = .directory(directory)
+        } else if let machine, machine.hasAPI() {
+            source = .api(machine.api)
+            source.file = file
+        } else {
+            throw .badConfiguration(
+                "\(file) cannot be used: \(counted(errors.count, "error")); see prodha validate",
+                findings: result.diagnostics)
+        }
+        source.errorOfFile = errors.first
+        return source
     }
 
     private static func seeds(_ list: String, from origin: String) throws(CommandError) -> PeerSource {

@@ -104,7 +104,7 @@ extension Report<Examination> {
             let state = peer.status == nil ? peer.failureText : region.readinessText(of: peer)
             return section(
                 "\(printable(region.label)), \(peer.name): \(state)", region.results(of: peer),
-                facts: listsAll ? peer.lastProofs : [])
+                facts: listsAll ? peer.lastProofs + peer.p2pLinks : [])
         }
         return ([section(printable(region.label), region.groupResults)] + peers).compactMap(\.self)
     }
@@ -151,6 +151,19 @@ extension Report<Examination> {
 
 extension PeerView {
     fileprivate var productionTest: StatusDocument.ProductionTest? { status?.evidence.chain?.productionTest }
+
+    /// One line for each link that carries blocks, and one for each listed node that the gate fails to reach.
+    fileprivate var p2pLinks: [String] {
+        guard let listed = status?.nodeos?.p2p?.peers, let links = status?.liveChain?.linkedAddresses else { return [] }
+        let working: [String] = links.map { link in
+            let direction: String = listed.contains { $0.address == link.address } ? "to" : "from"
+            return "p2p link \(direction) \(printable(link.address)), node \(printable(link.nodeID, limit: 16))"
+        }
+        let failing: [String] = listed.filter { !$0.linked && $0.failures > 0 }.map { node in
+            "no p2p link to \(printable(node.address))" + (node.lastFailure.map { ": \(printable($0))" } ?? "")
+        }
+        return working.sorted() + failing
+    }
 
     fileprivate var lastProofs: [String] {
         guard let test = productionTest else { return [] }
@@ -219,7 +232,7 @@ extension RegionView.Loss: TreeValue {
 
 extension RegionView {
     /// Nil without an answer, and for a peer that is no longer a member.
-    func isReady(_ peer: PeerView) -> Bool? {
+    package func isReady(_ peer: PeerView) -> Bool? {
         guard let status = peer.status, !wasRemoved(status.peer.id) else { return nil }
         return results(of: peer).obstacle == nil
     }

@@ -43,7 +43,7 @@ public struct StatusScreen: Sendable {
                 finding("no region is active, so nothing produces", style.yellow)
                 + note("remedy", "choose one, for example: \(first)")
         }
-        for region in view.regions {
+        for region in view.regionsByUrgency {
             lines.append("")
             lines += wrapped(Self.title(region), width: width, indent: 2).map { style.bold($0) }
             if detail != .none { lines += [table.header(style)] + rows(region, table, isDetailed: detail == .all) }
@@ -142,6 +142,16 @@ public struct StatusScreen: Sendable {
 
     private func finding(_ text: String, _ paint: (String) -> String) -> [String] {
         wrapped("! " + text, width: width, indent: 2).map(paint)
+    }
+}
+
+extension ClusterView {
+    /// The operator begins with the first finding on the screen, so the region with the most urgent one comes first.
+    fileprivate var regionsByUrgency: [RegionView] {
+        regions.sorted { one, other in
+            guard let own = one.findings.complaints.first else { return false }
+            return other.findings.complaints.first.map(own.isMoreUrgent) ?? true
+        }
     }
 }
 

@@ -68,7 +68,7 @@ public struct MachineRestart {
             guard before.maintenancePurpose == .restart else { throw error }
             var error = error
             let start = plan.restartPeer != nil && !peer.nodeos.runs ? "; prodha restart nodeos starts its nodeos" : ""
-            error.description += ". An earlier restart has left \(name) in maintenance\(start)"
+            error.reason += ". An earlier restart has left \(name) in maintenance\(start)"
             throw error
         }
         do throws(CommandError) {

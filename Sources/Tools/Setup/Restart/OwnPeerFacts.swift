@@ -80,7 +80,7 @@ extension OwnPeerFacts {
         fault = fault ?? nodeosFault
         progress = CatchUp.Sighting(
             head: status.reachableHead, headAge: status.liveChain?.headAgeMS, nodeosFault: nodeosFault,
-            otherFault: region.faults(of: id).first { $0.check.inSwitch != .nodeosNotReady }?.sentence,
+            otherFault: region.faults(of: id).first { $0.check.subject != .chainHead }?.sentence,
             forkedNode: status.liveChain?.forkedNodes?.first)
         let others = region.peers.compactMap(\.status).filter { $0.peer.id != id && region.nodeosFault(of: $0) == nil }
         othersHead = others.compactMap(\.reachableHead).max() ?? 0
@@ -102,13 +102,11 @@ extension RegionView {
 
     /// Nil if that peer's nodeos is at the head of the chain.
     package func nodeosFault(of status: StatusDocument) -> String? {
-        if let finding = faults(of: status.peer.id).first(where: { $0.check.inSwitch == .nodeosNotReady }) {
+        if let finding = faults(of: status.peer.id).first(where: { $0.check.subject == .chainHead }) {
             return finding.sentence
         }
         return status.nodeos?.condition == .well ? nil : "nodeos is not at the head of the chain"
     }
-
-    package func isReady(_ peer: Int) -> Bool { faults(of: peer).isEmpty }
 }
 
 extension Finding {

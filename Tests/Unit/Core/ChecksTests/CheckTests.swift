@@ -26,6 +26,7 @@ import Vocabulary
         ("running", "shutting down", Group { $0.peers[0].evidence.shuttingDown = true }),
         ("group_current", "survivor", Group { $0.peers[0].production.reason = .groupSuperseded }),
         ("disk_writes", "full", Group { $0.peers[0].evidence.diskBlocked = true }),
+        ("disk_speed", "a write takes 700 ms", Group { $0.peers[0].evidence.writeMS = 700 }),
         ("vote", "no vote", Group { $0.peers[0].evidence.voter = false }),
         ("in_quorum", "no leader", Group { $0.peers[0].evidence.inQuorum = false }),
         ("file_allows", "is_active_raft_cluster", Group { $0.peers[0].evidence.forbiddenByFile = true }),
@@ -142,6 +143,8 @@ import Vocabulary
         ),
         ("finalizer_key", "not registered", Group { $0.chain.finalizerRegistered = false }),
         ("finalizer_key", "another nodeos", Group { $0.peers[1].nodeos?.finalizers[0].shared = true }),
+        ("finalizer_activation", "bp has too little CPU", Group { $0.chain.activationTest?.obstacle = .noCPU }),
+        ("first_checks", "has not finished", Group { $0.chain.awaitsFirstChecks = true }),
         ("finalizer_votes", "no finalizer votes", Group { $0.chain.blocksWithoutVotes = 13 }),
     ]
 
@@ -163,6 +166,10 @@ import Vocabulary
         (
             "production", "cannot produce",
             Group { ($0.peers[1].production.canProduce, $0.peers[1].production.reason) = (false, .noQuorum) }
+        ),
+        (
+            "lost_transactions", "lacks 3 transactions",
+            Group { $0.peers[0].production.lostTransactions = [.init(epoch: 1_000_000, count: 3)] }
         ),
         ("quorum", "fewer", Group { $0.silent = [1, 3] }),
         ("peers_answer", "peer 3", Group { $0.silent = [3] }),

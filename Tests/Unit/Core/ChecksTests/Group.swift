@@ -52,6 +52,7 @@ struct Group: Sendable {
         chain.turns = turns(kept: 12, 11)
         chain.roundMS = 126_000
         chain.signerTest = .init(problem: nil)
+        chain.activationTest = .init(account: "bp", permission: "finkeys", obstacle: nil)
         chain.productionTest = .init()
         chain.productionTest?.proved = true
         chain.authorities = [.init(producer: "bp", stage: "active", threshold: 1, weight: 1, missingKeys: [])]
@@ -60,6 +61,7 @@ struct Group: Sendable {
         (evidence.chain, evidence.files, evidence.clockOffsetMS) = (chain, .init(), 3)
         evidence.disk = .init(freeBytes: 500 << 30, totalBytes: 1000 << 30, path: "/var/lib/prodha")
         (evidence.file, evidence.services) = ("/etc/prodha/group.yaml", [])
+        evidence.writeMS = 2
         evidence.stopLimit = StopLimit(unit: "nodeos", timeoutMS: 90_000)
         status.evidence = evidence
         return status

@@ -120,6 +120,20 @@ private struct TwoRegions {
         #expect(regions.doctor.contains("west, loss of region east: survives"), "\(regions.doctor)")
     }
 
+    @Test func aDeadNodeosIsOneFindingAndItsRegionComesFirst() throws {
+        let regions = TwoRegions {
+            $0.west.peers[2].nodeos?.reachable = false
+            for id in 1...3 { $0.east.unlink(id, from: "10.1.0.3:9876") }
+        }
+        #expect(regions.view.regions[0].findings.complaints.isEmpty, "\(regions.status)")
+        let titles = regions.status.matches(of: /\n(east|west):\s/).map { String($0.1) }
+        #expect(titles == ["west", "east"], "\(regions.status)")
+    }
+
+    @Test func aCommandInTheStandbyRegionNamesTheSwitch() {
+        #expect(TwoRegions().view.stepToProduction(in: "west")?.hasSuffix("prodha failover --region west") == true)
+    }
+
     @Test(arguments: [20, 1000]) func aQueueSizeThatDiffersBetweenRegionsIsAFinding(size: Int) {
         let regions = TwoRegions {
             $0.east.everywhere { $0.transactions?.queue?.queueSize = 1000 }

@@ -187,6 +187,20 @@ import Vocabulary
         #expect(decide(facts) == one, "for a new fault")
     }
 
+    @Test func aStandbyAsksTheSameOfASuccessorAsAnActiveRegion() throws {
+        trio.propose(at: 0, activity: .standby, isPaused: false)
+        trio.deliver()
+        try #require(leader.state.region.activity == .standby)
+        #expect(leader.flawlessSuccessors == [one, two])
+        hear(LeadingRecord(failsCheck: true), of: one)
+        #expect(leader.flawlessSuccessors == [two])
+        #expect(leader.obstacleToLeading(one, hasNodeos: true) == .failedCheck)
+        lasting(.unreachable("connection refused"))
+        hear(faulty, as: two)
+        #expect(leader.flawlessSuccessors.isEmpty)
+        #expect(leader.possibleSuccessors(hasNodeos: true, need: .health) == [one, two], "for a maintenance")
+    }
+
     @Test func aLeaderOfALaterTermTriesAPeerThatItHadPassedOver() {
         var facts = HandOverPolicy.Facts(wallClock: 0)
         facts.nodeos = Diagnosis()

@@ -115,6 +115,7 @@ extension LossRecord {
         try east.add(by: "east", at: 20, [first, again, east.transaction(3, expiring: 30)])
         try east.add(by: "east", [east.transaction(4, expiring: 60, on: 20)])
         var record = try east.record(base: shared.head)
+        #expect(record.lostTransactions == nil)
         try west.add(by: "west", [first])
         try west.fill(to: 29, by: "west")
         try west.show(to: &record)
@@ -125,6 +126,7 @@ extension LossRecord {
         try west.fill(to: 40, by: "west")
         #expect(try west.show(to: &record) == [31])
         #expect(record.states == [.inChain, .inChain, .expired, .invalid] && record.isSettled)
+        #expect(record.lostTransactions?.count == 2)
         #expect(record.blocks[1].transactions.map { record.fate(of: $0).inBlock } == [20, 30, nil])
         #expect(try LossRecord(json: record.json()) == record)
     }

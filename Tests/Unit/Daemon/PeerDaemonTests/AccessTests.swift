@@ -205,20 +205,11 @@ import Vocabulary
         }
     }
 
-    @Test func wrongTokensAreBoundedAndReportedOnceAMinute() {
+    @Test func wrongTokensAreCountedAndReportedOnceAMinute() {
         var wrong = WrongTokens()
-        for _ in 0..<WrongTokens.most {
-            let begins = wrong.begin()
-            #expect(begins)
-        }
-        let more = wrong.begin()
-        #expect(!more && wrong.count == UInt64(WrongTokens.most) + 1)
-        wrong.end()
-        let again = wrong.begin()
-        #expect(again)
         let start = ContinuousClock.now
-        let logged = [0, 1, 59, 60, 61, 120].map { wrong.countToReport(at: start + .seconds($0)) }
-        #expect(logged == [1, nil, nil, 3, nil, 2])
+        let logged = [0, 1, 59, 60, 61, 120].map { wrong.add(at: start + .seconds($0)) }
+        #expect(logged == [1, nil, nil, 3, nil, 2] && wrong.count == 6)
     }
 
     @Test func expiringCertificatesAreReportedOnceADay() {

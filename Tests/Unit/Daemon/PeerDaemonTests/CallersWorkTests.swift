@@ -22,8 +22,6 @@ import Transactions
 
     private let lanes = RequestLanes(WorkQueue(eventLoop: EmbeddedEventLoop(), beside: nil), region: "east", id: 1)
 
-    private let access = Access(hasOtherAuthentication: true)
-
     private static func body(_ compression: String, _ hex: String) -> [UInt8] {
         Array(#"{"compression":"\#(compression)","packed_trx":"\#(hex)"}"#.utf8)
     }
@@ -157,25 +155,13 @@ import Transactions
     ])
     func anUnauthenticatedRequestWaitsInTheLaneOfItsCost(path: String, kind: RequestLanes.Kind) {
         var request = Request(method: .GET, path: path)
-        #expect(lanes.place(of: request, access).kind == kind)
+        #expect(lanes.place(of: request).kind == kind)
         request.isTrusted = true
-        #expect(lanes.place(of: request, access).kind == .trusted)
-    }
-
-    @Test(arguments: [
-        ("/v1/prodha/log", true, RequestLanes.Kind.other), ("/v1/prodha/region/head", true, .stored),
-        ("/v1/prodha/region/head", false, .other), ("/v1/chain/get_block", false, .other),
-        ("/v1/prodha/peer/east/2/v1/chain/get_block", true, .other),
-    ])
-    func aWrongTokenNeitherOccupiesASmallLaneNorAvoidsIt(path: String, isChainOpen: Bool, kind: RequestLanes.Kind) {
-        let access = Access(hasOtherAuthentication: true, servesRemoteClients: isChainOpen)
-        var request = Request(method: .GET, path: path)
-        request.headers.add(name: "Authorization", value: "Bearer wrong")
-        #expect(lanes.place(of: request, access).kind == kind)
+        #expect(lanes.place(of: request).kind == .trusted)
     }
 
     @Test func aCallerCannotInventTopicsToGetMoreTurns() {
         let paths = ["/a", "/b", "/v1/chain/get_a", "/v1/chain/get_b", "/v1/prodha/peer/x/1/c"]
-        #expect(Set(paths.map { lanes.place(of: Request(method: .GET, path: $0), access).topic }) == [""])
+        #expect(Set(paths.map { lanes.place(of: Request(method: .GET, path: $0)).topic }) == [""])
     }
 }

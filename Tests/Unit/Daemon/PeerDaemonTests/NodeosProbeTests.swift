@@ -14,7 +14,7 @@ import Testing
 
 @Suite struct NodeosProbeTests {
     private var probe = NodeosProbe(
-        producers: .all, finalizerKey: nil, keosd: HTTPClient(eventLoop: NIOAsyncTestingEventLoop()))
+        producers: .all, finalizer: nil, keosd: HTTPClient(eventLoop: NIOAsyncTestingEventLoop()))
     private var input = NodeosProbe.Input(
         keys: [], status: NodeosStatus(condition: .well), readings: NodeosReadings(), isSigning: false)
 
@@ -25,6 +25,15 @@ import Testing
         probe.run(input)
         #expect(probe.signerTest(of: [key.publicKey]) == .init(problem: nil))
         #expect(probe.signerTest(of: [key.publicKey, later]) == nil)
+    }
+
+    @Test mutating func theTablesCountAsReadOnlyAfterAWholePoll() throws {
+        input.schedule = ActiveSchedule(turns: ProducerSchedule([try Name("alpha")]), keys: [:])
+        probe.run(input)
+        #expect(!probe.hasReadTables)
+        input.readings.hasTables = true
+        probe.run(input)
+        #expect(probe.hasReadTables)
     }
 
     @Test mutating func aProducerIsUnregisteredOnlyIfTheContractAndTheScheduleLackIt() throws {

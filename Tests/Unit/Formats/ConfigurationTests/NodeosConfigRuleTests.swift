@@ -430,6 +430,8 @@ import Vocabulary
         }
         let wrong = ["prodha would activate the finalizer key PUB_BLS_Fmgk-x_iuA, which this nodeos does not have"]
         #expect(messages(Self.finalizer) == [])
+        let refusing = nodeosFindings(Samples.nodeos(adding: ["api-accept-transactions = false"]), peer)
+        #expect(refusing.first { $0.key == "api-accept-transactions" }?.severity == .error)
         #expect(messages(Self.finalizer.replacing("Fmgk", with: "Gmgk")) == wrong)
         #expect(messages() == wrong)
     }

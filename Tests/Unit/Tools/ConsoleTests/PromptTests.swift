@@ -48,6 +48,8 @@ import Vocabulary
         #expect(prompt(east: east) == "west/1 LEADER #1034 standby> ")
         #expect(prompt(east: [missing(1)] + east.dropFirst()) == "west/1 LEADER #1034 standby !east> ")
         #expect(prompt(east: (1...3).map { missing($0) }) == "west/1 LEADER #1000 standby !east:unreachable> ")
+        let refusal = PeerFailure.httpError(status: 401, name: "unauthorized", message: "")
+        #expect(prompt(east: (1...3).map { missing($0, refusal) }).hasSuffix(" !east:denied> "))
         #expect(prompt(east: [PeerFixture.leader(1).report] + east.dropFirst()).contains(" ALARM "))
     }
 

@@ -404,6 +404,28 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         #expect(both?.exitCode == 64 && "\(both as Any)".contains("are both there"))
     }
 
+    @Test func aTypoInTheFileDoesNotHideThePeers() async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: "prodha-\(UUID().uuidString)")
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        let (port, path) = (try await Loopback().listen(writing: "", thenClose: false), folder.path + "/group.yaml")
+        let peers = "peers:\n" + (1...3).map { "  - {id: \($0), address: '127.0.0.1:700\($0)'}\n" }.joined()
+        func source(_ text: String, config: String? = nil) throws -> PeerSource {
+            try ("region: east\nis_active_raft_cluster: true\nleader_election_quorum_size: 2\n" + text).write(
+                toFile: path, atomically: true, encoding: .utf8)
+            return try TargetChoice(config: config).source(environment: [:], on: .init(folder: folder.path, port: port))
+        }
+        #expect(try source(peers).errorOfFile == nil)
+        for typo in ["loging_level: 4\n", "heart_beat_interval_ms: fast\n"] {
+            let found = try source(peers + typo, config: path)
+            #expect(found.targets.map(\.id) == [1, 2, 3] && found.errorOfFile?.line == 8)
+        }
+        for broken in [peers.replacing("address", with: "adress"), peers + " ]["] {
+            #expect(try source(broken).targets.map(\.api?.endpoint.port) == [port], "this machine's peer")
+            #expect(throws: CommandError.self) { try source(broken, config: path) }
+        }
+    }
+
     @Test func mistakesSayWhatToGive() throws {
         func error(_ choice: TargetChoice, _ environment: [String: String] = [:]) -> CommandError? {
             do throws(CommandError) {

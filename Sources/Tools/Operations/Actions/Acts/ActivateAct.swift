@@ -64,8 +64,8 @@ public struct ActivateAct: Act {
                 .refused, reason: "no_producer",
                 "nothing was done: \(old) \(error). If that nodeos has ended already, leave out --take-over")
         }
-        if let warning = run.region?.waitForOldNodeos(at: old) { Invocation.current.sink.writeError(line: warning) }
-        Invocation.current.sink.writeError(line: "Ready. Now restart the nodeos at \(old) with its new configuration.")
+        if let warning = run.region?.waitForOldNodeos(at: old) { Invocation.current.announce(warning) }
+        Invocation.current.announce("Ready. Now restart the nodeos at \(old) with its new configuration.")
         guard watch.waitUntilClosed() else { return run.stopped() }
         run.producerEndedAt = runner.clock.now
         run.deadline = runner.clock.now + Self.longestTakeOver

@@ -84,7 +84,7 @@ extension ActRunner {
             let done =
                 "\(survivor.name) continues \(region.label) alone. On each machine that returns, run prodha rejoin"
             guard survivor.status?.production.regionActive == true else {
-                return run.outcome(.done, nil, "\(done). The region is standby, as before")
+                return namingNextStep(after: run.outcome(.done, nil, "\(done). The region is standby, as before"))
             }
             var outcome: ActOutcome = activateSurvivor(of: name, word, metadata)
             let isActive = outcome.kind.exitCode == 0

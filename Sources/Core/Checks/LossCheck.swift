@@ -1,0 +1,27 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Vocabulary
+
+extension Check {
+    /// It outlasts the failback, so that the next shift does not see a healthy group before somebody has told the senders.
+    public static let lostTransactions: Check = Check(
+        "lost_transactions", .warning, about: .group, label: "transactions lost",
+        promise: "no record of a forced switch has a transaction that the chain lacks",
+        remedy:
+            "prodha history --loss{region} lists them; when their senders have been told, run the command that it names",
+        alert: Alert("ProdhaTransactionsLost")
+    ) { facts in
+        let reports: [LostTransactions] = facts.all.flatMap { $0.production.lostTransactions ?? [] }
+        // Each peer searches the chain by itself, and the one that has come furthest has found most.
+        let counts: [Epoch: Int] = Dictionary(reports.map { ($0.epoch, $0.count) }, uniquingKeysWith: min)
+        return Outcome(
+            counts.filter { $0.value > 0 }.sorted { $0.key < $1.key }.map { epoch, count in
+                Symptom(
+                    "the chain lacks \(counted(count, "transaction")) of blocks that a forced switch has orphaned",
+                    remedy:
+                        "deal with each that prodha history --loss{region} lists, then: prodha discard-loss \(epoch){region}",
+                    relation: .unrelated)
+            })
+    }
+}
