@@ -36,8 +36,11 @@ extension Facts {
     /// A peer has no survey, and goes by the links.
     var silentPeers: [SilentPeer] {
         survey?.silentPeers
-            ?? status.peers.map(\.id).filter { id in !entries(of: id).contains(where: \.connected) }.map {
-                SilentPeer($0, .absent, seen: "no link from \(peerNames(all.map(\.peer.id).sorted()))")
+            ?? status.peers.map(\.id).filter { id in !entries(of: id).contains(where: \.connected) }.map { id in
+                if let outdated = links(to: id).lazy.compactMap(\.outdated).first {
+                    return SilentPeer(id, .unasked(remedy: OutdatedVersion.remedy), seen: "it \(outdated)")
+                }
+                return SilentPeer(id, .absent, seen: "no link from \(peerNames(all.map(\.peer.id).sorted()))")
             }
     }
 

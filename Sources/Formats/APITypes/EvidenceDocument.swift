@@ -95,6 +95,8 @@ extension StatusDocument {
         @Nullable public var problem: String?
         /// The addresses of two processes that both run as that peer; usually empty.
         public var copies: [String]
+        /// Only present if that peer's version is too old for a link: the rest of a sentence about it.
+        public var outdated: String?
 
         public init(peer: Int, address: String? = nil, problem: String? = nil, copies: [String] = []) {
             self.peer = peer

@@ -195,7 +195,7 @@ final class Connection: ChannelInboundHandler {
         let head = try GreetingHead(reading: &reader)
         if role == .accepted { peer = head.sender }
         if let outdated: OutdatedVersion = OutdatedVersion(head.softwareVersion) {
-            return refuse("peer \(head.sender) \(outdated): \(OutdatedVersion.remedy)")
+            return refuse(.outdated(head.sender, outdated))
         }
         guard let version = head.commonWireVersion(with: links.settings.wire.versions) else {
             return refuse(links.settings.noCommonVersion(with: head))

@@ -63,6 +63,7 @@ extension PeerLinks {
         remote.unreachedSince = nil
         remote.status.connectedSince = wallClock()
         remote.status.lastRefusal = nil
+        remote.status.outdatedVersion = nil
         remote.metOtherGroupAt = nil
         remote.status.linksMade += 1
         logger.info(
@@ -101,6 +102,7 @@ extension PeerLinks {
         let remote = connection.peer.flatMap { remotes[$0] }
         remote?.status.lastRefusal = reason
         remote?.status.lastFailure = reason
+        if case .outdated(_, let version) = refusal { remote?.status.outdatedVersion = version }
         if case .otherGroup = refusal { remote?.metOtherGroupAt = .now() }
         let from = connection.remoteAddress
         let who = connection.peer.map { "peer \($0)" } ?? "an unauthenticated client"

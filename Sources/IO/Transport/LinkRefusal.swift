@@ -16,6 +16,8 @@ public enum LinkRefusal: Hashable, Sendable {
     /// The peer with the lower id has connected. It does so only to ask whether the other one has a graver refusal, so
     /// this answer means that nothing is wrong.
     case wrongDirection(from: PeerID, to: PeerID)
+    /// Only the refusing side knows this case, because the other one is too old to decode it.
+    case outdated(PeerID, OutdatedVersion)
     /// A reason for people only.
     case other(String)
 }
@@ -35,6 +37,7 @@ extension LinkRefusal {
         case .wrongDirection(let caller, let called):
             "peer \(caller) dialled peer \(called), which is for the peer with the higher id to do: "
                 + "check that peer \(called) can reach peer \(caller)"
+        case .outdated(let peer, let version): "peer \(peer) \(version): \(OutdatedVersion.remedy)"
         case .other(let reason): reason
         }
     }

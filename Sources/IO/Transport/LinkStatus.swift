@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// The state and history of the link to one peer, for status and metrics.
 public struct LinkStatus: Hashable, Sendable {
     /// In milliseconds since 1970; nil without a link.
@@ -18,6 +20,8 @@ public struct LinkStatus: Hashable, Sendable {
     public var lastFailure: String?
     /// The peer runs with the data of another group, so there is no link.
     public var isOfAnotherGroup = false
+    /// The version with which the peer last greeted, if that is too old for a link.
+    public var outdatedVersion: OutdatedVersion?
     /// The other end of the link; nil without a link.
     public var address: String?
     /// The addresses of two processes that both run as this peer; usually empty.

@@ -38,7 +38,10 @@ extension PeerSnapshot {
         evidence.file = configuration.file
         evidence.links = links.sorted { $0.key < $1.key }.map { peer, link in
             let problem = link.address == nil ? link.lastFailure.map { printable($0, limit: 300) } : nil
-            return .init(peer: peer.value, address: link.address, problem: problem, copies: link.copies)
+            var entry: StatusDocument.PeerLink = .init(
+                peer: peer.value, address: link.address, problem: problem, copies: link.copies)
+            entry.outdated = link.outdatedVersion?.description
+            return entry
         }
         evidence.services = configuration.remoteServices.map { .init($0.kind, at: "\($0.address)") }
         evidence.hosts = hosts.isEmpty ? nil : hosts

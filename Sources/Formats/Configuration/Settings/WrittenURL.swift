@@ -21,8 +21,9 @@ struct WrittenURL {
         password = written(url.percentEncodedPassword, url.password)
         path = written(url.percentEncodedPath, url.path) ?? ""
         host = written(url.encodedHost, url.host) ?? ""
-        // A colon without a number is a mistake, and not the usual port.
-        port = url.port.map(String.init) ?? (text.hasSuffix(":" + path) ? "" : nil)
+        // A colon without a number is a mistake, and not the usual port. So is a number that no integer holds.
+        let digits: Substring? = url.rangeOfPort.flatMap { url.string?[$0] }
+        port = digits.map(String.init) ?? (text.hasSuffix(":" + path) ? "" : nil)
     }
 
     func endpoint(orPort usual: Int) throws(Malformed) -> HostPort {

@@ -539,6 +539,10 @@ public struct Preflight: Sendable {
                 as: clocks.apart > Self.maxSwitchClockSkewMS ? .fault : .warning)
         }
         for region in others where region.name != from?.label && region.up == 0 {
+            // A refusal has said already why it gives none.
+            if refusals.contains(where: { $0.region == region.name && [.denied, .outdated].contains($0.check) }) {
+                continue
+            }
             add(
                 .regionSilent, region,
                 "no peer of \(region.label) gives a status, so whether it is active is unknown",

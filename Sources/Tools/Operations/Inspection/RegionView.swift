@@ -22,7 +22,7 @@ public struct RegionView: Hashable, Sendable {
         /// The region cannot produce yet, for a transient reason.
         case waiting(CanProduceReason, remaining: Milliseconds?)
         case stopped(CanProduceReason)
-        /// The followers name a leader, but it did not answer.
+        /// The leader, if there is one, did not give a status.
         case unknown
         /// No peer answered.
         case unreachable
@@ -220,8 +220,14 @@ public struct RegionView: Hashable, Sendable {
             if states.allSatisfy({ !$0.regionActive && $0.epoch.isSet }) { return .standby }
             if leader != nil, states.allSatisfy(\.paused) { return .paused }
         }
-        if leader != nil { return .unknown }
+        if leader != nil || mayHaveUnreadQuorum { return .unknown }
         return .stopped(hasQuorum ? .noLeader : .noQuorum)
+    }
+
+    /// The peers that refuse the token, or are too old to give a status, are a quorum by themselves.
+    private var mayHaveUnreadQuorum: Bool {
+        let failures: [PeerFailure] = peers.compactMap(\.report.failure)
+        return failures.count { $0.isDenial || $0.outdatedVersion != nil } >= quorum ?? .max
     }
 
     private static func state(of status: StatusDocument) -> State {

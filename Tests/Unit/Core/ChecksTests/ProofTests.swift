@@ -69,6 +69,29 @@ import Vocabulary
         #expect(losses(group) == ["unknown", "unknown", "survives"])
     }
 
+    @Test func aQuorumThatGivesNoStatusHereMayStillProduce() throws {
+        var group = Group { for id in [2, 3] { $0.kill(id) } }
+        group.loseLeader(1)
+        #expect(group.view.regions[0].state == .stopped(.noQuorum))
+        for failure in [
+            .httpError(status: 401, name: "unauthorized", message: ""),
+            .outdated(try #require(OutdatedVersion("0.5.0"))),
+        ] as [PeerFailure] {
+            group.silence = failure
+            #expect(group.view.regions[0].state == .unknown)
+        }
+    }
+
+    @Test func aPeerNamesTheUpgradeAndNoRestartForAnOutdatedOne() throws {
+        var group = Group { $0.kill(3) }
+        var link = StatusDocument.PeerLink(peer: 3)
+        link.outdated = OutdatedVersion("0.5.0")?.description
+        group.peers[0].evidence.links = [link]
+        let findings = Facts(group.peers[1], others: [group.peers[0]], now: Group.inDays(0)).findings
+        let finding = try #require(findings.first { $0.check == .peersAnswer })
+        #expect(finding.text.contains("0.5.0") && finding.remedy == OutdatedVersion.remedy)
+    }
+
     @Test func lostTransactionsAreAFindingUntilOnePeerHasFoundThemAll() {
         var group = Group { $0.everywhere { $0.production.lostTransactions = [.init(epoch: 1_000_000, count: 3)] } }
         group.peers[2].production.lostTransactions?[0].count = 1

@@ -114,6 +114,7 @@ import Vocabulary
 
     @Test(arguments: [
         "", "127.0.0.1:5672", "http://h", "amqp:/h", "amqp://", "amqp://u:secret@", "amqp://u:secret@h:0",
+        "amqp://u:secret@h:99999999999999999999999",
         "amqp://u:secret@h:70000", "amqp://u:secret@h:", "amqp://:secret@h", "amqp://u:secr%4@h", "amqp://u:secret%@h",
         "amqp://u:secret%zz@h", "amqp://u:secret@h/a/b", "amqp://u:secret@h?heartbeat=1", "amqp://u:secret@@h",
         "amqp://u:secret%00@h", "amqp://u:secret%ff@h", "amqp://u:secret@[::1", "amqp://u:secret@h h",
