@@ -333,7 +333,7 @@ let sourcesTests = folder(
         module(
             "FuzzTargets",
             uses: [
-                "APITypes", "Antelope", "ChainFiles", "CommandKit", "Configuration", "Gate", "HTTP", "Keys",
+                "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "Gate", "HTTP", "Keys",
                 "NodeosAPI", "Operations", "Queue", "Raft", "ReplicatedState", "Transactions", "Transport",
                 "Vocabulary", "Logging", "NIOCore", "NIOEmbedded", "NIOHTTP1",
             ], in: "Fuzz/Targets", exclude: ["Main.swift"]),
@@ -405,7 +405,7 @@ let support = folder(
         module("KeyRecovery", uses: ["Antelope", "CSecp256k1", "Keys"]),
         module("NodeosFaults", uses: ["Antelope"]),
         module("ReplicaFixtures", uses: ["Antelope", "Raft", "ReplicatedState", "Vocabulary"]),
-        module("StatusFixtures", uses: ["APITypes", "Configuration", "Operations", "Vocabulary"]),
+        module("StatusFixtures", uses: ["APITypes", "Checks", "Configuration", "Operations", "Vocabulary"]),
         module("Harness", uses: ["Antelope", "DemoAndBench", "Keys", "Repository", "Vocabulary", "Crypto"]),
         module("BrokerHarness", uses: ["CRabbitMQ", "DemoAndBench", "Harness", "NIOConcurrencyHelpers"]),
         tests("HarnessTests", uses: ["DemoAndBench", "Harness"]),

@@ -215,7 +215,7 @@ complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options 
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha doctor" timeout' -l 'timeout' -d 'The timeout for each peer: 2, 2s or 500ms, up to 300s.' -rfka ''
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha doctor" o output' -l 'output' -s 'o' -d 'How to print the result; with json, errors are JSON too.' -rfka 'table json yaml tsv'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha doctor" no-color' -l 'no-color' -d 'No colours. (environment: NO_COLOR)'
-complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha doctor" a all' -l 'all' -s 'a' -d 'Also list the checks that pass or do not apply.'
+complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha doctor" a all' -l 'all' -s 'a' -d 'Also list the checks that pass or do not apply, and the p2p links.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha doctor" version' -l 'version' -d 'Show the version.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha doctor" h help' -s 'h' -l 'help' -d 'Show help information.'
 complete -c 'prodha' -n '__prodha_should_offer_completions_for_flags_or_options "prodha history" config' -l 'config' -d 'The configuration file that lists the peers. Default: /etc/prodha/group.yaml or group.json. (environment: PRODHA_CONFIG)' -rfa '(set -l exts \'json\' \'yaml\' \'yml\';for p in (string match -e -- \'*/\' (commandline -t);or printf \n)*.{$exts};printf %s\n $p;end;__fish_complete_directories (commandline -t) \'\')'

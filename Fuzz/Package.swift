@@ -87,7 +87,7 @@ let package = Package(
         program(
             "fuzz",
             uses: [
-                "APITypes", "Antelope", "ChainFiles", "CommandKit", "Configuration", "Gate", "HTTP", "Keys",
+                "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "Gate", "HTTP", "Keys",
                 "NodeosAPI", "Operations", "Queue", "Raft", "ReplicatedState", "Transactions", "Transport",
                 "Vocabulary",
             ]),

@@ -54,13 +54,22 @@ public struct Assessment: Hashable, Sendable {
     let isCutOff: Bool
 
     public init(_ facts: Facts) {
-        isCutOff = facts.survey == nil && facts.lacksQuorum
-        results =
-            facts.groupResults
-            + facts.ofEachPeer.sorted { $0.status.peer.id < $1.status.peer.id }.flatMap(\.peerResults)
-        var traced = CauseSearch(results.flatMap(\.findings), facts).traced[...]
+        let ofPeers: [CheckResult] = facts.ofEachPeer.sorted { $0.status.peer.id < $1.status.peer.id }
+            .flatMap(\.peerResults)
+        self.init(facts.groupResults + ofPeers, facts)
+    }
+
+    /// The same, with another result of one check of the group. No check runs again, but the causes are traced anew.
+    func replacing(_ result: CheckResult, _ facts: Facts) -> Assessment {
+        Assessment(results.map { $0.check == result.check ? result : $0 }, facts)
+    }
+
+    private init(_ results: [CheckResult], _ facts: Facts) {
+        isCutOff = facts.region == nil && facts.lacksQuorum
+        self.results = results
+        var traced = CauseSearch(results.flatMap(\.findings).map(\.untraced), facts).traced[...]
         for index in results.indices {
-            results[index].findings = results[index].findings.compactMap { _ in traced.popFirst() }
+            self.results[index].findings = results[index].findings.compactMap { _ in traced.popFirst() }
         }
     }
 
@@ -129,6 +138,12 @@ private struct CauseSearch {
 }
 
 extension Finding {
+    fileprivate var untraced: Finding {
+        var finding: Finding = self
+        (finding.cause, finding.impact, finding.isExpected) = (nil, severity, symptom.isExpected)
+        return finding
+    }
+
     fileprivate func mayExplain(_ effect: Finding) -> Bool {
         guard severity > .note, symptom.relation == .usual else { return false }
         guard check == effect.check else { return true }

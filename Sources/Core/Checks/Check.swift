@@ -4,6 +4,8 @@
 // `PeerChecks.swift` and `GroupChecks.swift` are the table. A check is a pure function of status documents, so a peer
 // (for `/health/ready`, its metrics and its log) and the commands reach the same verdict. `CommandChecks.swift` has the
 // rows about a switch and about a file. `Causes.swift` finds out which findings follow from others.
+//
+// A command's round passes the folders in this order: `Answers`, `Status`, the checks, `Switch` and `Model`.
 
 import APITypes
 
@@ -157,11 +159,12 @@ public struct CheckResult: Hashable, Sendable {
     /// See `Check.Bearing`.
     fileprivate let bearsOnLead: Bool
 
-    init(_ check: Check, _ facts: Facts, isOfPeer: Bool) {
+    /// - Parameter outcome: nil to evaluate the check.
+    init(_ check: Check, _ facts: Facts, isOfPeer: Bool, outcome given: Check.Outcome? = nil) {
         let peer = isOfPeer ? facts.status.peer.id : nil
         self.check = check
         self.peer = peer
-        outcome = check.evaluate(facts)
+        outcome = given ?? check.evaluate(facts)
         bearsOnLead =
             switch check.bearing {
             case .reported, .observed: isOfPeer

@@ -4,40 +4,40 @@ import APITypes
 import Vocabulary
 
 /// Everything that a check may look at.
-public struct Facts: Sendable {
-    /// What only a command knows, because it has asked all peers at the same time.
-    public struct Survey: Sendable {
-        public var alarms: [Symptom] = []
-        public var production: [Symptom] = []
-        public var localPeer: [Symptom] = []
-        public var quorum: [Symptom] = []
-        public var silentPeers: [SilentPeer] = []
-        public var agreement: [Symptom] = []
-        public var timings: [Symptom] = []
-        public var orphanedBlock: [Symptom] = []
-        public var regions: [Symptom] = []
-        public var silentRegions: [SilentRegion] = []
-        /// Those that have given a status.
-        public var otherRegions: [Facts] = []
-        /// The command has asked other regions, too, and reports by itself if none is active.
-        public var hasOtherRegions = false
-
-        public init() {}
-    }
-
+public struct Facts: Hashable, Sendable {
     /// The peer that is checked. For a check of the group, the leader if there is one.
     public var status: StatusDocument
     /// The other peers of the region, as far as they answer.
     public var others: [StatusDocument]
     public var now: UTCInstant
-    public var survey: Survey?
+    /// What only a command knows, because it has asked all peers at the same time. Nil in a peer's own checks.
+    let region: RegionStatus?
 
-    public init(_ status: StatusDocument, others: [StatusDocument], now: UTCInstant, survey: Survey? = nil) {
+    public init(_ status: StatusDocument, others: [StatusDocument], now: UTCInstant, region: RegionStatus? = nil) {
         self.status = status
         self.others = others
         self.now = now
-        self.survey = survey
+        self.region = region
     }
+
+    /// Nil if no peer has answered.
+    init?(_ region: RegionStatus) {
+        let producer: PeerAnswer? = region.answers.first(where: \.status.production.canProduce)
+        guard let first = producer ?? region.respondents.first?.report.answer else { return nil }
+        // A peer that was removed and still runs proves nothing about the group.
+        let others: [PeerAnswer] = region.answers.filter { $0.id != first.id && !region.wasRemoved($0.id) }
+        self.init(first.status, others: others.map(\.status), now: first.at, region: region)
+    }
+
+    /// The other regions that have given a status.
+    var otherRegions: [Facts] {
+        (region?.surroundings.otherRegions ?? []).compactMap { statuses in
+            statuses.first.map { Facts($0, others: Array(statuses.dropFirst()), now: now) }
+        }
+    }
+
+    var silentRegions: [SilentRegion] { region?.surroundings.silentRegions ?? [] }
+    var hasAskedOtherRegions: Bool { region?.surroundings.hasOtherRegions == true }
 
     public var peerResults: [CheckResult] { Check.ofPeer.map { CheckResult($0, self, isOfPeer: true) } }
     public var groupResults: [CheckResult] { Check.ofGroup.map { CheckResult($0, self, isOfPeer: false) } }
@@ -56,7 +56,7 @@ public struct Facts: Sendable {
 
     /// The same facts, about each peer in turn.
     var ofEachPeer: [Facts] {
-        all.map { own in Facts(own, others: all.filter { $0.peer.id != own.peer.id }, now: now, survey: survey) }
+        all.map { own in Facts(own, others: all.filter { $0.peer.id != own.peer.id }, now: now, region: region) }
     }
 
     /// The region is meant to make blocks now.
@@ -84,8 +84,8 @@ public struct Facts: Sendable {
         withNodeos { nodeos in status.evidence.chain.map { check(nodeos, $0) } ?? .skipped("not known yet") }
     }
 
-    func withSurvey(_ symptoms: (Survey) -> [Symptom]) -> Check.Outcome {
-        survey.map { Check.Outcome(symptoms($0)) } ?? .skipped("only a command can check it")
+    func withRegion(_ symptoms: (RegionStatus) -> [Symptom?]) -> Check.Outcome {
+        region.map { Check.Outcome(symptoms($0).compactMap(\.self)) } ?? .skipped("only a command can check it")
     }
 }
 

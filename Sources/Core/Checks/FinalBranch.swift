@@ -51,7 +51,7 @@ extension Facts {
         else { return nil }
         let continued = regions.first { $0.status.peer.region == latest.region }
         // A peer's own checks ask no other region, so they cannot know that the active one has no finality.
-        guard continued != nil || survey != nil else { return nil }
+        guard continued != nil || region != nil else { return nil }
         let rivals = regions.filter { $0.status.peer.region != latest.region }.compactMap { region in
             let isStored = hasStoredOrphans && region.status.peer.region == status.peer.region
             return (isStored ? .irreversible : region.progress(beside: latest)).map { (region: region, progress: $0) }

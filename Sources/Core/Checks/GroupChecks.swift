@@ -7,7 +7,7 @@ import Vocabulary
 
 extension Check {
     public static let ofGroup: [Check] =
-        [oneGroup, oneProcess] + surveyed + chain + redundancy + [
+        [oneGroup, oneProcess] + ofAllAnswers + chain + redundancy + [
             lostTransactions, regionLoss, replicationLag, snapshots, snapshotRuns, queueSize,
         ]
 
@@ -55,7 +55,7 @@ extension Check {
     }
 
     /// A command finds these by comparing the peers' answers. Prometheus has rules of its own for that.
-    private static let surveyed: [Check] = [
+    private static let ofAllAnswers: [Check] = [
         safety, production, quorum, localPeer, peersAnswer, peersAgree,
         Check(
             "timings", .fault, about: .group, label: "timings too short",
@@ -63,14 +63,14 @@ extension Check {
             remedy:
                 "write a longer election_timeout_lower_bound_ms and leadership_expiry_ms into every file, and restart the peers",
             alert: nil
-        ) { $0.withSurvey(\.timings) },
+        ) { facts in facts.withRegion { [$0.slowRoundTrip] } },
         Check(
             "abandoned_block", .fault, about: .group, label: "abandoned block",
             promise: "a running nodeos can continue from the committed block",
             remedy:
                 "bring back the peer that made the committed block; only if it is lost, on the machine of this nodeos: prodha reinit",
             alert: nil
-        ) { $0.withSurvey(\.orphanedBlock) },
+        ) { facts in facts.withRegion { [$0.stopOnOrphanedBlock] } },
         regionsAnswer, regionSwitch,
     ]
 
@@ -80,7 +80,7 @@ extension Check {
         remedy: "look again; if it stays, stop every nodeos that has the producer's key but the leader's", alert: nil
     ) { facts in
         let secondSigner = SecondSigner(seenBy: facts.all, at: facts.now).map { [Symptom($0.text, remedy: $0.remedy)] }
-        return Outcome((facts.survey?.alarms ?? []) + (secondSigner ?? []))
+        return Outcome((facts.region?.contradictions ?? []).map { Symptom($0) } + (secondSigner ?? []))
     }
 
     /// Its symptom involves the peers that could be to blame.
@@ -89,12 +89,12 @@ extension Check {
         promise: "the leader may produce, or the region is standby",
         remedy: "look again; if it stays, the reason is on {host}, in: journalctl -u {service}", alert: nil,
         explainedBy: [
-            .split, .anywhere("safety").when { $0.survey?.alarms.isEmpty == false },
+            .split, .anywhere("safety").when { $0.region?.contradictions.isEmpty == false },
             .anywhere("quorum", "timings", "abandoned_block"),
             Cause(scope: .leader, checks: Cause.obstacles), .slowQuorum,
             .oneInvolved("disk_writes", "peers_answer", "peer_links", "file_allows"),
         ]
-    ) { $0.withSurvey(\.production) }
+    ) { facts in facts.withRegion { [$0.standstill] } }
 
     public static let quorum = Check(
         "quorum", .critical, about: .group, label: "no quorum", promise: "a quorum of the peers answers",
@@ -103,7 +103,8 @@ extension Check {
         alert: nil, explainedBy: [.split, .oneInvolved("peers_answer")]
     ) { facts in
         let own = Symptom("fewer than the quorum of \(facts.status.raft.quorumSize) answer", involving: facts.members)
-        var symptoms = facts.survey?.quorum ?? (facts.lacksQuorum ? [own] : [])
+        var symptoms: [Symptom] =
+            facts.region.map { [$0.lackOfQuorum].compactMap(\.self) } ?? (facts.lacksQuorum ? [own] : [])
         if let arriving = facts.all.arrivingBlocksText {
             for index in symptoms.indices {
                 symptoms[index].remedy = "\(arriving), so the missing peers may run: reach them"
@@ -117,7 +118,7 @@ extension Check {
         remedy:
             "systemctl start {service}; if it ends again, the reason is in: journalctl -u {service}; if it is active, it hangs: systemctl restart {service}",
         alert: nil
-    ) { $0.withSurvey(\.localPeer) }
+    ) { facts in facts.withRegion { [$0.stoppedLocalPeer?.symptom] } }
 
     /// A restart also helps a process that hangs.
     static let restartRemedy =
@@ -134,12 +135,12 @@ extension Check {
         promise: "the peers agree on the group and its state",
         remedy: "look again; if it stays: prodha validate --live", alert: nil,
         explainedBy: [.split, .oneInvolved("in_quorum", "disk_writes", "peer_links", "log")]
-    ) { $0.withSurvey(\.agreement) }
+    ) { facts in facts.withRegion { $0.lackOfAgreement } }
 
     public static let regionsAnswer = Check(
         "regions_answer", .warning, about: .group, label: "region down", promise: "every other region answers",
         remedy: "start its peers, or repair the network to them", alert: nil
-    ) { facts in facts.withSurvey { $0.silentRegions.compactMap(facts.symptom) } }
+    ) { facts in facts.withRegion { _ in facts.silentRegions.map(facts.symptom) } }
 
     public static let regionSwitch = Check(
         "region_switch", .fault, about: .group, label: "not ready for a switch",
@@ -148,7 +149,7 @@ extension Check {
             "the peers end it within 10 s of its command if the regions hear each other; otherwise prodha failover --resume continues it, and --rollback undoes it",
         alert: nil,
         explainedBy: [Cause(scope: .oneInvolved, checks: nil)]
-    ) { $0.withSurvey(\.regions) }
+    ) { facts in facts.withRegion { [$0.openSwitch.map { Symptom("\($0.text) has not ended") }] } }
 
     /// The remedy while no region has been active, so that a plain nodeos may still produce.
     public static func firstActivation(_ command: String) -> String {
@@ -172,7 +173,7 @@ extension Check {
                 Symptom("prodha has made the region standby, so nothing produces: \(reason)", remedy: takeOver))
         }
         if let choice = facts.choiceOfBranch { return .failed(choice) }
-        if facts.survey?.hasOtherRegions == true { return .skipped("other regions were asked") }
+        if facts.hasAskedOtherRegions { return .skipped("other regions were asked") }
         let start = takeOver ?? (facts.isNew ? firstActivation("prodha activate") : nil)
         if others.isEmpty {
             return .failed(

@@ -65,7 +65,7 @@ extension Facts {
             peer: "\(peer)", host: address(of: peer).map(host), service: evidence?.service ?? groupsUnit)
         whereabouts.address = address(of: peer)
         whereabouts.file = evidence?.file
-        if survey?.hasOtherRegions == true || !status.regions.isEmpty {
+        if hasAskedOtherRegions || !status.regions.isEmpty {
             whereabouts.region = status.peer.region
         }
         return whereabouts

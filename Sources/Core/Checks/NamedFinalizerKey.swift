@@ -16,7 +16,7 @@ extension Facts {
         let remedy =
             "on {host}, write the PUB_BLS_ key of nodeos's config.ini as nodeos.finalizer.finalizer_key in {file}, "
             + "then: systemctl restart {service}"
-        let peers = others + (survey?.otherRegions ?? []).flatMap(\.all)
+        let peers = others + otherRegions.flatMap(\.all)
         func name(_ other: StatusDocument) -> String {
             let region = other.peer.region == status.peer.region ? "" : " of \(printable(other.peer.region, limit: 64))"
             return "peer \(other.peer.id)\(region)"

@@ -83,7 +83,7 @@ extension Check {
         explainedBy: [.split, .eachInvolved("peers_answer", "running", "peer_links")]
     ) { facts in
         let missing = facts.status.peers.filter { link in
-            !link.connected && (facts.survey == nil || facts.others.contains { $0.peer.id == link.id })
+            !link.connected && (facts.region == nil || facts.others.contains { $0.peer.id == link.id })
         }
         guard !missing.isEmpty else { return .passed }
         let ids = missing.map(\.id)

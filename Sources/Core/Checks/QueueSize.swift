@@ -16,7 +16,7 @@ extension Check {
         let sizes = facts.peersByQueueSize
         guard let smallest = sizes.keys.min() else { return .skipped("no peer reports the size of a queue") }
         // Of two regions, the one with the smaller size has the finding.
-        let larger = (facts.survey?.otherRegions ?? []).compactMap { other -> String? in
+        let larger = facts.otherRegions.compactMap { other -> String? in
             guard let size = other.peersByQueueSize.keys.max(), size > smallest else { return nil }
             return "\(size) in region \(other.name)"
         }

@@ -15,7 +15,7 @@ extension Check {
         promise: "the region could serve without any other one",
         remedy: "give this region what only the other one has; prodha doctor names it", alert: nil
     ) { facts in
-        facts.withSurvey { _ in
+        facts.withRegion { _ in
             facts.regionsThatMatter.flatMap { other in
                 // The faults of its own peers are findings of their own.
                 guard facts.isComplete else { return [Symptom]() }
@@ -37,7 +37,7 @@ extension Facts {
 
     /// The other regions that answer. One standby need not outlive another.
     public var regionsThatMatter: [Facts] {
-        (survey?.otherRegions ?? []).filter { status.production.regionActive != $0.status.production.regionActive }
+        otherRegions.filter { status.production.regionActive != $0.status.production.regionActive }
     }
 
     func needs(of candidates: [StatusDocument], toReplace other: Facts) -> [Dependency] {
@@ -83,7 +83,7 @@ extension Facts {
         let lists = all.compactMap(\.liveChain?.linkedAddresses)
         // A list that was cut off proves nothing.
         guard !lists.isEmpty, lists.allSatisfy({ $0.count < StatusDocument.LinkedNode.limit }) else { return [] }
-        let members = ([self] + (survey?.otherRegions ?? [])).flatMap(\.ownNodes)
+        let members = ([self] + otherRegions).flatMap(\.ownNodes)
         let reached = Set((lists.joined().map(\.nodeID) + members).map(StatusDocument.LinkedNode.identity))
         return other.all.flatMap { $0.liveChain?.linkedAddresses ?? [] }
             .filter { !reached.contains(StatusDocument.LinkedNode.identity($0.nodeID)) }

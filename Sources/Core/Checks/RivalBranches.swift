@@ -35,7 +35,7 @@ extension Facts {
         return "; only if no other region can continue the chain, continue their branch: \(Check.ownBranch(of: name))"
     }
 
-    var regions: [Facts] { [self] + (survey?.otherRegions ?? []) }
+    var regions: [Facts] { [self] + otherRegions }
 
     private var isAnyRegionActive: Bool {
         regions.contains(where: \.status.production.regionActive)

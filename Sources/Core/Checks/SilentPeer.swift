@@ -33,9 +33,9 @@ public struct SilentPeer: Sendable {
 }
 
 extension Facts {
-    /// A peer has no survey, and goes by the links.
+    /// A peer does not ask the others, and goes by the links.
     var silentPeers: [SilentPeer] {
-        survey?.silentPeers
+        region?.silentPeers
             ?? status.peers.map(\.id).filter { id in !entries(of: id).contains(where: \.connected) }.map { id in
                 if let outdated = links(to: id).lazy.compactMap(\.outdated).first {
                     return SilentPeer(id, .unasked(remedy: OutdatedVersion.remedy), seen: "it \(outdated)")

@@ -61,9 +61,9 @@ extension Facts {
     }
 
     /// The blocks that this standby region lacks were due from a region that is silent.
-    var lacksActiveRegion: Bool { survey?.silentRegions.contains { $0.kind == .perhapsActive } == true }
+    var lacksActiveRegion: Bool { silentRegions.contains { $0.kind == .perhapsActive } }
 
     func isInSilentRegion(_ address: String) -> Bool {
-        peers(at: address).isEmpty && survey?.silentRegions.contains { $0.hosts.contains(host(of: address)) } == true
+        peers(at: address).isEmpty && silentRegions.contains { $0.hosts.contains(host(of: address)) }
     }
 }

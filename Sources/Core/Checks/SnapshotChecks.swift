@@ -103,7 +103,7 @@ extension Facts {
     /// False only if that is known. Other producers keep the chain, too.
     fileprivate func mayHaveBlocks(after number: UInt32) -> Bool {
         isAmongOthers || all.count < members.count
-            || (all + (survey?.otherRegions.flatMap(\.all) ?? [])).contains { status in
+            || (all + otherRegions.flatMap(\.all)).contains { status in
                 let ofNodeos = status.nodeos == nil ? nil : status.evidence.chain?.earliestBlockNum ?? 0
                 return [ofNodeos, status.evidence.snapshots?.earliestBlockNumInLog].contains {
                     $0.map { UInt64($0) <= UInt64(number) + 1 } ?? false

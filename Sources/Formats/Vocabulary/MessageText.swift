@@ -57,3 +57,24 @@ extension String {
         return utf8.count <= bytes && !unicodeScalars.contains { breaks.contains($0.properties.generalCategory) }
     }
 }
+
+/// "0.8 s": a production gap.
+package func tenths(_ milliseconds: Double) -> String {
+    let tenths = Int((max(0, min(milliseconds, 1e12)) / 100).rounded())
+    return "\(tenths / 10).\(tenths % 10) s"
+}
+
+/// A number of blocks: "1,200".
+package func grouped(_ number: Int64) -> String {
+    var text = ""
+    for (place, digit) in String(number.magnitude).reversed().enumerated() {
+        if place > 0, place % 3 == 0 { text = "," + text }
+        text = String(digit) + text
+    }
+    return (number < 0 ? "-" : "") + text
+}
+
+package func unknownRegionText(_ name: String, known: [String]) -> String {
+    let hint: String = known.isEmpty ? "" : "; there is \(enumeration(known.map { printable($0) }))"
+    return "there is no region \(printable(name))\(hint)"
+}

@@ -1,4 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Checks
 import CommandKit
 import Operations
 import Vocabulary

@@ -2,6 +2,7 @@
 import APITypes
 import ArgumentParser
 import CLineEditor
+import Checks
 import CommandKit
 import Glibc
 import NIOConcurrencyHelpers

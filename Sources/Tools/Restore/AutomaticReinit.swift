@@ -2,6 +2,7 @@
 
 import APITypes
 import ChainFiles
+import Checks
 import CommandKit
 import Glibc
 import Operations

@@ -2,6 +2,7 @@
 
 import APITypes
 import ArgumentParser
+import Checks
 import CommandKit
 import Configuration
 import Console

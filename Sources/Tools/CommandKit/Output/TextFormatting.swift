@@ -15,22 +15,6 @@ package func tsvRow(_ fields: TSVRow) -> String {
 
 package func tsvTable(_ header: [String], _ rows: [TSVRow]) -> String { tsvRow(header) + rows.map(tsvRow).joined() }
 
-/// "0.8 s": a production gap.
-package func tenths(_ milliseconds: Double) -> String {
-    let tenths = Int((max(0, min(milliseconds, 1e12)) / 100).rounded())
-    return "\(tenths / 10).\(tenths % 10) s"
-}
-
-/// A number of blocks: "1,200".
-package func grouped(_ number: Int64) -> String {
-    var text = ""
-    for (place, digit) in String(number.magnitude).reversed().enumerated() {
-        if place > 0, place % 3 == 0 { text = "," + text }
-        text = String(digit) + text
-    }
-    return (number < 0 ? "-" : "") + text
-}
-
 /// Removes the full stop, so that a sentence can become part of another.
 package func clause(_ sentence: String) -> String { sentence.hasSuffix(".") ? String(sentence.dropLast()) : sentence }
 

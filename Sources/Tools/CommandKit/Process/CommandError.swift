@@ -50,8 +50,7 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     package static func unknownRegion(_ name: String, known: [String]) -> Self {
-        let hint = known.isEmpty ? "" : "; there is \(enumeration(known.map { printable($0) }))"
-        return Self("there is no region \(printable(name))\(hint)", name: "unknown_region", exitCode: 64)
+        Self(unknownRegionText(name, known: known), name: "unknown_region", exitCode: 64)
     }
 
     public var document: Tree {

@@ -7,7 +7,7 @@ import Vocabulary
 
 extension Duration {
     /// `0.8 s`.
-    var tenths: String { CommandKit.tenths(self / .milliseconds(1)) }
+    var tenths: String { Vocabulary.tenths(self / .milliseconds(1)) }
     /// `0.79 s`.
     var hundredths: String { decimal(self / .seconds(1), 2) + " s" }
 }

@@ -25,12 +25,3 @@ public struct ActOutcome: Hashable, Sendable {
         ]
     }
 }
-
-extension OperatorAct {
-    /// "by alice@bp1 at 12:00:00Z: new disk".
-    public func attribution(isDated: Bool = true) -> String {
-        let name = who.isEmpty ? from : who
-        return "by \(printable(name.isEmpty ? "somebody" : name))" + (isDated ? " at \(at)" : "")
-            + (reason.isEmpty ? "" : " (\(printable(reason)))")
-    }
-}

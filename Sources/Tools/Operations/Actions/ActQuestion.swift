@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Checks
 import Vocabulary
 
 /// The confirmation question that the operator answers before an act or a switch.

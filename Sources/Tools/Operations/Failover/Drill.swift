@@ -68,14 +68,14 @@ extension FailoverRunner {
     private func firstTurn(of name: String) -> FirstTurn {
         guard let region = inspector.clusterView().region(named: name), region.hasNodeos,
             region.leaderStatus?.nodeos?.scheduled != false,
-            let leader = group(region).look().leader?.target,
+            let leader = group(region).status().leaseHolder?.target,
             let base = try? inspector.document(Endpoints.region, of: leader).base
         else { return .notSeen }
         let wait = region.nextTurnIn?.value ?? 0
         progress("waiting \(span(wait)) for the first turn of \(name) (--now does not wait)")
         let (group, deadline) = (group(region), timing.now() + Int64(wait) + Self.turnMS)
         while interruptions() == 0 {
-            if group.look().statuses.contains(where: { $0.production.head?.blockNum ?? 0 > base.blockNum }) {
+            if group.status().statuses.contains(where: { $0.production.head?.blockNum ?? 0 > base.blockNum }) {
                 progress("\(name) makes blocks")
                 return .made
             }

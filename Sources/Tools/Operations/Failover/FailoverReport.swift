@@ -175,23 +175,6 @@ extension Report<FailoverOutcome> {
     }
 }
 
-extension OpenSwitch {
-    /// "a planned switch from east to west, by alice@ops at 12:00:00Z (drill)".
-    public var text: String {
-        let sort =
-            switch self.kind {
-            case .planned: "a planned switch"
-            case .forced: "a forced switch"
-            case .drill: "a drill"
-            default: "a switch (\(printable(self.kind.rawValue, limit: 20)))"
-            }
-        let origin = self.from.isEmpty ? "" : " from \(printable(self.from, limit: 64))"
-        return "\(sort)\(origin) to \(printable(self.to, limit: 64)) \(act.attribution())"
-    }
-
-    var unended: String { "\(text) has not ended: prodha failover --resume continues, --rollback undoes it" }
-}
-
 extension GivenUpRegion {
     /// For example "east was given up; its last known block was 123 (0000007bab12cd34), reported by its peer 2; ...".
     var text: String {

@@ -18,10 +18,10 @@ extension FailoverRunner {
     /// `Margin.regionReport` either.
     /// - Returns: nil if the peers must be asked with the whole timeout.
     func viewOfDisaster(for request: FailoverRequest) -> ClusterView? {
-        guard request.purpose == .forced, limits.lookMS < inspector.timeoutMS,
+        guard request.purpose == .forced, limits.statusMS < inspector.timeoutMS,
             inspector.timeoutMS <= Self.usualTimeoutMS
         else { return nil }
-        let view = Inspector(inspector, timeoutMS: limits.lookMS).clusterView()
+        let view = Inspector(inspector, timeoutMS: limits.statusMS).clusterView()
         guard let new = view.region(named: request.region), let name = new.name,
             Preflight(view.regions, to: name, kind: .forced).passes
         else { return nil }
@@ -45,15 +45,15 @@ extension FailoverRunner {
                 .fewAnswer, new, "the peers of \(new.label) run a version that does not judge a force",
                 "give the command on one of their machines")
         }
-        let isComplete: @Sendable (RegionGroup.Look) -> Bool = { look in
-            look.statuses.count { $0.nodeos?.arrivals?.verdict != nil } >= watchers
+        let isComplete: @Sendable (RegionStatus) -> Bool = { current in
+            current.statuses.count { $0.nodeos?.arrivals?.verdict != nil } >= watchers
         }
         var deadline: Int64 = timing.now() + Self.chainAnswerMS
         var hasTold: Bool = false
         while !Invocation.current.isStopped, timing.now() < deadline {
-            let look = group(new).startLook(until: isComplete)()
-            let isSettled = preflight.checkChainAgain(look.statuses)
-            if !preflight.passes || isSettled && isComplete(look) { return }
+            let current = group(new).requestStatus(until: isComplete)()
+            let isSettled = preflight.checkChainAgain(current.statuses)
+            if !preflight.passes || isSettled && isComplete(current) { return }
             if case .lagging(let block) = preflight.arrival {
                 if isDryRun { return }
                 if !exchange(&hasTold, with: true) {
@@ -168,8 +168,8 @@ extension FailoverRunner {
         var hasSent = false
         var last = "nobody leads"
         repeat {
-            let look = group.look()
-            if let (target, status) = look.leader {
+            let current = group.status()
+            if let (target, status) = current.leaseHolder {
                 if isDone(status.production) { return .done(status.production) }
                 let call = OperatorCall(endpoint, change(status.production))
                 let (reply, why) = group.send(call, metadata(operation), to: target)
@@ -177,7 +177,7 @@ extension FailoverRunner {
                 if ![.denied, .notSent].contains(reply.kind) { hasSent = true }
                 last = why
             } else {
-                last = look.trouble
+                last = current.trouble
             }
             timing.pause(SwitchLimits.pauseMS)
         } while timing.now() < deadline

@@ -14,48 +14,9 @@ struct RegionGroup: Sendable {
     /// The timeouts are short, because production may be stopped while they run.
     struct Limits: Sendable {
         /// The timeout of a status request.
-        var lookMS: Int64 = 1_000
+        var statusMS: Int64 = 1_000
         /// The timeout of a change. The next round of statuses shows whether it took effect.
         var answerMS: Int64 = 2_000
-    }
-
-    /// The peers' answers to one round of status requests.
-    struct Look: Sendable {
-        var reports: [StatusReply] = []
-
-        /// The peer that holds the lease, if one answered.
-        var leader: (target: PeerTarget, status: StatusDocument)? {
-            reports.compactMap { report in report.answer.map { (target: report.target, status: $0.status) } }
-                .filter { $0.status.raft.role == .leader && $0.status.holdsLease }
-                .max { $0.status.raft.term < $1.status.raft.term }
-        }
-
-        /// The peers that answered, with the leader last: a follower's copy of a block is the better evidence.
-        var peers: [PeerTarget] {
-            let answering = reports.filter { $0.answer != nil }.map(\.target)
-            return answering.filter { $0 != leader?.target } + answering.filter { $0 == leader?.target }
-        }
-
-        var statuses: [StatusDocument] { reports.compactMap(\.answer?.status) }
-        var isDenied: Bool { statuses.isEmpty && reports.contains { $0.failure?.isDenial == true } }
-
-        /// True if no peer sent any response, not even a malformed one.
-        var isSilent: Bool { reports.allSatisfy { $0.failure?.isSilence == true } }
-
-        /// True if a peer has heard the given region recently.
-        func hears(_ region: String) -> Bool {
-            statuses.flatMap(\.regions).contains { $0.name == region && $0.isRecent }
-        }
-
-        /// Explains why there is no `leader`.
-        var trouble: String {
-            if statuses.isEmpty, let why = reports.compactMap(\.failure).first?.message {
-                return "no peer gives a status: \(printable(why, limit: 80))"
-            }
-            let claimant = statuses.first { $0.raft.role == .leader }
-            if let claimant { return "peer \(claimant.peer.id) leads and holds no lease" }
-            return "no peer that answers leads"
-        }
     }
 
     let name: String
@@ -71,47 +32,53 @@ struct RegionGroup: Sendable {
     }
 
     /// Asks all peers for their status, and waits until the leader and a quorum have answered, or all peers.
-    func look() -> Look { startLook()() }
+    func status() -> RegionStatus { requestStatus()() }
 
-    /// Starts `look()` and returns the function that waits for it, so that two regions can be asked at once.
+    /// Starts `status()` and returns the function that waits for it, so that two regions can be asked at once.
     /// - Parameter isComplete: the round also continues until this holds.
-    func startLook(until isComplete: @escaping @Sendable (Look) -> Bool = { _ in true }) -> () -> Look {
-        let promise = inspector.eventLoop.makePromise(of: Look.self)
+    func requestStatus(until isComplete: @escaping @Sendable (RegionStatus) -> Bool = { _ in true }) -> () ->
+        RegionStatus
+    {
+        let promise = inspector.eventLoop.makePromise(of: RegionStatus.self)
+        let unanswered: RegionStatus = RegionStatus(name: name, reports: [])
         inspector.eventLoop.execute {
             let round = Round(promise, expected: targets.count, until: isComplete)
             for target in targets {
-                inspector.ask(target, timeoutMS: limits.lookMS).assumeIsolated().whenSuccess(round.take)
+                inspector.ask(target, timeoutMS: limits.statusMS).assumeIsolated().whenSuccess(round.take)
             }
-            if targets.isEmpty { promise.succeed(Look()) }
+            if targets.isEmpty { promise.succeed(unanswered) }
         }
         // The promise never fails: a peer that does not answer is one of the reports.
-        return { (try? promise.futureResult.wait()) ?? Look() }
+        return { (try? promise.futureResult.wait()) ?? unanswered }
     }
 
     /// Collects the answers of one round until there are enough.
     final class Round {
         private let expected: Int
-        private let isComplete: (Look) -> Bool
-        private var look = Look()
-        private var promise: EventLoopPromise<Look>?
+        private let isComplete: (RegionStatus) -> Bool
+        private var reports: [StatusReply] = []
+        private var promise: EventLoopPromise<RegionStatus>?
 
-        init(_ promise: EventLoopPromise<Look>, expected: Int, until isComplete: @escaping (Look) -> Bool) {
+        init(
+            _ promise: EventLoopPromise<RegionStatus>, expected: Int, until isComplete: @escaping (RegionStatus) -> Bool
+        ) {
             self.promise = promise
             self.expected = expected
             self.isComplete = isComplete
         }
 
         func take(_ report: StatusReply) {
-            look.reports.append(report)
-            guard isEnough || look.reports.count == expected else { return }
-            promise.take()?.succeed(look)
+            reports.append(report)
+            let region: RegionStatus = RegionStatus(name: report.target.region, reports: reports)
+            guard isEnough(region) || reports.count == expected else { return }
+            promise.take()?.succeed(region)
         }
 
         var isOver: Bool { promise == nil }
 
-        private var isEnough: Bool {
-            guard let needed = look.leader?.status.raft.quorumSize, look.statuses.count >= needed else { return false }
-            return isComplete(look)
+        private func isEnough(_ region: RegionStatus) -> Bool {
+            guard let needed = region.leaseHolder?.status.raft.quorumSize, region.up >= needed else { return false }
+            return isComplete(region)
         }
     }
 
@@ -153,6 +120,28 @@ struct RegionGroup: Sendable {
     }
 }
 
+extension RegionStatus {
+    /// The leader, if it answers and holds the lease.
+    var leaseHolder: (target: PeerTarget, status: StatusDocument)? {
+        guard let status = leaderStatus, status.holdsLease, let target = target(of: status.peer.id) else { return nil }
+        return (target, status)
+    }
+
+    /// The peers that answered, with the leader last: a follower's copy of a block is the better evidence.
+    var blockSources: [PeerTarget] {
+        let answering: [PeerView] = peers.filter { $0.status != nil }
+        return (answering.filter { !$0.isLeader } + answering.filter(\.isLeader)).map(\.report.target)
+    }
+
+    /// Explains why there is no `leaseHolder`.
+    var trouble: String {
+        if up == 0, let why = peers.compactMap(\.report.failure).first?.message {
+            return "no peer gives a status: \(printable(why, limit: 80))"
+        }
+        return leaderStatus.map { "peer \($0.peer.id) leads and holds no lease" } ?? "no peer that answers leads"
+    }
+}
+
 extension RegionGroup.Limits {
     /// A new connection to a region that is 600 ms away takes most of this time, and a step has little more.
     private static let longestMS: Int64 = 3_000
@@ -160,7 +149,7 @@ extension RegionGroup.Limits {
     /// An operator who gives a longer timeout than the usual one expects slow answers.
     init(timeoutMS: Int64) {
         self.init()
-        lookMS = max(lookMS, min(timeoutMS / 2, Self.longestMS))
+        statusMS = max(statusMS, min(timeoutMS / 2, Self.longestMS))
         answerMS = max(answerMS, min(timeoutMS, Self.longestMS))
     }
 }

@@ -68,8 +68,6 @@ extension Preflight {
 }
 
 extension RegionView {
-    var hasOnlyDivergedNodeos: Bool { facts?.hasOnlyDivergedNodeos == true }
-
     /// Whether it can continue a branch that may differ from another region's.
     fileprivate func mayHaveForked(from others: [RegionView]) -> Bool {
         guard isActive != true else {

@@ -18,7 +18,7 @@ struct SwitchReader {
     /// The blocks fetched so far.
     var blocks: [BlockReference: LoggedBlock] = [:]
     /// The answers of the latest round.
-    private(set) var looks: [Side: RegionGroup.Look] = [:]
+    private(set) var latest: [Side: RegionStatus] = [:]
     /// The block from which the new region continued.
     private(set) var base: BlockReference?
     /// The block after `base`, and the peer that supplied it. A follower is independent of the block's producer.
@@ -29,25 +29,28 @@ struct SwitchReader {
     private static let withoutReport = Reading.silent("its leader gives no report of the region")
 
     mutating func read(for engine: RegionSwitch) -> (from: Reading, to: Reading) {
-        let waitForOld = groups[.from]?.startLook()
+        let waitForOld = groups[.from]?.requestStatus()
         // A witness can answer before the nodeos that the stop and the hand-over wait for.
         let needsNodeos = !engine.fromIsLost && [.begin, .catchUp, .stop, .hold].contains(engine.step)
-        let waitForNew = groups[.to]?.startLook { [neededNodeos] in !needsNodeos || $0.showsNodeos(neededNodeos) }
-        looks[.from] = waitForOld?()
-        looks[.to] = waitForNew?()
+        let waitForNew = groups[.to]?.requestStatus { [neededNodeos] in !needsNodeos || $0.showsNodeos(neededNodeos) }
+        latest[.from] = waitForOld?()
+        latest[.to] = waitForNew?()
         var from = reading(.from)
         if case .facts(let facts) = from {
             // The activation must carry the bytes of the old region's last block.
             if let head = facts.head, facts.activity != .active { fetch(head, from: [.from]) }
-            let report = looks[.from]?.leader.flatMap { try? inspector.document(Endpoints.region, of: $0.target) }
+            let report = latest[.from]?.leaseHolder.flatMap { try? inspector.document(Endpoints.region, of: $0.target) }
             from = report.map { .facts(facts.adding($0)) } ?? Self.withoutReport
         }
         let to = reading(.to)
-        guard case .facts(var facts) = to, let look = looks[.to], let leader = look.leader else { return (from, to) }
+        guard case .facts(var facts) = to, let current = latest[.to], let leader = current.leaseHolder else {
+            return (from, to)
+        }
         // The engine has not seen this reading yet, which may be the first one after the stop.
         let last: BlockReference? =
             if case .facts(let old) = from, old.activity != .active { old.head } else { engine.lastBlock }
-        facts.chain = Chain(look, needed: neededNodeos, last: last, height: looks[.from]?.leader?.status.chainHeight)
+        facts.chain = Chain(
+            current, needed: neededNodeos, last: last, height: latest[.from]?.leaseHolder?.status.chainHeight)
         let isActivated = facts.activity == .active && facts.activatedEpoch > record.toExpects
         // The status shows neither a provisional block, which matters before the switch begins, nor the base.
         let needsReport = facts.openSwitch == nil || isActivated
@@ -59,15 +62,15 @@ struct SwitchReader {
             if let report, report.activatedEpoch == facts.activatedEpoch { base = report.base }
             if let base { fetch(base, from: [.to, .from]) }
             facts.base = base
-            facts.witnessed = witness(look)
+            facts.witnessed = witness(current)
             if let proof, proof.isIndependent { facts.gapMS = proof.gapMS }
         }
         return (from, .facts(facts))
     }
 
     private func reading(_ side: Side) -> Reading {
-        guard let look = looks[side] else { return .silent("it cannot be reached") }
-        guard let status = look.leader?.status else { return .silent(look.trouble) }
+        guard let current = latest[side] else { return .silent("it cannot be reached") }
+        guard let status = current.leaseHolder?.status else { return .silent(current.trouble) }
         let production = status.production
         let activity: RegionActivity = production.state
         guard RegionActivity.known.contains(activity) else {
@@ -89,15 +92,16 @@ struct SwitchReader {
 
     private mutating func fetch(_ block: BlockReference, from sides: [Side]) {
         for side in sides where blocks[block] == nil {
-            blocks[block] = groups[side]?.block(block, from: looks[side]?.peers ?? [])
+            blocks[block] = groups[side]?.block(block, from: latest[side]?.blockSources ?? [])
         }
     }
 
     /// Returns a block above the base that a follower has. The leader's own copy is only kept for the report.
-    private mutating func witness(_ look: RegionGroup.Look) -> BlockReference? {
+    private mutating func witness(_ current: RegionStatus) -> BlockReference? {
         if let first, first.isIndependent { return first.block.reference }
         // Without a base, a new block cannot be told from one that existed before the activation.
-        guard let base, let leader = look.leader, leader.status.production.head?.blockNum ?? 0 > base.blockNum else {
+        guard let base, let leader = current.leaseHolder, leader.status.production.head?.blockNum ?? 0 > base.blockNum
+        else {
             return nil
         }
         let number = base.blockNum + 1
@@ -105,13 +109,13 @@ struct SwitchReader {
             let found = groups[.to]?.block("num=\(number)", from: peers)
             return found?.block.reference.blockNum == number && found?.block.previous == base.blockID ? found : nil
         }
-        if let (block, source) = firstBlock(from: look.peers.filter { $0 != leader.target }) {
+        if let (block, source) = firstBlock(from: current.blockSources.filter { $0 != leader.target }) {
             first = (block, source, true)
             return block.reference
         }
         if first == nil, let (block, source) = firstBlock(from: [leader.target]) { first = (block, source, false) }
         // With several producers, the next block may be another producer's. Then any later block at a follower counts.
-        let heads = look.statuses.filter { $0.peer.id != leader.status.peer.id }.compactMap(\.production.head)
+        let heads = current.statuses.filter { $0.peer.id != leader.status.peer.id }.compactMap(\.production.head)
         return heads.filter { $0.blockNum > number }.min { $0.blockNum < $1.blockNum }?.reference
     }
 
@@ -125,18 +129,18 @@ struct SwitchReader {
     }
 }
 
-extension RegionGroup.Look {
+extension RegionStatus {
     /// Whether that many usable nodeos have answered, with the leader's, or the region has none.
     func showsNodeos(_ needed: Int) -> Bool { Chain(self, needed: needed, last: nil, height: nil) != .unknown }
 }
 
 extension Chain {
-    init(_ look: RegionGroup.Look, needed: Int, last: BlockReference?, height: UInt32?) {
-        let leader = look.leader?.status.peer.id
-        let heads = look.statuses.compactMap { status in
+    init(_ current: RegionStatus, needed: Int, last: BlockReference?, height: UInt32?) {
+        let leader = current.leaseHolder?.status.peer.id
+        let heads = current.statuses.compactMap { status in
             status.nodeos?.usableHead.map { NodeosHead($0, isLeaders: status.peer.id == leader) }
         }
-        let hasNodeos = look.statuses.contains { $0.nodeos != nil }
+        let hasNodeos = current.statuses.contains { $0.nodeos != nil }
         self = hasNodeos ? Chain(heads, needed: needed, last: last, height: height) : .none
     }
 }

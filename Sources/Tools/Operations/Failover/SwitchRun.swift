@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Checks
 import CommandKit
 import SwitchEngine
 import Vocabulary
@@ -132,10 +133,10 @@ final class SwitchRun {
             let interruptions = runner.interruptions()
             if interruptions == 1 { engine.rollBack(because: "the operator interrupted it") }
             let (from, to) = reader.read(for: engine)
-            for look in reader.looks.values where look.isDenied { denial = look.trouble }
+            for current in reader.latest.values where current.isDenied { denial = current.trouble }
             for case .facts(let facts) in [from, to] where facts.openSwitch?.id == record.id { job.isSeen = true }
             if case .facts(let facts) = to, facts.activity != .active, engine.step == .activate,
-                let problem = reader.looks[.to]?.leader?.status.nodeos?.problem
+                let problem = reader.latest[.to]?.leaseHolder?.status.nodeos?.problem
             {
                 note("the leader of \(record.to): \(printable(problem, limit: 400))")
             }
@@ -160,14 +161,14 @@ final class SwitchRun {
 
     private func sendHeartbeats() {
         for request in engine.heartbeats(at: now) {
-            guard let leader = reader.looks[request.to]?.leader?.target else { continue }
+            guard let leader = reader.latest[request.to]?.leaseHolder?.target else { continue }
             let call = OperatorCall(request.call(packedBase: nil, givenUp: nil))
             reader.groups[request.to]?.post(call, runner.metadata(request.operation), to: leader)
         }
     }
 
     private func send(_ request: SwitchRequest) {
-        guard let group = reader.groups[request.to], let leader = reader.looks[request.to]?.leader else { return }
+        guard let group = reader.groups[request.to], let leader = reader.latest[request.to]?.leaseHolder else { return }
         let packedBase = request.base.flatMap { reader.blocks[$0]?.bytes }
         if let base = request.base, packedBase == nil {
             return note("no peer of \(record.from) gives block \(base.blockNum), which is to be the base")
@@ -207,7 +208,7 @@ final class SwitchRun {
     }
 
     private func announceTurn() {
-        let wait = job.isNow ? nil : TurnWait(reader.looks[.from]?.leader?.status)
+        let wait = job.isNow ? nil : TurnWait(reader.latest[.from]?.leaseHolder?.status)
         if let wait, !hasAnnouncedTurn { note(wait.text) }
         hasAnnouncedTurn = wait != nil
     }
@@ -283,8 +284,8 @@ final class SwitchRun {
     private var lostRegionAdvice: String {
         for (side, other) in [(Side.from, Side.to), (.to, .from)] {
             let (lost, remaining) = side == .from ? (record.from, record.to) : (record.to, record.from)
-            let isSilent = reader.looks[side]?.isSilent ?? job.regions.first { $0.name == lost }?.isSilent
-            guard !lost.isEmpty, isSilent == true, reader.looks[other]?.hears(lost) != true else { continue }
+            let isSilent = reader.latest[side]?.isSilent ?? job.regions.first { $0.name == lost }?.isSilent
+            guard !lost.isEmpty, isSilent == true, reader.latest[other]?.hears(lost) != true else { continue }
             return "; if \(lost) is lost for good: "
                 + shell("prodha failover --region \(remaining) --force --accept-loss")
         }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
 import CommandKit
 import Configuration
 import FoundationEssentials
@@ -27,8 +28,6 @@ public struct Credentials: Sendable {
 public struct CredentialChoice: Hashable, Sendable {
     /// A hint for an operator whose request was rejected.
     static let hint = "the credentials come from PRODHA_TOKEN, PRODHA_TOKEN_FILE or --cert"
-    static let remedy =
-        "use sudo on a peer's machine, set PRODHA_TOKEN or PRODHA_TOKEN_FILE to a token from the peers' api.token_file, or give --cert"
 
     public var authorityFile: String?
     public var certificateFile: String?

@@ -11,18 +11,6 @@ extension MembersDocument {
     var quorumForFiles: Int { members.allSatisfy(\.voter) ? quorumSize : members.count / 2 + 1 }
 }
 
-extension StatusDocument {
-    var hasChangedMembers: Bool { raft.membersIndex > 0 }
-}
-
-extension [StatusReply] {
-    /// The members after the latest change that any peer has applied. Nil if they never changed.
-    var changedMembers: MembersDocument? {
-        compactMap(\.answer?.status).filter(\.hasChangedMembers)
-            .max { $0.raft.membersIndex < $1.raft.membersIndex }.map { MembersDocument($0) }
-    }
-}
-
 /// The members of a group, as lines to paste into a configuration file.
 public struct MemberLines: Sendable {
     public var members: MembersDocument

@@ -118,31 +118,11 @@ extension RegionView {
     }
 
     var clause: (text: String, namesLeader: Bool) {
-        let cannot = isCertain ? "\(label) cannot produce" : "\(label) cannot produce, as far as can be seen from here"
-        let leads = leader.map { "peer \($0.id) leads" } ?? "nobody leads"
-        switch state {
-        case .producing(let id):
-            let text = producingClause
-            guard let leader else { return ("\(text) (peer \(id))", false) }
-            return id == leader.id ? (text, false) : ("\(text): peer \(id) still may, though \(leads) now", true)
-        case .severalMayProduce: return ("\(label) may fork", false)
-        case .standby where standing == .activating:
-            return ("\(label) has stopped, so that another region can start", false)
-        case .standby: return (isCertain ? "\(label) is standby" : "\(label) is standby, as its peers here say", false)
-        case .paused: return ("\(label) is paused \(pause?.attribution() ?? "by an operator")", false)
-        case .waiting(.leaseWait, let rest):
-            let time = rest.map { " \(span($0.value))" } ?? ""
-            return ("\(cannot) yet: \(leads) and waits\(time) for an earlier lease", true)
-        case .waiting(let reason, _): return ("\(cannot) yet: \(leads) \(reason.clause)", true)
-        case .stopped(.noQuorum):
-            return ("\(cannot): no quorum" + (leader == nil ? "" : ", \(leads) but hears too few"), true)
-        case .stopped(.noLeader), .stopped(.notLeader): return ("\(cannot): no leader", true)
-        case .stopped(let reason): return ("\(cannot): \(leads) \(printable(reason.clause, limit: 60))", true)
-        case .unknown:
-            let follows = leader.map { "peer \($0.id) leads, as others say, but does not answer itself" }
-            return ("whether \(label) produces is unknown: \(follows ?? "no peer names a leader")", true)
-        case .unreachable: return ("\(label) is unreachable", true)
-        }
+        guard case .producing(let id) = state else { return stateClause }
+        let text: String = producingClause
+        guard let leader else { return ("\(text) (peer \(id))", false) }
+        return id == leader.id
+            ? (text, false) : ("\(text): peer \(id) still may, though peer \(leader.id) leads now", true)
     }
 
     /// Distinguishes permission to produce from actual production.

@@ -5,6 +5,7 @@
 // answers, and `Report` formats the result.
 
 import APITypes
+import Checks
 import CommandKit
 import Configuration
 import FoundationEssentials

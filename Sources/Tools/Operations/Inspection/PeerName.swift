@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Checks
+
 /// A peer as the operator names it: `2`, `west/2`, `west-2`, its API, the address of its peer port, or their host.
 ///
 /// A text can have several readings: `bp-2` is peer 2 of a region `bp`, or a host. Only the known peers can decide, so

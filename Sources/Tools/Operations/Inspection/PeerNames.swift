@@ -1,16 +1,31 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
 import CommandKit
+import Configuration
 import Vocabulary
 
 // The one way in which all commands and the console find the peer that an operator names.
 
-extension PeerTarget {
-    /// `east/2`, or the API while region and id are not known.
-    public var label: String {
-        guard let region, let id else { return api?.place ?? "?" }
-        return "\(region)/\(id)"
+extension PeerView {
+    /// The API as the peer itself reports it. The command may reach it elsewhere: through a tunnel, or through a relay.
+    var ownAPI: ServiceURL? { status.flatMap { try? ServiceURL(parsing: $0.peer.api) } }
+    /// Where the command calls it, or else where it says that it listens.
+    public var api: ServiceURL? { report.target.api ?? ownAPI }
+
+    var apiText: String { api?.place ?? "?" }
+
+    /// Where its peer port is, as it and the others say.
+    private var addresses: [String] { [status?.peer.address].compactMap { $0 } + links.map(\.address) }
+    /// That of its peer port, since an API may listen on loopback only.
+    var host: String? { addresses.lazy.compactMap { try? ServiceURL(parsing: $0).host }.first ?? api?.host }
+
+    /// Whether `place` is this peer's Raft address, its API address, or the host of either.
+    fileprivate func isAt(_ name: PeerName) -> Bool {
+        let ofAPIs = [report.target.api, ownAPI].compactMap(\.self).flatMap { [$0.description, $0.place, $0.host] }
+        return ofAPIs.contains { name.isPlace($0) }
+            || addresses.contains { name.isPlace($0) || name.isPlace($0.prefix { $0 != ":" }) }
     }
 }
 

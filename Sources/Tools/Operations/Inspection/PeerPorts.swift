@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
 import Configuration
 import NIOCore
 import NIOPosix
@@ -10,14 +11,6 @@ import Vocabulary
 
 /// What a configuration file says about the peers' own ports. A command uses them when no API answers.
 struct PeerPorts: Hashable, Sendable {
-    /// The peer of the machine that the command runs on.
-    struct LocalPeer: Hashable, Sendable {
-        var region: String
-        var id: Int
-        /// Its systemd unit.
-        var service: String
-    }
-
     private let configuration: Configuration
     private let isSelfGiven: Bool
 
@@ -39,17 +32,17 @@ struct PeerPorts: Hashable, Sendable {
     private var candidates: [Peer] { configuration.peers.filter { !isSelfGiven || $0.id == configuration.selfID } }
 
     /// Nil on an operator's own machine.
-    private func localPeer(timeoutMS: Int64, on eventLoop: any EventLoop) -> EventLoopFuture<LocalPeer?> {
+    private func localPeer(timeoutMS: Int64, on eventLoop: any EventLoop) -> EventLoopFuture<MachinePeer?> {
         candidates.ofThisMachine(within: .milliseconds(timeoutMS), on: eventLoop).map(localPeer)
     }
 
-    private func localPeer(among local: [Peer]) -> LocalPeer? {
+    private func localPeer(among local: [Peer]) -> MachinePeer? {
         // Behind NAT a peer's address is not the machine's, but the unit's own file is there.
         let peer =
             local.count == 1
             ? local.first : isSelfGiven && UsualFile.isUsual(configuration.file) ? candidates.first : nil
         return peer.map {
-            LocalPeer(region: region, id: $0.id, service: UsualFile.service(of: configuration.file, peer: $0.id))
+            MachinePeer(region: region, id: $0.id, service: UsualFile.service(of: configuration.file, peer: $0.id))
         }
     }
 
@@ -60,7 +53,7 @@ struct PeerPorts: Hashable, Sendable {
     }
 
     /// The peer, if its API was not reached only because it listens on the loopback of another machine.
-    private func hiddenPeer(of report: StatusReply, local: LocalPeer?) -> Peer? {
+    private func hiddenPeer(of report: StatusReply, local: MachinePeer?) -> Peer? {
         guard report.target.region == region, report.failure?.mayBeOfFirewall == true else { return nil }
         return configuration.peers.first {
             $0.id == report.target.id && $0.id != local?.id && hasHiddenAPI($0)
@@ -71,7 +64,7 @@ struct PeerPorts: Hashable, Sendable {
     /// link to those that answered, and may belong to another group by now. The exception is a peer that has seen a copy,
     /// because this machine may be that copy, and has no other way to find out.
     private func examineHidden(
-        _ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop
+        _ reports: [StatusReply], local: MachinePeer?, timeoutMS: Int64, on eventLoop: any EventLoop
     )
         -> EventLoopFuture<[StatusReply]>
     {
@@ -125,7 +118,7 @@ struct PeerPorts: Hashable, Sendable {
     }
 
     /// Asks the peers of the file's region whose APIs refused the connection, or were silent.
-    private func askAll(_ reports: [StatusReply], local: LocalPeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
+    private func askAll(_ reports: [StatusReply], local: MachinePeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
         -> EventLoopFuture<[StatusReply]>
     {
         let identity = Result { try configuration.tls.map { try TLSIdentity($0) } }

@@ -1,40 +1,8 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
+import Checks
 import Configuration
 import Vocabulary
-
-/// A peer to send requests to.
-public struct PeerTarget: Hashable, Sendable {
-    public enum Origin: Hashable, Sendable {
-        /// The configuration file lists the peer.
-        case file
-        /// The operator gave its API address.
-        case given
-        /// Another peer reported it.
-        case derived
-    }
-
-    /// If only an API address was given, `region` and `id` are nil until the peer has answered.
-    public var region: String?
-    public var id: Int?
-    /// Nil if another peer reported this one without an API address.
-    public var api: ServiceURL?
-    public var origin: Origin
-
-    public init(region: String?, id: Int?, api: ServiceURL?, origin: Origin) {
-        self.region = region
-        self.id = id
-        self.api = api
-        self.origin = origin
-    }
-
-    /// "peer 2", or the API address while the id is unknown.
-    public var name: String { id.map { "peer \($0)" } ?? api?.place ?? "a peer" }
-    /// The operator named this API, in a file or an option. Only such APIs receive the token.
-    var isNamed: Bool { origin == .file || origin == .given }
-
-    func isSamePeer(as other: PeerTarget) -> Bool { region == other.region && id == other.id }
-}
 
 /// The peers that a command starts with, and the settings for calling them.
 public struct PeerSource: Hashable, Sendable {

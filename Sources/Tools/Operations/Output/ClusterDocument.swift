@@ -48,7 +48,7 @@ extension ReplicationLag: TreeValue {
 }
 
 extension Disagreement: TreeValue {
-    var document: Tree {
+    package var document: Tree {
         let camps: [Tree] = camps.map {
             ["says": $0.says, "peers": $0.peers, "file": $0.file, "minority": $0.isMinority]
         }

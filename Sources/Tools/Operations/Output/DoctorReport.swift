@@ -220,8 +220,8 @@ extension Finding.ID: TreeValue {
     public var document: Tree { ["check": check, "peer": peer] }
 }
 
-extension RegionView.Loss: TreeValue {
-    var document: Tree {
+extension AssumedLoss: TreeValue {
+    package var document: Tree {
         [
             "peers": peers, "site": site, "survives": survival == .survives, "obstacle": survival.obstacle,
             "stops": survival.stopped, "certain": survival.isSurvived != nil, "region": region,
@@ -231,12 +231,6 @@ extension RegionView.Loss: TreeValue {
 }
 
 extension RegionView {
-    /// Nil without an answer, and for a peer that is no longer a member.
-    package func isReady(_ peer: PeerView) -> Bool? {
-        guard let status = peer.status, !wasRemoved(status.peer.id) else { return nil }
-        return results(of: peer).obstacle == nil
-    }
-
     /// "ready", or the one reason why not.
     func readinessText(of peer: PeerView) -> String {
         if let obstacle = results(of: peer).obstacle {

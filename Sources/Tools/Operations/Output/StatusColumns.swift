@@ -76,8 +76,6 @@ extension ClusterView {
 }
 
 extension PeerView {
-    var apiText: String { api?.place ?? "?" }
-
     fileprivate var roleText: String? {
         status.map { isJoining ? "joining" : printable($0.raft.role.rawValue, limit: 16) }
     }

@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import Checks
 import CommandKit
 import HTTP
 import NIOCore
@@ -52,7 +53,7 @@ extension PeerReply {
         let message = "\(peer.name): \(text)"
         switch kind {
         case .done: return answer
-        case .denied: throw .denied("\(message); \(CredentialChoice.remedy)")
+        case .denied: throw .denied("\(message); \(PeerFailure.remedyForDenial)")
         case .postponed, .failed, .unknown, .notSent: throw .unreachable(message)
         case .refused:
             throw CommandError(message, name: OutcomeKind.refused.rawValue, exitCode: OutcomeKind.refused.exitCode)

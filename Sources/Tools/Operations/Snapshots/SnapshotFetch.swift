@@ -3,6 +3,7 @@
 import APITypes
 import Antelope
 import ChainFiles
+import Checks
 import CommandKit
 import HTTP
 import NIOCore

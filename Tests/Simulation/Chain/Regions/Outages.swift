@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import Checks
 import Operations
 import Raft
 import ReplicatedState

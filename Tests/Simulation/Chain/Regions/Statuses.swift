@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import Checks
 import Guard
 import Operations
 import Raft

@@ -136,7 +136,7 @@ import Vocabulary
         #expect(!group.status.contains("survive") && group.status.contains("1050"), "\(group.status)")
     }
 
-    @Test func aPeerFindsDeadPeersWithoutASurvey() {
+    @Test func aPeerFindsDeadPeersByItsLinks() {
         var group = Group { $0.kill(3) }
         let one = Facts(group.peers[0], others: [group.peers[1]], now: Group.inDays(0)).findings.complaints
         #expect(

@@ -1,11 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
-import Checks
 import CommandKit
 import Testing
 import Vocabulary
 
+@testable import Checks
 @testable import Operations
 
 /// What has not been read or tried has not passed.

@@ -40,7 +40,7 @@ struct Operator: Sendable {
                     },
                     ask: typed == nil ? nil : { _ in answers.isEmpty ? nil : answers.removeFirst() })
                 // These limits are in real time. Only a test that loses answers on purpose must see one run out.
-                runner.limits = .init(lookMS: 30_000, answerMS: fakes.world.fault == nil ? 30_000 : 60)
+                runner.limits = .init(statusMS: 30_000, answerMS: fakes.world.fault == nil ? 30_000 : 60)
                 runner.timing = Timing(now: { time }, timeOfDay: { 1_800_000_000_500 }, pause: { time += 5 * $0 })
                 continuation.resume(returning: runner.run(request))
             }

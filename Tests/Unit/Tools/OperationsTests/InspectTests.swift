@@ -13,6 +13,7 @@ import NIOPosix
 import Testing
 import Vocabulary
 
+@testable import Checks
 @testable import Configuration
 @testable import Operations
 @testable import StatusFixtures
@@ -450,7 +451,8 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
 
 @Suite struct NeighbourTests {
     @Test func anUnlistedMemberIsNotAMembershipChange() {
-        let region = RegionView(name: "east", reports: [PeerFixture.leader(1).report], quorumInFile: 2)
+        let region = RegionView(
+            checking: RegionStatus(name: "east", reports: [PeerFixture.leader(1).report], quorumInFile: 2))
         #expect(region.peers.map(\.report.failure) == [nil, .notListed, .notListed])
         #expect(!region.notices.contains { $0.contains("have changed") })
     }

@@ -4,6 +4,7 @@ import APITypes
 import Testing
 import Vocabulary
 
+@testable import Checks
 @testable import Operations
 @testable import StatusFixtures
 

@@ -10,6 +10,7 @@ import NIOHTTP1
 import Testing
 import Vocabulary
 
+@testable import Checks
 @testable import Operations
 @testable import StatusFixtures
 

@@ -7,6 +7,7 @@ import NIOCore
 import Testing
 import Vocabulary
 
+@testable import Checks
 @testable import Operations
 @testable import StatusFixtures
 

@@ -8,10 +8,11 @@ import SwitchEngine
 import Testing
 import Vocabulary
 
+@testable import Checks
 @testable import Operations
 @testable import StatusFixtures
 
-private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Look(reports: reports) }
+private func look(_ reports: [StatusReply]) -> RegionStatus { RegionStatus(name: "east", reports: reports) }
 
 @Suite struct RegionGroupTests {
     // MARK: - Finding the leader
@@ -22,13 +23,13 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
             $0.epoch = 99
         }
         let west = look([deposed.report, PeerFixture.leader(2).report, PeerFixture.follower(3).report])
-        #expect(west.leader?.status.peer.id == 2, "the later term counts")
+        #expect(west.leaseHolder?.status.peer.id == 2, "the later term counts")
         let waiting = PeerFixture.leader(2) {
             $0.can = false
             $0.lease = false
         }
         let none = look([waiting.report, missing(3)])
-        #expect(none.leader == nil)
+        #expect(none.leaseHolder == nil)
         #expect(none.trouble == "peer 2 leads and holds no lease")
         #expect(look([missing(1), missing(2)]).trouble == "no peer gives a status: connection refused")
         #expect(look([PeerFixture.follower(1).report]).trouble == "no peer that answers leads")
@@ -45,24 +46,25 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
         let inspector = net.inspector(.directory(try directory("east", ports)), timeout: .seconds(30))
         let targets = try directory("east", ports).targets
         let region = RegionView(
-            name: "east",
-            reports: targets.map { StatusReply(target: $0, outcome: .failure(.refused)) }, quorumInFile: 2)
-        let group = RegionGroup(region, inspector, .init(lookMS: 30_000))
+            checking: RegionStatus(
+                name: "east",
+                reports: targets.map { StatusReply(target: $0, outcome: .failure(.refused)) }, quorumInFile: 2))
+        let group = RegionGroup(region, inspector, .init(statusMS: 30_000))
         let started = ContinuousClock.now
         let found = await withCheckedContinuation { continuation in
-            Thread.detachNewThread { continuation.resume(returning: group.look()) }
+            Thread.detachNewThread { continuation.resume(returning: group.status()) }
         }
-        #expect(found.leader?.target.id == 2)
+        #expect(found.leaseHolder?.target.id == 2)
         #expect(found.statuses.count == 2)
         #expect(ContinuousClock.now - started < .seconds(20))
-        #expect(found.peers.map(\.id) == [3, 2], "the leader is asked last")
+        #expect(found.blockSources.map(\.id) == [3, 2], "the leader is asked last")
     }
 
     /// A leader and a quorum are enough, unless the switch waits for nodeos and a witness has answered first.
     @Test func morePeersArePolledUntilEnoughNodeosHaveAnswered() async throws {
         let loop = Loopback().loop
         func round(needed: Int, _ reports: [StatusReply]) -> [Bool] {
-            let promise = loop.makePromise(of: RegionGroup.Look.self)
+            let promise = loop.makePromise(of: RegionStatus.self)
             let round = RegionGroup.Round(promise, expected: 3) { $0.showsNodeos(needed) }
             defer { promise.fail(CancellationError()) }
             return reports.map { report in
@@ -145,7 +147,8 @@ private func look(_ reports: [StatusReply]) -> RegionGroup.Look { RegionGroup.Lo
         let ports = [try await net.serve { _, _ in answer }]
         let inspector = net.inspector(.directory(try directory("east", ports)), timeout: .seconds(60))
         let reports = try directory("east", ports).targets.map { StatusReply(target: $0, outcome: .failure(.refused)) }
-        let group = RegionGroup(RegionView(name: "east", reports: reports, quorumInFile: 1), inspector, .init())
+        let group = RegionGroup(
+            RegionView(checking: RegionStatus(name: "east", reports: reports, quorumInFile: 1)), inspector, .init())
         let found = await withCheckedContinuation { continuation in
             Thread.detachNewThread { continuation.resume(returning: group.block("num=7")?.block) }
         }

@@ -5,6 +5,7 @@ import Foundation
 import Testing
 import Vocabulary
 
+@testable import Checks
 @testable import CommandKit
 @testable import Operations
 @testable import StatusFixtures

@@ -1,12 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
-import Checks
 import CommandKit
 import Configuration
 import Testing
 import Vocabulary
 
+@testable import Checks
 @testable import Operations
 @testable import StatusFixtures
 

@@ -5,6 +5,7 @@ import Configuration
 import Testing
 import Vocabulary
 
+@testable import Checks
 @testable import Operations
 @testable import StatusFixtures
 

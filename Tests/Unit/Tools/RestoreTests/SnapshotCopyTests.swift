@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import Checks
 import CommandKit
 import Foundation
 import HTTP

@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
-import Checks
 import Vocabulary
 
 /// The peers of a group that are at one site, and whether the group would survive their loss.
@@ -13,7 +12,7 @@ public struct SiteView: Hashable, Sendable {
     /// The fastest round trip from the leader. Nil for the leader's own site, or if it was not measured.
     public var roundTrip: Milliseconds?
     /// Nil if the quorum is unknown.
-    var survival: Survival?
+    package var survival: Survival?
 
     /// Why the group would not go on as before without this site.
     public var obstacle: String? { survival?.obstacle }
@@ -21,7 +20,7 @@ public struct SiteView: Hashable, Sendable {
     public var isExpendable: Bool? { survival?.isSurvived }
 
     /// "west, 30 ms away: without it the group goes on".
-    var text: String {
+    package var text: String {
         let place = printable(name, limit: 64) + (isPreferred ? ", where leadership belongs" : "")
         let distance = roundTrip.map { ", \(span($0.value)) away" } ?? ""
         let loss =
@@ -37,7 +36,7 @@ public struct SiteView: Hashable, Sendable {
 
 extension RegionView {
     /// Finds a site, ignoring case.
-    func site(named name: String) -> SiteView? {
+    package func site(named name: String) -> SiteView? {
         sites.first { $0.name == name } ?? sites.first { $0.name.lowercased() == name.lowercased() }
     }
 

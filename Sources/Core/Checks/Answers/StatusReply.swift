@@ -1,6 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
-import HTTP
 import Vocabulary
 
 /// The result of one status request.
@@ -45,40 +44,17 @@ public struct PeerAnswer: Hashable, Sendable {
         self.roundTrip = roundTrip
     }
 
-    var id: Int { status.peer.id }
-    var term: UInt64 { status.raft.term }
-    var members: [Int] { (status.peers.map(\.id) + [id]).sorted() }
+    package var id: Int { status.peer.id }
+    package var term: UInt64 { status.raft.term }
+    package var members: [Int] { (status.peers.map(\.id) + [id]).sorted() }
     /// The leader according to this peer. Its own role takes precedence over its `leader_id`.
-    var leaderID: Int? { status.raft.role == .leader ? id : status.raft.leaderID >= 0 ? status.raft.leaderID : nil }
-}
-
-extension StatusDocument {
-    private struct Schema: Document {
-        var schemaVersion: SchemaVersion
-    }
-
-    private struct Program: Document {
-        struct Peer: DocumentPart {
-            var version: String
-        }
-
-        var peer: Peer
-    }
-
-    /// Checks the versions first, because a status of another one may lack members that this one requires.
-    init(supported json: some Collection<UInt8>) throws(PeerFailure) {
-        if let schema: SchemaVersion = try? Schema(json: json).schemaVersion, schema != .current {
-            throw .otherSchemaVersion(schema.number)
-        }
-        if let outdated: OutdatedVersion = try? OutdatedVersion(Program(json: json).peer.version) {
-            throw .outdated(outdated)
-        }
-        do { try self.init(json: json) } catch { throw .garbage("\(error)") }
+    package var leaderID: Int? {
+        status.raft.role == .leader ? id : status.raft.leaderID >= 0 ? status.raft.leaderID : nil
     }
 }
 
 /// Why a peer returned no status.
-public enum PeerFailure: Error, Hashable, Sendable {
+public enum PeerFailure: Error, Hashable, Sendable, CustomStringConvertible {
     case refused
     /// The connection failed, but was not refused.
     case cannotConnect(String)
@@ -105,8 +81,9 @@ public enum PeerFailure: Error, Hashable, Sendable {
     /// The name in JSON and TSV output.
     public var name: String { texts.name }
     public var message: String { texts.message }
+    public var description: String { printable(message) }
     /// Describes the peer in the headline.
-    var adjective: String { texts.adjective }
+    package var adjective: String { texts.adjective }
 
     private var texts: (name: String, adjective: String, message: String) {
         switch self {
@@ -132,7 +109,10 @@ public enum PeerFailure: Error, Hashable, Sendable {
         }
     }
 
-    var outdatedVersion: OutdatedVersion? { if case .outdated(let version) = self { version } else { nil } }
+    package var outdatedVersion: OutdatedVersion? { if case .outdated(let version) = self { version } else { nil } }
+
+    package static let remedyForDenial: String =
+        "use sudo on a peer's machine, set PRODHA_TOKEN or PRODHA_TOKEN_FILE to a token from the peers' api.token_file, or give --cert"
 
     /// The token is missing or was rejected.
     public var isDenial: Bool {
@@ -141,7 +121,7 @@ public enum PeerFailure: Error, Hashable, Sendable {
     }
 
     /// A firewall in front of the API can cause it, whether or not the peer runs.
-    var mayBeOfFirewall: Bool {
+    package var mayBeOfFirewall: Bool {
         switch self {
         case .refused, .cannotConnect, .noAnswer: true
         default: false
@@ -149,7 +129,7 @@ public enum PeerFailure: Error, Hashable, Sendable {
     }
 
     /// The peer sent nothing at all.
-    var isSilence: Bool {
+    package var isSilence: Bool {
         switch self {
         case .refused, .cannotConnect, .noAnswer, .notListed, .portUnreachable: true
         // A proxy reports that its upstream is down.
@@ -160,31 +140,6 @@ public enum PeerFailure: Error, Hashable, Sendable {
     }
 }
 
-extension PeerFailure: CustomStringConvertible {
-    public var description: String { printable(message) }
-
-    init(_ error: any Error, timeoutMS: Int64) {
-        switch error as? HTTPClientError {
-        case nil: self = error as? PeerFailure ?? .cannotConnect("\(error)")
-        case .badURL(let text): self = .cannotBeCalled(text)
-        case .notPassedOn(let text): self = .cannotConnect(text)
-        case .cannotConnect(let failure):
-            self =
-                switch failure.kind {
-                case .refused: .refused
-                case .timedOut: .noAnswer(withinMS: timeoutMS)
-                case .unknownHost: .cannotConnect("host name not known")
-                case .other: .cannotConnect(failure.reason)
-                }
-        case .noAnswer, .cancelled: self = .noAnswer(withinMS: timeoutMS)
-        case .closedEarly: self = .brokenOff
-        case .badAnswer(let what): self = .garbage("not HTTP (\(what))")
-        case .answerTooLarge(let limit): self = .garbage("over \(limit) bytes")
-        }
-    }
-
-}
-
 /// The results of one round of status requests.
 public struct Inspection: Hashable, Sendable {
     /// One report per peer, in the order of the file.
@@ -192,9 +147,9 @@ public struct Inspection: Hashable, Sendable {
     /// The configuration file's `leader_election_quorum_size`, keyed by the file's own region.
     public var quorumInFile: [String: Int]
     /// Nil unless the command has looked for this machine's peer.
-    var localPeer: PeerPorts.LocalPeer?
+    package var localPeer: MachinePeer?
     /// The peers whose peer ports the command has asked.
-    var triedPorts: [PeerTarget] = []
+    package var triedPorts: [PeerTarget] = []
 
     /// Peers that were removed from their group are left out, unless they still answer.
     public init(reports: [StatusReply], quorumInFile: [String: Int] = [:]) {
@@ -206,5 +161,17 @@ public struct Inspection: Hashable, Sendable {
             return members.members.contains { $0.id == id }
         }
         self.quorumInFile = quorumInFile
+    }
+}
+
+extension StatusDocument {
+    package var hasChangedMembers: Bool { raft.membersIndex > 0 }
+}
+
+extension [StatusReply] {
+    /// The members after the latest change that any peer has applied. Nil if they never changed.
+    package var changedMembers: MembersDocument? {
+        compactMap(\.answer?.status).filter(\.hasChangedMembers)
+            .max { $0.raft.membersIndex < $1.raft.membersIndex }.map { MembersDocument($0) }
     }
 }

@@ -4,35 +4,35 @@ import APITypes
 import Vocabulary
 
 /// A fact that the peers of a region report differently.
-struct Disagreement: Hashable, Sendable {
-    enum Subject: String, Hashable, Sendable {
+package struct Disagreement: Hashable, Sendable {
+    package enum Subject: String, Hashable, Sendable {
         case leader, term, epoch, quorum, members
         case regionState = "region_state"
 
-        var text: String { self == .regionState ? "the region's state" : "the \(rawValue)" }
+        package var text: String { self == .regionState ? "the region's state" : "the \(rawValue)" }
     }
 
     /// The peers that report the same value.
-    struct Camp: Hashable, Sendable {
+    package struct Camp: Hashable, Sendable {
         /// "peer 2 leads (term 7)".
-        var says: String
-        var peers: [Int]
+        package var says: String
+        package var peers: [Int]
         /// The configuration file has this value too.
-        var file: Bool
+        package var file: Bool
         /// The camp is smaller than the largest one. After a tie for the largest, no camp is a minority.
-        var isMinority: Bool
+        package var isMinority: Bool
     }
 
-    var subject: Subject
+    package var subject: Subject
     /// Largest first.
-    var camps: [Camp]
+    package var camps: [Camp]
     /// The rule that settles the disagreement, if there is one.
-    var note: String?
+    package var note: String?
 
     /// It does not pass by itself.
     var isAboutFiles: Bool { subject == .quorum || subject == .members }
 
-    var sentence: String {
+    package var sentence: String {
         let sides = camps.map { camp in
             let verb = camp.peers.count + (camp.file ? 1 : 0) == 1 ? "says" : "say"
             let sources = (camp.peers.isEmpty ? [] : [peerNames(camp.peers)]) + (camp.file ? ["the file"] : [])
@@ -60,8 +60,8 @@ struct Disagreement: Hashable, Sendable {
     }
 }
 
-extension RegionView {
-    var disagreements: [Disagreement] {
+extension ObservedRegion {
+    package var disagreements: [Disagreement] {
         var aboutLeader = Disagreement(.leader, answers, \.leaderID) { id, answers in
             let terms = Set(answers.map(\.term)).sorted().map(String.init)
             return (id.map { "peer \($0) leads" } ?? "that nobody leads")

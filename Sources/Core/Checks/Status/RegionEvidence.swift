@@ -1,42 +1,41 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
-import Checks
 import Vocabulary
 
 // What a switch needs to know about a region, derived from the statuses of its own peers and of other regions.
 
-extension RegionView {
+extension ObservedRegion {
     /// The highest block that is known to be committed.
-    var head: BlockReference? {
+    package var head: BlockReference? {
         peers.compactMap(\.status?.production.head).max { $0.blockNum < $1.blockNum }?.reference
     }
 
-    var hasNodeos: Bool { peers.contains { $0.status?.nodeos != nil } }
-    var quorumOrMajority: Int { quorum ?? total / 2 + 1 }
+    package var hasNodeos: Bool { peers.contains { $0.status?.nodeos != nil } }
+    package var quorumOrMajority: Int { quorum ?? total / 2 + 1 }
 
     /// True if the leader answers and holds the lease.
-    var hasLiveLeader: Bool {
+    package var hasLiveLeader: Bool {
         leaderStatus?.holdsLease ?? false
     }
 
     /// True if no peer sent any response, not even a malformed one.
-    var isSilent: Bool { up == 0 && peers.allSatisfy { $0.report.failure?.isSilence == true } }
+    package var isSilent: Bool { up == 0 && peers.allSatisfy { $0.report.failure?.isSilence == true } }
 
     /// True if the peers of `other` have heard this region recently.
-    func isHeard(by other: RegionView) -> Bool {
-        other.heard.contains { $0.name == name && $0.isRecent }
-    }
+    func isHeard(by other: Self) -> Bool { other.hears(name) }
+
+    package func hears(_ region: String?) -> Bool { heard.contains { $0.name == region && $0.isRecent } }
 
     /// A region whose peers have booted beside dirty nodeos has a leader, and yet makes no block and cannot hand over.
-    var mayProduce: Bool {
+    package var mayProduce: Bool {
         guard hasLiveLeader else { return false }
         let isUsable: Bool = answers.contains { $0.status.nodeos?.usableHead != nil }
         return !hasNodeos || isUsable && leaderStatus?.production.looksForSurvivor != true
     }
 
     /// The region's highest known block, according to its own peers or to what others have `heard` from it.
-    func lastKnown(_ heard: [HeardRegion]) -> GivenUpRegion.Known? {
+    package func lastKnown(_ heard: [HeardRegion]) -> GivenUpRegion.Known? {
         var reports: [GivenUpRegion.Known] = []
         for status in peers.compactMap(\.status) {
             guard let head = status.production.head else { continue }
@@ -53,18 +52,18 @@ extension RegionView {
     }
 
     /// The epoch of the region's last activation, according to its own peers or to `other`. 0 if it is unknown.
-    func lastActivated(_ other: RegionView) -> Epoch {
+    func lastActivated(_ other: Self) -> Epoch {
         max(activatedEpoch ?? .unset, other.lastHeard(of: self)?.report?.activatedEpoch ?? .unset)
     }
 
     /// What the peers of the other regions know against a confirmation of this one, whose own peers may not reach them.
-    var signOfOtherActiveRegion: String? {
-        let statuses = otherRegions.compactMap(\.first)
+    package var signOfOtherActiveRegion: String? {
+        let statuses = surroundings.otherRegions.compactMap(\.first)
         if let active = statuses.first(where: \.production.regionActive) {
             return "\(printable(active.peer.region, limit: 64)) says that it is active"
         }
         guard let own = activatedEpoch else { return nil }
-        for status in otherRegions.joined() {
+        for status in surroundings.otherRegions.joined() {
             let later = status.regions.compactMap(\.report).first {
                 $0.region != name && $0.state == .active && $0.activatedEpoch > own
             }
@@ -75,10 +74,10 @@ extension RegionView {
         return nil
     }
 
-    func lastHeard(of other: RegionView) -> HeardRegion? { heard.first { $0.name == other.name } }
+    package func lastHeard(of other: Self) -> HeardRegion? { heard.first { $0.name == other.name } }
 
     /// The reports of all its peers about other regions.
-    var heardEverywhere: [HeardRegion] {
+    package var heardEverywhere: [HeardRegion] {
         answers.flatMap { answer in
             answer.status.regions.prefix(ClusterView.maxReported).map { HeardRegion(region: $0, by: answer.id) }
         }
@@ -86,7 +85,7 @@ extension RegionView {
 
     /// The blocks of another region that this region's peers have fetched, highest first. It omits blocks that conflict
     /// with that region's latest reported head, because they date from before that region was superseded.
-    func held(of region: String) -> [(block: BlockReference, peer: Int)] {
+    package func held(of region: String) -> [(block: BlockReference, peer: Int)] {
         let heard = heardEverywhere.filter { $0.name == region }
         let newest = heard.compactMap(\.report?.epoch).max()
         let head = heard.compactMap(\.report).filter { $0.epoch == newest }.compactMap(\.head)
@@ -100,11 +99,11 @@ extension RegionView {
 
 extension StatusDocument {
     /// A peer that may produce holds the lease, too.
-    var holdsLease: Bool { raft.lease.held || production.canProduce }
+    package var holdsLease: Bool { raft.lease.held || production.canProduce }
 }
 
 extension StatusDocument.Head {
-    var reference: BlockReference { BlockReference(blockNum: blockNum, blockID: blockID) }
+    package var reference: BlockReference { BlockReference(blockNum: blockNum, blockID: blockID) }
 }
 
 extension [RegionView] {

@@ -1,85 +1,76 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
-import Checks
 import Vocabulary
 
-/// The facts of the checks that show only when the peers' answers are put side by side.
-extension RegionView {
-    var survey: Facts.Survey {
-        var survey = Facts.Survey()
-        survey.alarms = contradictions.map { Symptom($0) }
-        survey.production = [standstill].compactMap(\.self)
-        survey.localPeer = [stoppedLocalPeer?.symptom].compactMap(\.self)
-        if !hasQuorum, let quorum {
-            survey.quorum = [Symptom("fewer than the quorum of \(quorum) answer", involving: ids)]
-        }
+/// The symptoms that show only when the answers of all peers are put side by side.
+extension ObservedRegion {
+    var lackOfQuorum: Symptom? {
         if lacksVotes {
-            survey.quorum = [
-                Symptom(
-                    "too few peers have kept their data and their vote",
-                    remedy:
-                        "start the peers that have their data; if it is lost for good, on a machine that has kept it: prodha survive{region}"
-                )
-            ]
+            return Symptom(
+                "too few peers have kept their data and their vote",
+                remedy:
+                    "start the peers that have their data; if it is lost for good, on a machine that has kept it: prodha survive{region}"
+            )
         }
-        survey.silentPeers = peers.compactMap(\.silence)
-        survey.agreement = disagreements.map { Symptom($0.sentence, involving: $0.isAboutFiles ? [] : ids) } + strays
-        survey.timings = [slowRoundTrip].compactMap(\.self)
-        survey.orphanedBlock = [stopOnOrphanedBlock].compactMap(\.self)
-        survey.regions = [switchSymptom].compactMap(\.self)
-        survey.silentRegions = silentRegions
-        survey.otherRegions = otherRegions.compactMap { statuses in
-            statuses.first.map { Facts($0, others: Array(statuses.dropFirst()), now: answers.first?.at ?? .now) }
-        }
-        survey.hasOtherRegions = hasOtherRegions
-        return survey
+        guard !hasQuorum, let quorum else { return nil }
+        return Symptom("fewer than the quorum of \(quorum) answer", involving: ids)
     }
+
+    var lackOfAgreement: [Symptom] {
+        disagreements.map { Symptom($0.sentence, involving: $0.isAboutFiles ? [] : ids) } + strays
+    }
+
+    var silentPeers: [SilentPeer] { peers.compactMap(\.silence) }
 
     private var arrivingBlocksText: String? { answers.map(\.status).arrivingBlocksText }
 
-    private var ids: [Int] { peers.compactMap(\.id) }
+    var ids: [Int] { peers.compactMap(\.id) }
 
-    var stoppedLocalPeer: PeerPorts.LocalPeer? {
+    package var stoppedLocalPeer: MachinePeer? {
         peers.contains { $0.id == localPeer?.id && $0.isDown } ? localPeer : nil
     }
 
-    private var standstill: Symptom? {
+    package var standstill: Symptom? {
         let isAsIntended = producers.count == 1 || state == .standby
         if state == .standby, isNoOtherRegionActive, let remedy = remedyOfUnseenChain {
-            return Symptom(clause.text, remedy: remedy, involving: ids, relation: .unrelated)
+            return Symptom(stateClause.text, remedy: remedy, involving: ids, relation: .unrelated)
         }
         // A survivor is a quorum by itself, however many members are silent.
         if isAsIntended, isCertain || hasQuorum, leader?.isSelfDeclared == true { return nil }
         switch state {
         case .paused:
-            return Symptom(clause.text, remedy: "when the reason is gone: prodha resume{region}", relation: .unrelated)
+            return Symptom(
+                stateClause.text, remedy: "when the reason is gone: prodha resume{region}", relation: .unrelated)
         case .stopped(.regionUnconfirmed), .waiting(.regionUnconfirmed, _):
-            return Symptom(clause.text, remedy: remedyOfMissingConfirmation, involving: ids, relation: .unrelated)
+            return Symptom(stateClause.text, remedy: remedyOfMissingConfirmation, involving: ids, relation: .unrelated)
         case .stopped(.otherSigner), .waiting(.otherSigner, _):
-            return Symptom(clause.text, remedy: remedyOfOtherSigner, involving: ids, relation: .unrelated)
+            return Symptom(stateClause.text, remedy: remedyOfOtherSigner, involving: ids, relation: .unrelated)
         case .stopped(.askingMembers) where remedyOfUnseenChain != nil,
             .waiting(.askingMembers, _) where remedyOfUnseenChain != nil:
-            return Symptom(clause.text, remedy: remedyOfUnseenChain, involving: ids, relation: .unrelated)
+            return Symptom(stateClause.text, remedy: remedyOfUnseenChain, involving: ids, relation: .unrelated)
         case .stopped(.regionsInConflict):
             let choice = shell("prodha failover --region \(label) --accept-loss")
             return Symptom(
-                clause.text, remedy: "if this lasts, choose the region with the right chain; for \(label): \(choice)",
+                stateClause.text,
+                remedy: "if this lasts, choose the region with the right chain; for \(label): \(choice)",
                 involving: ids, relation: .unrelated)
         case .stopped(let reason), .waiting(let reason, _):
             return Symptom(
-                clause.text, remedy: (reason.isOfNodeos ? "on {host}: " : "") + reason.message,
+                stateClause.text, remedy: (reason.isOfNodeos ? "on {host}: " : "") + reason.message,
                 involving: reason.isOfNodeos ? [] : ids)
         case .standby, .producing:
             return Symptom(
                 .sentence, "no leader of \(label) is confirmed by a quorum here", label: "leader unconfirmed",
                 involving: ids)
-        case .unknown: return Symptom(.sentence, clause.text, label: "production unknown", involving: ids)
-        case .severalMayProduce, .unreachable: return Symptom(clause.text, involving: ids)
+        case .unknown: return Symptom(.sentence, stateClause.text, label: "production unknown", involving: ids)
+        case .severalMayProduce, .unreachable: return Symptom(stateClause.text, involving: ids)
         }
     }
 
-    private var isNoOtherRegionActive: Bool { !otherRegions.joined().contains(where: \.production.regionActive) }
+    private var isNoOtherRegionActive: Bool {
+        !surroundings.otherRegions.joined().contains(where: \.production.regionActive)
+    }
 
     private var remedyOfOtherSigner: String {
         let stopped: String = shell("prodha confirm --region \(label) --old-producer-stopped")
@@ -121,19 +112,8 @@ extension RegionView {
             + shell("prodha confirm --region \(label) --reason \(reason)")
     }
 
-    private var switchSymptom: Symptom? {
-        if let openSwitch { return Symptom("\(openSwitch.text) has not ended") }
-        guard let readiness, !readiness.refusals.isEmpty else { return nil }
-        // A silent region that produces is a finding of its own.
-        if !silentRegions.isEmpty, readiness.refusals.allSatisfy({ $0.check == .blocksArrive }) { return nil }
-        let isOwnFault = readiness.refusals.allSatisfy { $0.region == name }
-        return Symptom(
-            readiness.text, remedy: readiness.refusals.map(\.remedy).uniqued().joined(separator: "; "),
-            involving: isOwnFault ? ids : [])
-    }
-
     /// Peers that should not run, or that are ahead of the leader.
-    var strays: [Symptom] {
+    package var strays: [Symptom] {
         answers.compactMap { answer in
             if wasRemoved(answer.id) {
                 let service = answer.status.evidence.service
@@ -147,7 +127,7 @@ extension RegionView {
         }
     }
 
-    private var slowRoundTrip: Symptom? {
+    var slowRoundTrip: Symptom? {
         guard [.noLeader, .noQuorum].contains(state.reason), let quorum else { return nil }
         for answer in answers {
             guard let time = answer.status.peers.compactMap(\.rttMS).reachingQuorum(of: quorum),
@@ -158,9 +138,32 @@ extension RegionView {
         }
         return nil
     }
+
+    /// nodeos may leave its own block for another one of that height only when the other's child arrives. If every nodeos
+    /// that runs is in that position, nobody can make the child.
+    var stopOnOrphanedBlock: Symptom? {
+        let attached = answers.filter { $0.status.nodeos?.reachable == true }
+        func waitsForChild(_ peer: PeerAnswer) -> Bool {
+            // A nodeos that cannot follow for another reason reports it as its problem.
+            guard let nodeos = peer.status.nodeos, nodeos.condition == .diverged, nodeos.problem == nil else {
+                return false
+            }
+            return nodeos.distance == 0 && peer.status.production.regionActive
+        }
+        guard producers.isEmpty, let block = attached.first?.status.nodeos?.head?.blockNum,
+            attached.allSatisfy(waitsForChild)
+        else { return nil }
+        let names = peerNames(attached.map(\.id))
+        return Symptom(
+            "the nodeos of \(names) holds an abandoned block \(block), and leaves it only for block \(UInt64(block) + 1), "
+                + "which no running nodeos can make",
+            remedy:
+                "bring back the peer that made the committed block \(block); only if it is lost, on the machine of this nodeos: prodha reinit"
+        )
+    }
 }
 
-extension PeerPorts.LocalPeer {
+extension MachinePeer {
     var symptom: Symptom { Symptom(.it, "does not run on this machine").about(id) }
 }
 
@@ -186,7 +189,7 @@ extension PeerView {
         }
         let elsewhere = "on {host}: prodha status; if it gives none there either: systemctl restart {service}"
         switch failure {
-        case _ where failure.isDenial: return unasked(CredentialChoice.remedy, seen: ofAPI)
+        case _ where failure.isDenial: return unasked(PeerFailure.remedyForDenial, seen: ofAPI)
         case .httpError(_, name: .some, _): return unasked(elsewhere, seen: ofAPI)
         case .outdated: return unasked(OutdatedVersion.remedy, seen: failure.message)
         case .cannotBeCalled: return unasked(elsewhere, seen: failure.message)
@@ -198,7 +201,7 @@ extension PeerView {
                 : SilentPeer(id, failure.silence, seen: failure.message)
         case _ where !failure.isSilence:
             return unasked(
-                "correct its api address, \(apiText), in this machine's file, or use a prodha of its version",
+                "correct its api address, \(report.target.api?.place ?? "?"), in this machine's file, or use a prodha of its version",
                 seen: ofAPI)
         default:
             return isRunning

@@ -1,15 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
-import Checks
-import CommandKit
 import Vocabulary
 
 /// Whether a standby region could take over now.
 public struct SwitchReadiness: Hashable, Sendable {
     /// Forced while the active region is unreachable, and otherwise planned.
-    let kind: SwitchKind
-    let refusals: [Finding]
+    package let kind: SwitchKind
+    package let refusals: [Finding]
     /// A switch would begin, and the region could then serve without the active one.
     public let isReady: Bool
     /// "ready, last drill 12 days ago: 0.8 s", "not ready: west: peer 5's chain is 1,200 blocks behind".

@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
-import Checks
-import CommandKit
 import Vocabulary
 
 /// Checks, from one round of statuses, whether a region could take over now. `prodha failover` uses it before it
@@ -20,7 +18,7 @@ public struct Preflight: Sendable {
     public let isOnOwnBranch: Bool
     private let acceptsFaults: Bool
     /// The operator has given `--old-region-stopped`.
-    let hasSeenStop: Bool
+    package let hasSeenStop: Bool
     /// The peers' own answer about arriving blocks holds, as for `prodha activate`. That is so if all regions are standby, and
     /// for `--own-branch` among other producers, which the peers would refuse themselves.
     private var isJudgedByPeers = false
@@ -36,13 +34,13 @@ public struct Preflight: Sendable {
     public var refusals: [Finding] { findings.filter { $0.severity >= .fault } }
     public var passes: Bool { refusals.isEmpty && !isActiveAlready }
     /// No region is active, or several are: a planned switch has none to take over from.
-    var isUndecided: Bool { refusals.contains { [.noneActive, .severalActive].contains($0.check) } }
+    package var isUndecided: Bool { refusals.contains { [.noneActive, .severalActive].contains($0.check) } }
     /// Nothing refuses the switch but faults of the new region, which the operator can accept.
-    private(set) var needsConsent = false
+    package private(set) var needsConsent = false
     /// The switch gives up a region that may be active, so it matters whether blocks still arrive.
-    private(set) var asksChain = false
+    package private(set) var asksChain = false
     /// They did in the producer's last turn, and none is due now.
-    private(set) var mayHaveStoppedSince = false
+    package private(set) var mayHaveStoppedSince = false
     /// The peers' last answer to that question.
     public private(set) var arrival: BlockArrival = .noSign
 
@@ -57,8 +55,9 @@ public struct Preflight: Sendable {
         self.kind = kind
         self.acceptsFaults = acceptsFaults || kind == .forced
         guard let new = regions.first(where: { $0.name == target }) else {
-            let error = CommandError.unknownRegion(target, known: regions.compactMap(\.name))
-            add(.unknownRegion, nil, "\(error)", "name one that is there")
+            add(
+                .unknownRegion, nil, unknownRegionText(target, known: regions.compactMap(\.name)),
+                "name one that is there")
             return
         }
         to = new
@@ -84,7 +83,7 @@ public struct Preflight: Sendable {
     }
 
     /// Whether an operator who has confirmed the other one has confirmed this one, too.
-    func isSameSwitch(as other: Preflight) -> Bool {
+    package func isSameSwitch(as other: Preflight) -> Bool {
         (kind, isOnOwnBranch, from?.name) == (other.kind, other.isOnOwnBranch, other.from?.name)
     }
 
@@ -98,7 +97,7 @@ public struct Preflight: Sendable {
             toExpects: to?.epoch ?? .unset)
     }
 
-    mutating func add(
+    package mutating func add(
         _ check: Check, _ region: RegionView?, _ what: String, _ remedy: String, as severity: Check.Severity? = nil
     ) {
         findings.append(Finding(check, Symptom(what, remedy: remedy, severity: severity), region: region?.name))
@@ -327,7 +326,9 @@ public struct Preflight: Sendable {
     /// - Returns: whether it has refused.
     @discardableResult private mutating func refuseIfUnreadable(_ region: RegionView) -> Bool {
         if region.isDenied {
-            add(.denied, region, "the peers of \(region.label) answer and refuse the token", CredentialChoice.remedy)
+            add(
+                .denied, region, "the peers of \(region.label) answer and refuse the token", PeerFailure.remedyForDenial
+            )
         } else if region.up == 0, let outdated: OutdatedVersion = region.outdatedVersion {
             add(.outdated, region, "\(region.label) \(outdated)", OutdatedVersion.remedy)
         } else {
@@ -533,7 +534,7 @@ public struct Preflight: Sendable {
         if let text = versionDifference(answers, naming: enumeration) {
             add(.versionsDiffer, nil, text, "finish the update")
         }
-        if let clocks = ClockSpread(answers), clocks.apart > LiveCheck.clockSkewWarningMS {
+        if let clocks = ClockSpread(answers), clocks.apart > Margin.clock.value {
             add(
                 .clocksDiffer, nil, clocks.text, "synchronize their clocks",
                 as: clocks.apart > Self.maxSwitchClockSkewMS ? .fault : .warning)

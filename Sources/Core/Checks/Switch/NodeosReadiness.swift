@@ -1,13 +1,11 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
-import Checks
-import CommandKit
 import Vocabulary
 
 /// Which nodeos of a standby region could continue the chain. The checks before a switch and the switch itself ask for the
 /// same, so a switch that has passed them does not wait for another nodeos.
-struct NodeosReadiness {
+package struct NodeosReadiness {
     /// How far a nodeos may lag on a chain that grows.
     static let reach = Int64(Margin.replication)
 
@@ -16,10 +14,10 @@ struct NodeosReadiness {
     let distant: [String]
     /// Why each of the others is not ready.
     let troubles: [String]
-    let ready: [PeerView]
+    package let ready: [PeerView]
 
     /// - Parameter old: nil if it is lost.
-    init(of new: RegionView, following old: RegionView?) {
+    package init(of new: RegionView, following old: RegionView?) {
         attached = new.peers.compactMap { peer in peer.status?.nodeos.map { (peer, $0) } }
         let faults = new.findings.filter { $0.check.subject == .chainHead }.uniqued(by: \.peer)
         // On a chain at rest, no new block makes a nodeos ask for those that it has missed. The switch brings only the last one.
@@ -36,18 +34,18 @@ struct NodeosReadiness {
     }
 }
 
-extension RegionView {
+extension ObservedRegion {
     /// Other producers build the chain, too, so it grows whatever this region does.
-    var isAmongOthers: Bool { answers.map(\.status).isAmongOthers }
+    package var isAmongOthers: Bool { answers.map(\.status).isAmongOthers }
 
     /// The highest block that a forced switch would ask for, if no usable nodeos of the region has it.
-    var announcedBeyondNodeos: (block: StatusDocument.AnnouncedBlock, highest: UInt32)? {
+    package var announcedBeyondNodeos: (block: StatusDocument.AnnouncedBlock, highest: UInt32)? {
         let announced = peers.compactMap(\.status?.nodeos?.announcedHead).max { $0.blockNum < $1.blockNum }
         guard let announced, let highest = highestNodeos?.height, announced.blockNum > highest else { return nil }
         return (announced, highest)
     }
 
-    var highestNodeos: (peer: PeerView, height: UInt32)? {
+    package var highestNodeos: (peer: PeerView, height: UInt32)? {
         peers.compactMap { peer in peer.status?.nodeos?.usableHead.map { (peer: peer, height: $0.blockNum) } }
             .max { $0.height < $1.height }
     }
@@ -63,7 +61,7 @@ extension StatusDocument {
     }
 
     /// How far the chain has come. Among other producers, the log's last block can be minutes old.
-    var chainHeight: UInt32? {
+    package var chainHeight: UInt32? {
         let ofChain = nodeos?.scheduled == nil ? nil : nodeos?.usableHead?.blockNum
         return [production.head?.blockNum, ofChain].compactMap(\.self).max()
     }
@@ -77,4 +75,8 @@ extension StatusDocument.Nodeos {
         let distance = Int64(height ?? 0) - Int64(mine.blockNum)
         return distance > reach ? "chain is \(grouped(distance)) blocks behind" : nil
     }
+}
+
+extension RegionView {
+    package var hasOnlyDivergedNodeos: Bool { facts?.hasOnlyDivergedNodeos == true }
 }

@@ -1,86 +1,35 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
-import Checks
 import Vocabulary
 
-/// The state of one region, derived from its peers' answers. `RegionChecks.swift` finds the problems in it.
-public struct RegionView: Hashable, Sendable {
-    public struct Leader: Hashable, Sendable {
-        public var id: Int
-        public var term: UInt64
-        /// False if only other peers name it as the leader.
-        public var isSelfDeclared: Bool
-    }
+/// A region before the checks have run. They get this type, so no check can depend on a finding.
+public typealias RegionStatus = ObservedRegion<Unjudged>
 
-    /// Whether the region produces.
-    public enum State: Hashable, Sendable {
-        /// Exactly one peer reports that it may produce.
-        case producing(Int)
-        case severalMayProduce([Int])
-        case standby
-        case paused
-        /// The region cannot produce yet, for a transient reason.
-        case waiting(CanProduceReason, remaining: Milliseconds?)
-        case stopped(CanProduceReason)
-        /// The leader, if there is one, did not give a status.
-        case unknown
-        /// No peer answered.
-        case unreachable
+public struct Unjudged: Hashable, Sendable {}
 
-        public var name: String {
-            switch self {
-            case .producing: "producing"
-            case .severalMayProduce: "several_may_produce"
-            case .standby: "standby"
-            case .paused: "paused"
-            case .waiting: "waiting"
-            case .stopped: "stopped"
-            case .unknown: "unknown"
-            case .unreachable: "unreachable"
-            }
-        }
-
-        public var reason: CanProduceReason? {
-            switch self {
-            case .waiting(let reason, _), .stopped(let reason): reason
-            case .standby: .regionStandby
-            case .paused: .regionPaused
-            case .producing, .severalMayProduce, .unknown, .unreachable: nil
-            }
-        }
-    }
-
+/// The state of one region, derived from its peers' answers. It is either a `RegionStatus` or a `RegionView`.
+public struct ObservedRegion<Judgement: Hashable & Sendable>: Hashable, Sendable {
     /// Nil if no peer has reported the name yet.
     public let name: String?
     public private(set) var peers: [PeerView] = []
-    public let leader: Leader?
-    /// Whether the region could take over now. Nil unless it is standby, answers, and other regions were asked too.
-    public var readiness: SwitchReadiness?
-    let hasOtherRegions: Bool
-    /// Nil unless no peer answers, and the region's blocks still reach another one. `ClusterView` sets it.
-    var arrivingBlocks: BlockArrival?
-    /// The other regions that give no status. `ClusterView` sets it.
-    var silentRegions: [SilentRegion] = []
-    /// The statuses of each other region that gives any, its leader's first. `ClusterView` sets it.
-    var otherRegions: [[StatusDocument]] = []
-    let localPeer: PeerPorts.LocalPeer?
-    /// The results of all checks; nil if no peer answered. `assess` sets it and `findings`.
-    public internal(set) var assessment: Assessment?
-    /// Everything that `prodha doctor` finds, notes too: the root causes, then their consequences.
-    public internal(set) var findings: [Finding] = []
-    let answers: [PeerAnswer]
+    public let leader: RegionLeader?
+    package let answers: [PeerAnswer]
     let quorumInFile: Int?
     /// Nil while the members are those of the configuration files.
-    let changedMembers: MembersDocument?
+    package let changedMembers: MembersDocument?
+    package let localPeer: MachinePeer?
+    var surroundings: Surroundings = Surroundings()
+    let judgement: Judgement
 
-    init(
-        name: String?, reports: [StatusReply], quorumInFile: Int?, hasOtherRegions: Bool = false,
-        localPeer: PeerPorts.LocalPeer? = nil
-    ) {
-        self.hasOtherRegions = hasOtherRegions
-        self.localPeer = localPeer
-        self.name = name
-        self.quorumInFile = quorumInFile
+    init(_ region: ObservedRegion<some Hashable & Sendable>, _ judgement: Judgement) {
+        (name, peers, leader, answers) = (region.name, region.peers, region.leader, region.answers)
+        (quorumInFile, changedMembers, localPeer) = (region.quorumInFile, region.changedMembers, region.localPeer)
+        (surroundings, self.judgement) = (region.surroundings, judgement)
+    }
+
+    package init(name: String?, reports: [StatusReply], quorumInFile: Int? = nil, localPeer: MachinePeer? = nil)
+    where Judgement == Unjudged {
+        (self.name, self.quorumInFile, self.localPeer, judgement) = (name, quorumInFile, localPeer, Unjudged())
         answers = reports.compactMap(\.answer)
         changedMembers = reports.changedMembers
         leader = Self.leader(answers)
@@ -92,7 +41,6 @@ public struct RegionView: Hashable, Sendable {
             return StatusReply(target: target, outcome: .failure(.notListed))
         }
         peers = (reports + unasked).map { PeerView($0, in: self) }
-        assess()
     }
 
     // MARK: - Group
@@ -100,15 +48,16 @@ public struct RegionView: Hashable, Sendable {
     public var label: String { name ?? "the group" }
     public var up: Int { answers.count }
     public var total: Int { peers.count }
+    package var statuses: [StatusDocument] { answers.map(\.status) }
     public var quorum: Int? { answers.map(\.status.raft.quorumSize).mostFrequent ?? quorumInFile }
     /// No peer returned a status, and at least one rejected the token.
     public var isDenied: Bool { up == 0 && peers.contains { $0.report.failure?.isDenial == true } }
-    var hasUnaskedPeer: Bool {
+    package var hasUnaskedPeer: Bool {
         peers.contains { if case .cannotBeCalled = $0.report.failure { true } else { false } }
     }
     /// "2 of 3 up". Nil if a peer could not be asked, or if the fault may be this machine's, because the others may well
     /// be up.
-    var upText: String? { hasUnaskedPeer || up == 0 && stoppedLocalPeer != nil ? nil : "\(up) of \(total) up" }
+    package var upText: String? { hasUnaskedPeer || up == 0 && stoppedLocalPeer != nil ? nil : "\(up) of \(total) up" }
     /// Enough peers answer, but too many of them came without data to elect a leader.
     var lacksVotes: Bool {
         let voters = answers.filter(\.status.evidence.voter)
@@ -116,7 +65,7 @@ public struct RegionView: Hashable, Sendable {
         return leader == nil && hasQuorum && hasData && voters.count < quorum ?? 0
     }
     /// That of a peer that is too old to give a status.
-    var outdatedVersion: OutdatedVersion? { peers.lazy.compactMap(\.report.failure?.outdatedVersion).first }
+    package var outdatedVersion: OutdatedVersion? { peers.lazy.compactMap(\.report.failure?.outdatedVersion).first }
     var hasQuorum: Bool { quorum.map { up >= $0 } ?? false }
     public var leaseHolders: [Int] { answers.filter(\.status.raft.lease.held).map(\.id) }
     /// The peers that report that they may produce.
@@ -124,11 +73,11 @@ public struct RegionView: Hashable, Sendable {
 
     /// The claim with the highest term wins. Within a term, a peer's own claim takes precedence over what others
     /// report. A claim is ignored if the named peer denies it in that term or a later one.
-    private static func leader(_ answers: [PeerAnswer]) -> Leader? {
+    private static func leader(_ answers: [PeerAnswer]) -> RegionLeader? {
         func denies(_ answer: PeerAnswer, term: UInt64) -> Bool {
             answer.term >= term && !(answer.status.raft.role == .leader && answer.term == term)
         }
-        var claims: [Leader] = []
+        var claims: [RegionLeader] = []
         for answer in answers {
             guard let id = answer.leaderID else { continue }
             if let named = answers.first(where: { $0.id == id }), denies(named, term: answer.term) { continue }
@@ -141,7 +90,7 @@ public struct RegionView: Hashable, Sendable {
     }
 
     /// The leader's own status, if it confirms that it leads.
-    var leaderStatus: StatusDocument? {
+    package var leaderStatus: StatusDocument? {
         guard let leader, leader.isSelfDeclared else { return nil }
         return answers.first { $0.id == leader.id }?.status
     }
@@ -166,12 +115,14 @@ public struct RegionView: Hashable, Sendable {
     }
 
     /// The peers that answered: the leader first, then by descending commit index.
-    var respondents: [PeerView] {
+    package var respondents: [PeerView] {
         func rank(_ peer: PeerView) -> (Int, UInt64) { (peer.isLeader ? 1 : 0, peer.status?.raft.commitIndex ?? 0) }
         return peers.filter { $0.status != nil }.sorted { rank($0) > rank($1) }
     }
 
-    func target(of id: Int) -> PeerTarget? { peers.first { $0.id == id }?.report.target }
+    func wasRemoved(_ id: Int) -> Bool { changedMembers?.members.contains { $0.id == id } == false }
+
+    package func target(of id: Int) -> PeerTarget? { peers.first { $0.id == id }?.report.target }
 
     // MARK: - Replicated state
 
@@ -210,7 +161,7 @@ public struct RegionView: Hashable, Sendable {
 
     // MARK: - Production
 
-    public var state: State {
+    public var state: ProductionState {
         if answers.isEmpty { return .unreachable }
         if producers.count > 1 { return .severalMayProduce(producers) }
         if let producer = producers.first { return .producing(producer) }
@@ -230,7 +181,7 @@ public struct RegionView: Hashable, Sendable {
         return failures.count { $0.isDenial || $0.outdatedVersion != nil } >= quorum ?? .max
     }
 
-    private static func state(of status: StatusDocument) -> State {
+    private static func state(of status: StatusDocument) -> ProductionState {
         let reason = status.production.reason ?? ""
         switch reason {
         case .regionStandby: return .standby
@@ -243,7 +194,7 @@ public struct RegionView: Hashable, Sendable {
     }
 
     /// The time since the last committed block, or the producer's uptime if there is none. Nil without a producer.
-    var quiet: Milliseconds? {
+    package var quiet: Milliseconds? {
         guard let producer = answers.first(where: { $0.status.production.canProduce }) else { return nil }
         let ages = answers.compactMap { answer in
             answer.status.production.head?.committedAt.map {
@@ -254,7 +205,7 @@ public struct RegionView: Hashable, Sendable {
     }
 
     /// One peer may produce, and it has just committed a block.
-    var isSeenProducing: Bool {
+    package var isSeenProducing: Bool {
         guard case .producing = state, let quiet, quiet <= ClusterView.recentHead else { return false }
         return answers.contains { $0.status.production.head?.committedAt != nil }
     }
@@ -262,14 +213,14 @@ public struct RegionView: Hashable, Sendable {
 
 /// What one peer last heard from another region.
 public struct HeardRegion: Hashable, Sendable {
-    let region: StatusDocument.OtherRegion
+    package let region: StatusDocument.OtherRegion
     /// The id of the peer that reports this.
-    let by: Int
+    package let by: Int
 
-    var name: String { region.name }
-    var age: Milliseconds? { region.ageMS }
-    var isRecent: Bool { region.isRecent }
-    var report: RegionReportDocument? { region.report }
-    var held: BlockReference? { region.held }
-    var contacts: [StatusDocument.OtherRegion.Contact]? { region.peers }
+    package var name: String { region.name }
+    package var age: Milliseconds? { region.ageMS }
+    package var isRecent: Bool { region.isRecent }
+    package var report: RegionReportDocument? { region.report }
+    package var held: BlockReference? { region.held }
+    package var contacts: [StatusDocument.OtherRegion.Contact]? { region.peers }
 }

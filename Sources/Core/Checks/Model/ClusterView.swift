@@ -1,7 +1,5 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
-import Checks
-import CommandKit
 import Vocabulary
 
 /// The state of all regions, derived from one round of status requests. Every output format and the exit code come from
@@ -24,68 +22,12 @@ public struct ClusterView: Hashable, Sendable {
         case unreachable
     }
 
-    public var regions: [RegionView]
+    public let regions: [RegionView]
 
+    /// Each step reads only the results of the steps before it.
     public init(_ inspection: Inspection) {
-        let names = inspection.reports.map(\.target.region).uniqued()
-        regions = names.map { name in
-            RegionView(
-                name: name, reports: inspection.reports.filter { $0.target.region == name },
-                quorumInFile: name.flatMap { inspection.quorumInFile[$0] }, hasOtherRegions: names.count > 1,
-                localPeer: name == inspection.localPeer?.region ? inspection.localPeer : nil)
-        }
-        findSilentProducer()
-        let silent = silentRegions
-        let statuses = regions.map { $0.respondents.compactMap(\.status) }
-        for index in regions.indices where regions[index].up > 0 && regions.count > 1 {
-            regions[index].silentRegions = silent
-            regions[index].otherRegions = statuses.indices.filter { $0 != index }.map { statuses[$0] }
-            regions[index].assess()
-        }
-        // Whether a region is ready follows from its findings, and is one of them.
-        for index in regions.indices where regions.count > 1 {
-            regions[index].readiness = SwitchReadiness(of: regions[index], among: regions)
-            if regions[index].readiness?.refusals.isEmpty == false { regions[index].assess() }
-        }
-    }
-
-    /// A region whose state is uncertain may be the active one, so nobody is told to force a switch.
-    private var isNoneActive: Bool { regions.allSatisfy { $0.up == 0 || $0.isActive == false } }
-
-    /// Of several silent regions, the blocks are taken for those of the one that was activated last.
-    private mutating func findSilentProducer() {
-        let silent = regions.indices.filter { regions[$0].isSilent }
-        for witness in regions where witness.up > 0 && isNoneActive {
-            guard
-                let index = silent.max(by: { regions[$0].lastActivated(witness) < regions[$1].lastActivated(witness) })
-            else { return }
-            let arrival = BlockArrival(at: witness.answers.map(\.status))
-            if case .continues = arrival { regions[index].arrivingBlocks = arrival }
-        }
-    }
-
-    private var silentRegions: [SilentRegion] {
-        let isNoneActive = isNoneActive && regions.allSatisfy { $0.arrivingBlocks == nil }
-        return regions.filter { $0.up == 0 && $0.name != nil }.map { region in
-            let kind: SilentRegion.Kind =
-                if region.isDenied {
-                    .unasked(remedy: CredentialChoice.remedy)
-                } else if let outdated: OutdatedVersion = region.outdatedVersion {
-                    .unasked(remedy: "it \(outdated): \(OutdatedVersion.remedy)")
-                } else if let arrival = region.arrivingBlocks {
-                    .producing(arrival)
-                } else if regions.contains(where: region.isHeard(by:)) {
-                    .unasked(
-                        remedy:
-                            "other regions heard it within seconds, so look again; if it stays, check this machine's way to it"
-                    )
-                } else if !region.isSilent {
-                    .unasked(remedy: "something answers at its addresses; its rows in prodha status say what")
-                } else {
-                    isNoneActive ? .perhapsActive : .spare
-                }
-            return SilentRegion(region.label, kind, hosts: region.peers.compactMap { $0.api?.host.lowercased() })
-        }
+        let checked: [RegionView] = [RegionStatus](inspection).map(RegionView.init(checking:))
+        regions = checked.map { $0.adding(SwitchReadiness(of: $0, among: checked)) }
     }
 
     /// Safety violations across regions.
@@ -106,10 +48,10 @@ public struct ClusterView: Hashable, Sendable {
         return alarms
     }
 
-    var isAllStandby: Bool { regions.count > 1 && regions.allSatisfy { $0.isActive == false } }
+    package var isAllStandby: Bool { regions.count > 1 && regions.allSatisfy { $0.isActive == false } }
 
     /// How to start a region while all are standby. Nil if a finding says it, because they have different branches.
-    var wayToStart: String? {
+    package var wayToStart: String? {
         guard !regions.contains(where: { $0.facts?.hasOrphanedBranch == true }) else { return nil }
         // The region that was active last has all blocks.
         let names = regions.sorted { $0.activatedEpoch ?? .unset > $1.activatedEpoch ?? .unset }.map(\.label)
@@ -120,7 +62,7 @@ public struct ClusterView: Hashable, Sendable {
     }
 
     /// While no region is active, and another nodeos makes the producer's blocks, this is the only start to advise.
-    static func takeOver(by region: String, among regions: [RegionView]) -> String? {
+    package static func takeOver(by region: String, among regions: [RegionView]) -> String? {
         regions.flatMap(\.answers).map(\.status).takeOver(with: shell("prodha activate --region \(region)"))
     }
 
@@ -159,39 +101,10 @@ public struct ClusterView: Hashable, Sendable {
     /// No peer returned a status, and at least one rejected the token.
     public var isDenied: Bool { verdict == .unreachable && regions.contains(where: \.isDenied) }
 
-    /// 0 well, 2 degraded, 69 nothing reachable, 77 the token is refused.
-    public var exitCode: Int32 {
-        switch verdict {
-        case .well: 0
-        case .degraded: 2
-        case .unreachable: isDenied ? 77 : 69
-        }
-    }
-
     /// Finds a region, ignoring case. Nil selects the region of the configuration file or of the given peer.
     public func region(named name: String?) -> RegionView? {
         guard let name else { return regions.first }
         return regions.first { $0.name == name } ?? regions.first { $0.name?.lowercased() == name.lowercased() }
     }
 
-    /// The named region, or all regions for nil.
-    public func regions(named name: String?) throws(CommandError) -> [RegionView] {
-        guard let name else { return regions }
-        guard let region = region(named: name) else { throw unknown(name) }
-        return [region]
-    }
-
-    /// The error for a region that is not among `regions`.
-    func unknown(_ name: String) -> CommandError {
-        let known = regions.compactMap(\.name)
-        if isDenied, known.isEmpty { return .denied("\(synopsis); \(CredentialChoice.hint)") }
-        guard !known.isEmpty else { return .unreachable(regions.isEmpty ? "stopped waiting" : synopsis) }
-        guard regions.contains(where: { $0.heard.contains { $0.name.lowercased() == name.lowercased() } })
-        else {
-            return .unknownRegion(name, known: known)
-        }
-        return .denied(
-            "the peers know of region \(printable(name)), but it gives no status through them: \(CredentialChoice.remedy); "
-                + "or give --config with a file that lists it")
-    }
 }
