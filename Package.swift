@@ -290,7 +290,10 @@ let toolsTests = folder(
     [
         tests(
             "CommandKitTests",
-            uses: ["APITypes", "CommandKit", "Configuration", "Operations", "POSIX", "ScratchFiles", "Vocabulary"]),
+            uses: [
+                "APITypes", "CommandKit", "Configuration", "Operations", "POSIX", "Repository", "ScratchFiles",
+                "Vocabulary",
+            ]),
         tests(
             "OperationsTests",
             uses: [

@@ -23,18 +23,7 @@ extension NodeosGuard {
 
     /// Why this peer may not produce although the group would let it.
     package func obstacle(_ facts: Facts) -> CanProduceReason? {
-        if status.isReachable, !unexpectedProducers(facts).isEmpty { return .nodeosOtherProducers }
-        switch status.condition {
-        case .unreachable: return .nodeosUnreachable
-        case .wrongChain: return .nodeosWrongChain
-        case .unsupported: return .nodeosUnsupported
-        case .behind: return .nodeosBehind
-        case .diverged: return .nodeosDiverged
-        case .well:
-            if hasClockTrouble(facts) || status.clockOffset != nil { return .nodeosClockOff }
-            if linksPastGate.exist { return .nodeosLinkPastGate }
-            return status.isWithoutVotes ? .nodeosWithoutVotes : nil
-        }
+        NodeosFault.obstacles.first { has($0, facts) }?.obstacle
     }
 
     /// The same as `obstacleToProducing`, but nil only once nodeos is resumed and gets its signatures.
@@ -44,26 +33,16 @@ extension NodeosGuard {
         return status.isReadyToProduce ? nil : .nodeosPaused
     }
 
-    /// A wrong clock, this machine's or nodeos's, would give blocks a wrong time.
-    private func hasClockTrouble(_ facts: Facts) -> Bool { facts.isClockOff || isHeadStampedAhead(facts) }
-
     /// This must follow from the present time. Say all clocks are corrected by 20 s, and the leader's nodeos makes block 18 at
     /// once. That block is too early only until `AgreedClock` trusts the new time. A stored mark would forbid block 19 for good.
-    package func isHeadStampedAhead(_ facts: Facts) -> Bool {
+    func isHeadStampedAhead(_ facts: Facts) -> Bool {
         guard let block = stampedAhead, block.id != facts.state.head?.block.id else { return false }
         return secondsAhead(block.slot, facts) != nil
     }
 
     /// nodeos could produce or follow at once.
     package func isHealthy(_ facts: Facts) -> Bool {
-        !hasClockTrouble(facts) && !isSignerFailing(at: facts.now) && !isOrphaned(facts) && !lacksVotes(facts)
-            && lag(facts) == nil && isSteady(at: facts.now)
-            && !cannotBeResumed(facts) && !linksPastGate.stay
-    }
-
-    /// A new leader's nodeos has missed a call. It owes no block yet, and a hand-over interrupts nothing.
-    private func cannotBeResumed(_ facts: Facts) -> Bool {
-        !status.isReachable && !overdue.hasStarted && facts.groupObstacle == nil
+        !NodeosFault.impairing.contains { has($0, facts) }
     }
 
     /// What the other peers are told.
@@ -77,8 +56,7 @@ extension NodeosGuard {
             case .diverged: control.proposableHead(facts.now) != nil
             case .unreachable, .wrongChain, .unsupported: false
             }
-        let isBroken = hasClockTrouble(facts) || isSignerFailing(at: facts.now) || isOrphaned(facts)
-        return isNearHead && !isBroken && !linksPastGate.stay ? .degraded : .faulty
+        return isNearHead && !NodeosFault.breaking.contains { has($0, facts) } ? .degraded : .faulty
     }
 
     /// A short outage is no reason to hand over, but no successor should have one.

@@ -6,7 +6,7 @@ import ReplicatedState
 import Vocabulary
 
 /// Why another peer's nodeos should produce instead of the local one.
-public enum NodeosFault: Hashable, Sendable {
+public enum HandOverCause: Hashable, Sendable {
     case obstacle(CanProduceReason)
     case lag(blocks: UInt32)
     case noVotes
@@ -41,7 +41,7 @@ public enum Shortfall: Hashable, Sendable {
 /// What the failure detector says about the local nodeos. These are observations: whether they justify a hand-over is for
 /// `HandOverPolicy` to say.
 public struct Diagnosis: Hashable, Sendable {
-    public var fault: NodeosFault?
+    public var fault: HandOverCause?
     public var shortfall: Shortfall?
     /// The name of a check by which this peer is not ready, although `fault` may be nil.
     public var failedCheck: String?

@@ -44,12 +44,16 @@ extension StatusDocument.Production {
 }
 
 extension StatusDocument.Nodeos {
-    /// Overrides the condition of a nodeos that is on an orphaned branch.
-    package mutating func describeBranch(at nodeosGuard: NodeosGuard, _ facts: NodeosGuard.Facts) {
-        guard let region = nodeosGuard.orphaningRegion(facts) else { return }
-        (condition, orphanedBy) = (.diverged, region)
-        // The remedy depends on whether that switch was a mistake, which the check nodeos_branch allows for.
-        problem = "\(region) continued without what is irreversible here, and nodeos never undoes that"
+    /// Fills in the members that follow from the guard's list of faults.
+    package mutating func describeFaults(at nodeosGuard: NodeosGuard, _ facts: NodeosGuard.Facts) {
+        let found: [NodeosFault] = nodeosGuard.faults(facts)
+        faults = found.map(\.rawValue)
+        orphanedBy = nodeosGuard.orphaningRegion(facts)
+        if found.contains(.orphaned) { condition = .diverged }
+        if found.contains(.lagging) { condition = .behind }
+        problem =
+            nodeosGuard.obstacleToStarting(facts)?.text
+            ?? found.compactMap { nodeosGuard.description(of: $0, facts) }.first ?? nodeosGuard.status.problem
     }
 
     /// Fills in the members about the producer's blocks from elsewhere.

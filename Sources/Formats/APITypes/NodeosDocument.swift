@@ -19,7 +19,9 @@ extension StatusDocument {
         @Nullable public var distance: Int64?
         /// By how much nodeos's time of day is ahead of this machine's, as far as it is known.
         @Nullable public var clockOffsetMS: Milliseconds?
-        /// A description of the latest problem.
+        /// What is wrong with nodeos at this moment, by name. Absent from peers of version 0.6.0.
+        public var faults: [String]?
+        /// A description of the first fault, or of the latest call that has failed.
         @Nullable public var problem: String?
         /// Null when no signature gate is configured.
         @Nullable public var signer: Signer?

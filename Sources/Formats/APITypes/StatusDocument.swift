@@ -249,6 +249,8 @@ public struct StatusDocument: Document {
         public var control: ProducerControl
         /// The group's time slots without a block since this peer started, by cause.
         public var missedSlots: [String: UInt64]
+        /// The slots for which this peer has no block, and cannot tell yet whether the chain has one. Absent if there are none.
+        public var unconfirmedSlots: Int?
         /// On a chain with several producers: how long the leader must wait to hand over without an empty time slot; 0
         /// between its producer's turns. Null where no wait applies.
         @Nullable public var turnEndsInMS: Milliseconds?

@@ -22,9 +22,10 @@ public struct SnapshotFile: Sendable {
     private let globalProperties: [UInt8]
 
     /// Fails unless all sections are whole. It reads only their beginnings.
-    public init(_ file: OpenFile) throws(ChainFileError) {
-        guard file.format == .snapshot else { throw file.format.refusal(of: file.path) }
-        let damaged = ChainFileError("the snapshot \(file.path) is incomplete or damaged")
+    /// - Parameter name: what an error calls the file. By default its path.
+    public init(_ file: OpenFile, named name: String? = nil) throws(ChainFileError) {
+        guard file.format == .snapshot else { throw file.format.refusal(of: name ?? file.path) }
+        let damaged: ChainFileError = ChainFileError("the snapshot \(name ?? file.path) is incomplete or damaged")
         var (sections, offset) = ([String: (start: UInt64, count: Int)](), UInt64(8))
         for count in 0... {
             guard count < Self.mostSections, let size = file.number(at: offset, as: UInt64.self) else { throw damaged }

@@ -92,11 +92,26 @@ struct ClusterEvent: Equatable, Sendable {
     }
 
     static func of(_ changes: FindingWatch.Changes, in region: String?) -> [ClusterEvent] {
-        func event(_ kind: Kind, _ finding: Finding, _ text: String) -> ClusterEvent {
-            ClusterEvent(kind: kind, region: region, peer: finding.peer, text: text, finding: finding)
+        changes.ended.map { event(.findingEnded, SharedFinding(first: $0), in: region) }
+            + changes.begun.map { event(.findingBegan, SharedFinding(first: $0), in: region) }
+    }
+
+    private static func event(_ kind: Kind, _ shared: SharedFinding, in region: String?) -> ClusterEvent {
+        let remedies: [String] = [shared.first.remedy] + shared.otherRemedies.map { "\($0.label): \($0.text)" }
+        let text: String =
+            kind == .findingEnded
+            ? "resolved: \(shared.sentence)" : "! \(shared.sentence); remedy: \(remedies.joined(separator: "; "))"
+        return ClusterEvent(kind: kind, region: region, peer: shared.first.peer, text: text, finding: shared.first)
+    }
+
+    /// For a reader, the same finding of several peers is one event. A script gets one for each peer.
+    static func merging(_ events: [ClusterEvent]) -> [ClusterEvent] {
+        events.compactMap { event in
+            guard let finding = event.finding else { return event }
+            let alike: [Finding] = events.filter { $0.kind == event.kind && $0.region == event.region }.compactMap(
+                \.finding)
+            return alike.merged.first { $0.first == finding }.map { Self.event(event.kind, $0, in: event.region) }
         }
-        return changes.ended.map { event(.findingEnded, $0, "resolved: \($0.sentence)") }
-            + changes.begun.map { event(.findingBegan, $0, "! \($0.sentence); remedy: \($0.remedy)") }
     }
 
     /// A switch is in the logs of both regions, but makes only one event.

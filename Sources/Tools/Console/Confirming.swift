@@ -35,7 +35,7 @@ extension Session {
             return display(isPaged: command.canBeWatched && !command.printsAsItGoes, command.runInSession)
         }
         guard isEnabled else {
-            throw CommandError("read-only: enable first, then \(words[0]) again", name: "read_only", exitCode: 3)
+            throw CommandError(.refused, name: "read_only", "read-only: enable first, then \(words[0]) again")
         }
         // A script is not asked; it behaves like the command line.
         guard isInteractive, let ask else { return command.runInSession() }
@@ -75,8 +75,8 @@ extension Session {
     private func pin(_ words: [String], to region: String) throws(CommandError) -> any SessionCommand {
         guard !region.isEmpty else {
             throw CommandError(
-                "the region is not known, since no peer has answered yet; give --region", name: "unknown_region",
-                exitCode: 64)
+                .usage, name: "unknown_region",
+                "the region is not known, since no peer has answered yet; give --region")
         }
         guard case .command(let pinned, _) = try? options.table.parse(words + ["--region", region]) else {
             throw .usage("\(words[0]) takes no region")
@@ -94,9 +94,9 @@ extension Session {
         return value
     }
 
-    func confirm(_ questions: [ActQuestion], _ ask: Ask) throws(CommandError) {
+    func confirm(_ questions: [ConfirmationPrompt], _ ask: Ask) throws(CommandError) {
         guard questions.allSatisfy({ $0.isConfirmed(by: ask($0.prompt)) }) else {
-            throw CommandError("nothing was done: it was not confirmed", name: "not_confirmed", exitCode: 3)
+            throw .notConfirmed()
         }
         try requirePermission()
     }
@@ -104,9 +104,7 @@ extension Session {
     /// The permission may have expired while a question was open.
     func requirePermission() throws(CommandError) {
         guard isEnabled else {
-            throw CommandError(
-                "nothing was done: read-only again, since the answer came late; enable first", name: "read_only",
-                exitCode: 3)
+            throw .refused("read-only again, since the answer came late; enable first", name: "read_only")
         }
     }
 }

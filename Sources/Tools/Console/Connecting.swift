@@ -26,7 +26,7 @@ extension Session {
         state.withLockedValue { $0.inspectors = [] }
         // All peers are asked, because one of them may have to relay the request.
         let view = try inspector().survey()
-        if isStopped { throw CommandError("stopped waiting", name: "interrupted", exitCode: 130) }
+        if isStopped { throw CommandError(.interrupted, "stopped waiting") }
         update(with: view)
         let report: StatusReply?
         do {
@@ -39,8 +39,9 @@ extension Session {
         guard let report, let status = report.answer?.status else {
             let why = report?.failure?.message ?? "stopped waiting"
             throw CommandError(
+                .unreachable,
                 "\(printable(report?.target.label ?? name.text)) does not answer (\(printable(why))); still connected to "
-                    + state.withLockedValue { $0.connected.label }, name: "unreachable", exitCode: 69)
+                    + state.withLockedValue { $0.connected.label })
         }
         return state.withLockedValue { state in
             let connected = report.identifiedTarget
@@ -71,13 +72,15 @@ extension Session {
         let place = printable(target.label)
         guard !seen.isEmpty else {
             throw CommandError(
+                .unreachable, name: "unknown_group",
                 "whether \(place) belongs to this group is not known, since no peer of it answers; start a session of "
-                    + "its own with --peer", name: "unknown_group", exitCode: 69)
+                    + "its own with --peer")
         }
         guard status.belongs(with: seen) else {
             throw CommandError(
+                .usage, name: "another_group",
                 "\(place) is peer \(status.peer.id) of another group, which is called \(printable(status.peer.region, limit: 64)); start a "
-                    + "session of its own with --peer", name: "another_group", exitCode: 64)
+                    + "session of its own with --peer")
         }
     }
 

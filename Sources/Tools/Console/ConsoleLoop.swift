@@ -323,7 +323,7 @@ public final class ConsoleLoop {
         if !hasObserved, view.verdict == .unreachable { announce("-- \(view.headline)") }
         hasObserved = true
         let time = UTCInstant.now
-        for event in events { announce(session.line(for: event, at: time)) }
+        for event in ClusterEvent.merging(events) { announce(session.line(for: event, at: time)) }
     }
 
     /// Prints above the line that is edited, or before the next prompt.

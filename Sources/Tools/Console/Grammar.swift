@@ -63,7 +63,8 @@ struct Grammar: Sendable {
         if words.count > 2, words[0] == "on", words[1].hasSuffix(":") || words[1].hasSuffix(",") {
             let host = printable(String(words[1].dropLast()), limit: 80)
             throw CommandError(
-                "this is for the machine \(host): do it in a shell there", name: "needs_shell", exitCode: 64)
+                .usage, name: "needs_shell",
+                "this is for the machine \(host): do it in a shell there")
         }
         let first = words.first.flatMap { ["?", "-h", "--help"].contains($0) ? nil : $0 } ?? "help"
         return (try command(first), Array(words.dropFirst()))
@@ -110,8 +111,8 @@ extension Grammar.Command {
 extension CommandError {
     static func needsShell(_ program: String) -> Self {
         Self(
-            "\(program) needs a shell on the machine that it is meant for; \(Grammar.wayToShell)", name: "needs_shell",
-            exitCode: 64)
+            .usage, name: "needs_shell",
+            "\(program) needs a shell on the machine that it is meant for; \(Grammar.wayToShell)")
     }
 
     fileprivate static func ambiguous(_ word: String, candidates: [String]) -> Self {

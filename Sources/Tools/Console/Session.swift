@@ -238,8 +238,8 @@ final class Session: Sendable {
         }
         if let character = ShellWords(partOf: line).shellOperator {
             throw CommandError(
-                "\(character) needs a shell; \(Grammar.wayToShell). Long output goes to a pager by itself",
-                name: "needs_shell", exitCode: 64)
+                .usage, name: "needs_shell",
+                "\(character) needs a shell; \(Grammar.wayToShell). Long output goes to a pager by itself")
         }
         // Users of psql end a command with a semicolon, and so do the clauses of a remedy.
         let text = line.trimmed

@@ -55,9 +55,9 @@ extension ParsableCommand {
 
 /// How an operator must confirm a command.
 public enum Confirmation: Hashable, Sendable {
-    case question(ActQuestion)
+    case question(ConfirmationPrompt)
     /// A change that concerns no region, but the machine on which the session runs.
-    case ofThisMachine(ActQuestion)
+    case ofThisMachine(ConfirmationPrompt)
     /// A switch between regions. It continues after ^C, and the peers finish it if the session ends.
     case `switch`(FailoverRequest)
 }

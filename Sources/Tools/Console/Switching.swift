@@ -23,7 +23,7 @@ extension Session {
             }
         case .resume, .rollBack:
             let verb = request.purpose == .resume ? "Continue" : "Undo"
-            try confirm([ActQuestion(text: "\(verb) \(try openSwitch(request).text)?")], ask)
+            try confirm([ConfirmationPrompt(text: "\(verb) \(try openSwitch(request).text)?")], ask)
         }
         var invocation = Self.detachable(.current, folder: StateFolder.path(options.environment))
         invocation.ask = { [self] question in
@@ -64,10 +64,8 @@ extension Session {
             request.region == nil || $0.to == request.region
         }
         guard let only = open.first, open.allSatisfy({ $0.id == only.id }) else {
-            throw CommandError(
-                "nothing was done: "
-                    + (open.isEmpty ? "no switch is open" : "several switches are open; give --region"),
-                name: "no_such_switch", exitCode: 3)
+            throw .refused(
+                open.isEmpty ? "no switch is open" : "several switches are open; give --region", name: "no_such_switch")
         }
         return only
     }
@@ -108,14 +106,14 @@ extension Session {
         let outcome: LastSwitch.Outcome
         switch lastSwitch {
         case nil:
-            throw CommandError("no switch is running; history shows earlier ones", name: "no_such_switch", exitCode: 1)
+            throw CommandError(.failed, name: "no_such_switch", "no switch is running; history shows earlier ones")
         case .running?: return try attach()
         case .ended(let recorded)?: outcome = recorded
         case .abandoned(let id)?:
             guard let id, let entry = ending(of: id, inspector) else {
                 throw CommandError(
-                    "the session of the last switch ended without a result; history shows what was done",
-                    name: "outcome_unknown", exitCode: 5)
+                    .unknown, name: "outcome_unknown",
+                    "the session of the last switch ended without a result; history shows what was done")
             }
             outcome = .init(FailoverOutcome(ofSwitch: id, endedAs: entry))
         }

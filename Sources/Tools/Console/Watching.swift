@@ -130,7 +130,8 @@ extension Session {
             let found = inspector.inspectAndWait(.looking)
             if isStopped { return }
             let time = UTCInstant.now
-            for event in observe(found).events {
+            let events: [ClusterEvent] = observe(found).events
+            for event in isJSON ? events : ClusterEvent.merging(events) {
                 let text = folded(line(for: event, at: time), width: Invocation.current.terminal.width)
                 try print(isJSON ? [event.document(at: time).json(.oneLine)].printedLines : text)
             }

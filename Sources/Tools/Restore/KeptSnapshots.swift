@@ -62,7 +62,7 @@ public struct KeptSnapshots {
     {
         let configuration = try PeerFiles.load(file, selfID: selfID).0
         try configuration.requireNodeos()
-        let own = try GroupSight(inspector, configuration).own
+        let own = try RestorePeers(inspector, configuration).own
         let list = try inspector.snapshots(of: own.peer.target)
         let store = SnapshotStore(folder: list.folder)
         let account: Account = Account(user: list.user)
@@ -138,7 +138,7 @@ public struct KeptSnapshots {
         let outcome = try poll.run { () throws(CommandError) -> Poll.Step<Int32> in
             close(try awaitClaim(on: store, as: account))
             // This peer may have become the leader meanwhile.
-            let sight = try GroupSight.settled(inspector, configuration) { $0.own.nodeosFault }
+            let sight = try RestorePeers.settled(inspector, configuration) { $0.own.nodeosFault }
             guard let maker = sight.own.maker else { throw .refused(sight.own.obstacleToSnapshot ?? "") }
             let cost = isForced ? nil : RestorePlan.cost(of: maker)
             // A spare may be needed only because another one is writing.

@@ -50,9 +50,9 @@ extension RestoreFacts {
 
     /// A sole producer's irreversible block proves nothing by itself: the east keeps a snapshot of block 510, is lost, and
     /// the west continues from block 500. So the region's word counts only if nobody is there to ask.
-    func objection(to offer: Offer) -> String? {
-        if let newestFormat, offer.format > newestFormat { return "is from a later nodeos than this one" }
-        if let isOnChain = isOnChain(offer.block) { return isOnChain ? nil : "is not on the continued chain" }
+    func objection(to offer: Offer) -> SnapshotObjection? {
+        if let newestFormat, offer.format > newestFormat { return .laterFormat }
+        if let isOnChain = isOnChain(offer.block) { return isOnChain ? nil : .offTheChain }
         let height = offer.block.blockNumber
         let isInLog = blockLog.blocks?.id(height).map { $0 == offer.block }
         let isRegionEnough = isAmongOthers || isAlone
@@ -60,10 +60,10 @@ extension RestoreFacts {
         case (.proved, true?): return nil
         case (.unchallenged(let proved), true?) where height <= proved || isRegionEnough: return nil
         case (.unknown(let proved), true?) where height <= proved: return nil
-        case (.proved, false?), (.unchallenged, false?): return "is of another block than the one in the block log"
+        case (.proved, false?), (.unchallenged, false?): return .notInBlockLog
         default: break
         }
         if offer.isFinal, isRegionEnough { return nil }
-        return "cannot be verified, because no peer has that block (--nodeos-url names a node to ask)"
+        return .unverified
     }
 }

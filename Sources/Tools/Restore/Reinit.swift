@@ -98,7 +98,7 @@ public struct Reinit {
 
     var processes: [NodeosProcess] { (try? NodeosProcess.all(reading: files.nodeos.name)) ?? [] }
     var answers: Bool { files.configuration.nodeos.http.flatMap { try? RunningNodeos.info(at: $0) } != nil }
-    func sight() throws(CommandError) -> GroupSight { try GroupSight(inspector, files.configuration) }
+    func sight() throws(CommandError) -> RestorePeers { try RestorePeers(inspector, files.configuration) }
 
     /// - Parameter confirm: gets the lines of the plan, and throws unless it may be carried out. Nil for a dry run.
     public func run(confirm: (([String]) throws(CommandError) -> Void)?) throws(CommandError) -> ReinitReport {
@@ -124,15 +124,18 @@ public struct Reinit {
         defer { if confirm == nil, !hadCopy, site.folder.offer() != nil { site.folder.remove() } }
         var (failed, failure) = (Set<RestorePlan.Source>(), CommandError?.none)
         for attempt in 0..<Self.attempts {
-            let sight = try GroupSight.settled(inspector, files.configuration) {
+            let sight = try RestorePeers.settled(inspector, files.configuration) {
                 (answers ? $0.own.nodeosFault : nil) ?? (namedFile == nil ? $0.faultOfSpares : nil)
             }
-            guard try RestorePlan.isNeeded(facts(sight, site), consent) else {
+            let isNeeded: Bool
+            do { isNeeded = try RestorePlan.isNeeded(facts(sight, site), consent) } catch { throw error.error }
+            guard isNeeded else {
                 if confirm != nil {
                     PendingRestore.remove(in: files.folder)
                     site.folder.remove()
                 }
-                let line = "nodeos is healthy, so nothing was changed; --force restores it all the same"
+                let line: String =
+                    OutcomeKind.unchanged.withoutEffect("nodeos is healthy") + "; --force restores it all the same"
                 return ReinitReport(outcome: .unchanged, lines: [heading, line], isReady: sight.own.isReady)
             }
             if attempt == 0 { try requireLoadable(site, commands) }
@@ -163,7 +166,7 @@ public struct Reinit {
                 fetched = try fetch(plan.source, of: stock.chain, site)
             } catch {
                 // What has arrived from a peer that no longer answers is kept for the next run.
-                if error.exitCode != OutcomeKind.unreachable.exitCode { site.folder.remove() }
+                if error.kind != .unreachable { site.folder.remove() }
                 Invocation.current.narrate("this source has failed: \(error)")
                 if case .existing(let offer) = plan.source {
                     failed.insert(.existing(offer.withoutCopy))
@@ -204,7 +207,7 @@ public struct Reinit {
     }
 
     /// Without offers and makers.
-    func facts(_ sight: GroupSight, _ site: Site) -> RestoreFacts {
+    func facts(_ sight: RestorePeers, _ site: Site) -> RestoreFacts {
         let (own, status, data) = (sight.own, sight.own.status, site.data)
         let isResumed = status.raft.role == .leader && status.nodeos?.production == "resumed"
         let hasEnded = processes.isEmpty && !answers
@@ -223,12 +226,15 @@ public struct Reinit {
         var known: [UInt32: [RestoreFacts.Testimony]] = [:]
         var facts = RestoreFacts(
             nodeos: condition, risk: own.region.risk(ofRestartingNodeosOf: own.id),
-            hasLastBlocks: !sight.isAmongOthers && sight.hasLastBlocks && !hasEnded, isAmongOthers: sight.isAmongOthers,
-            isAlone: !sight.hasActiveRegion && sight.irreversibleHeight == 0 && outside == nil,
+            hasLastBlocks: !sight.view.statuses.isAmongOthers && sight.view.hasLastBlocks(status, in: own.region)
+                && !hasEnded, isAmongOthers: sight.view.statuses.isAmongOthers,
+            isAlone: !sight.view.hasActiveRegion && sight.view.irreversibleHeight(besides: status) == 0
+                && outside == nil,
             isSuspect: own.isOffTheChain || own.region.superseded != nil && !orphanedHeights.ranges.isEmpty,
-            isBranchUndecided: own.region.superseded != nil && !sight.hasActiveRegion, orphanedHeights: orphanedHeights,
+            isBranchUndecided: own.region.superseded != nil && !sight.view.hasActiveRegion,
+            orphanedHeights: orphanedHeights,
             chainHeight: sight.chainHeight,
-            irreversibleHeight: max(sight.irreversibleHeight, outsideHeight ?? 0),
+            irreversibleHeight: max(sight.view.irreversibleHeight(besides: status), outsideHeight ?? 0),
             newestFormat: site.version?.family == .leap ? Self.newestFormatOfLeap : nil, blockLog: data.blockLog,
             history: data.history, hasTraces: !data.traceFiles.isEmpty, now: .now
         ) { number in
@@ -254,8 +260,10 @@ public struct Reinit {
     }
 
     /// The plan, with what the disks demand.
-    func decide(_ facts: RestoreFacts, _ sight: GroupSight, _ site: Site) throws(CommandError) -> RestorePlan {
-        guard var plan = try RestorePlan.decide(facts, consent) else {
+    func decide(_ facts: RestoreFacts, _ sight: RestorePeers, _ site: Site) throws(CommandError) -> RestorePlan {
+        let decision: RestorePlan?
+        do { decision = try RestorePlan.decide(facts, consent) } catch { throw error.error }
+        guard var plan = decision else {
             throw .refused("nodeos has become healthy meanwhile")
         }
         let layout = site.data.layout
@@ -311,14 +319,14 @@ public struct Reinit {
                 waiting.show("unpacking to \(site.folder.path): \(sizeText($0))")
             }
             let checksum = try writer.finish()
-            var offer = try SnapshotSupply.offer(of: OpenFile(reading: site.folder.snapshotFile), chain: chain)
+            var offer: RestoreFacts.Offer = try SnapshotSupply.offer(
+                of: OpenFile(reading: site.folder.snapshotFile), named: origin, chain: chain)
             (offer.sha256, offer.origin) = (checksum, origin)
             try site.folder.noteVerified(offer, from: name)
             return offer
         } catch {
             site.folder.remove()
-            let reason: String = (error as? CommandError)?.reason ?? "\(error)"
-            throw .refused(reason.replacing(site.folder.snapshotFile, with: origin))
+            throw .refused((error as? CommandError)?.reason ?? "\(error)")
         }
     }
 

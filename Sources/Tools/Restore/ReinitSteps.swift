@@ -26,7 +26,7 @@ extension Reinit {
         guard pending.isLoaded, pending.load.map({ $0.version == site.versionText }) ?? true else { return nil }
         if answers {
             // The restore has ended by itself, so this run is about something else.
-            let own = try GroupSight.settled(inspector, files.configuration) {
+            let own = try RestorePeers.settled(inspector, files.configuration) {
                 options.isForced ? $0.own.nodeosFault : nil
             }.own
             guard !own.isOffTheChain, !options.isForced || own.nodeosFault != nil || !own.isLive else { return nil }

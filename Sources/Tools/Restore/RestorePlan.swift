@@ -42,13 +42,11 @@ struct RestorePlan: Equatable {
     var warnings: [String] = []
 
     /// Nil if there is nothing to do.
-    static func decide(_ facts: RestoreFacts, _ consent: Consent) throws(CommandError) -> RestorePlan? {
+    static func decide(_ facts: RestoreFacts, _ consent: Consent) throws(RestoreRefusal) -> RestorePlan? {
         guard try isNeeded(facts, consent) else { return nil }
         // The operator has forced the west by mistake, and has deactivated it. The clients' confirmations are on this branch.
         if facts.isBranchUndecided, facts.doubtAboutDerivedFiles != nil, !consent.isForced {
-            throw .refused(
-                "no region is known to be active, so this nodeos's branch may still be the one that continues. Choose a branch "
-                    + "first, as prodha status says; to give this one up all the same, give --force")
+            throw .branchUndecided
         }
         var chosen = try choose(facts, consent)
         try chosen.requireOtherCopies(facts, consent)
@@ -57,38 +55,33 @@ struct RestorePlan: Equatable {
     }
 
     /// The part of the decision that needs no snapshot.
-    static func isNeeded(_ facts: RestoreFacts, _ consent: Consent) throws(CommandError) -> Bool {
+    static func isNeeded(_ facts: RestoreFacts, _ consent: Consent) throws(RestoreRefusal) -> Bool {
         switch facts.nodeos {
-        case .producing:
-            throw .refused("this nodeos produces. Let another peer lead first: prodha transfer")
-        case .writingSnapshot where !consent.isForced:
-            throw .refused("this nodeos is busy with a snapshot. Wait until it has caught up, or give --force")
+        case .producing: throw .producing
+        case .writingSnapshot where !consent.isForced: throw .writingSnapshot
         case .healthy where !consent.isForced: return false
-        case .healthy: if let risk = facts.risk { throw .refused("the group needs this nodeos: \(risk)") }
+        case .healthy: if let risk = facts.risk { throw .neededByGroup(risk: risk) }
         case .writingSnapshot, .faulty, .ended: break
         }
         if let final = facts.abandonedFinalBranch {
-            let start = facts.nodeos == .ended(.dirty) ? "start a nodeos of this region on its own block log, and " : ""
-            throw .refused(
-                "a restore could end finality for good, because \(final.reason). To keep that branch, \(start)run: "
-                    + "\(final.command). If it must be given up, \(Check.locksRunbook)")
+            throw .finalBranch(final, isDirty: facts.nodeos == .ended(.dirty))
         }
         // The active region is lost after block 500, which only this standby nodeos has received. A forced switch takes
         // the block from here. After a restore the chain would continue from 499.
         guard !facts.hasLastBlocks else {
-            throw .refused("no other nodeos has this one's last blocks; link the others to it, or switch regions first")
+            throw .hasLastBlocks
         }
         return true
     }
 
     // MARK: - The source
 
-    private static func choose(_ facts: RestoreFacts, _ consent: Consent) throws(CommandError) -> RestorePlan {
-        var objections: [String] = []
+    private static func choose(_ facts: RestoreFacts, _ consent: Consent) throws(RestoreRefusal) -> RestorePlan {
+        var objections: [UInt32: SnapshotObjection] = [:]
         var usable: [(plan: RestorePlan, offer: RestoreFacts.Offer, leadsOn: Bool)] = []
         for offer in facts.offers {
             if let objection = facts.objection(to: offer) {
-                objections.append("the snapshot of block \(offer.block.blockNumber) \(objection)")
+                objections[offer.block.blockNumber] = objection
                 continue
             }
             let plan = RestorePlan(.existing(offer), facts, consent)
@@ -125,16 +118,9 @@ struct RestorePlan: Equatable {
             plan.warnings = ["no peer has the blocks that come next, so nodeos must get them from a node outside"]
             return plan
         }
-        if let leader, let cost = cost(of: leader) {
-            objections.append("only the leader could make one: \(cost). To accept that, give --allow-leader")
-        } else if !facts.obstacles.isEmpty {
-            objections.append("no nodeos can make one now: \(facts.obstacles.uniqued().joined(separator: "; "))")
-        } else if facts.isSourceNamed {
-            objections.append("--from allows no other source. Leave it out to use any peer")
-        } else {
-            objections.append("no healthy nodeos answers that could make one. Give --from a snapshot file")
-        }
-        throw .refused("there is no snapshot to use: \(objections.uniqued().joined(separator: "; "))")
+        if let leader, let cost = cost(of: leader) { throw .noSnapshot(objections, .onlyLeader(cost: cost)) }
+        guard facts.obstacles.isEmpty else { throw .noSnapshot(objections, .obstacles(facts.obstacles.uniqued())) }
+        throw .noSnapshot(objections, facts.isSourceNamed ? .sourceIsNamed : .noHealthyNodeos)
     }
 
     static func cost(of maker: RestoreFacts.Maker) -> String? {
@@ -186,27 +172,22 @@ struct RestorePlan: Equatable {
     }
 
     /// A sole producer's blocks may exist nowhere else.
-    private func requireOtherCopies(_ facts: RestoreFacts, _ consent: Consent) throws(CommandError) {
+    private func requireOtherCopies(_ facts: RestoreFacts, _ consent: Consent) throws(RestoreRefusal) {
         guard case .replaced(let reason) = blockLog, !facts.isAmongOthers else { return }
-        func refusal(_ what: String, _ remedy: String) -> CommandError {
-            .refused("the block log cannot stay (\(reason)), and it may be the only copy of \(what). \(remedy)")
-        }
-        let remedy = "Restore or start another nodeos first, or give --nodeos-url a node that has"
-        let consentRemedy = "\(remedy) the history; to move the log aside all the same, give --replace-block-log"
         guard let blocks = facts.blockLog.blocks else {
             if consent.replacesBlockLog { return }
-            throw refusal("its blocks", "To move it aside all the same, give --replace-block-log")
+            throw .onlyCopy(of: .unknown, replacedBecause: reason)
         }
         // All machines have lost power at block 900, and the peers' logs begin at 800. From a snapshot of block 100,
         // only a block log leads there.
         if case .existing(let offer) = source, offer.block.blockNumber < blocks.last.blockNumber {
             let needed = [max(blocks.first, offer.block.blockNumber + 1), blocks.last.blockNumber]
             if !facts.localBranch.isForeign, let number = needed.first(where: { facts.testimonies($0).isEmpty }) {
-                throw refusal("block \(number)", "\(remedy) it")
+                throw .onlyCopy(of: .needed(number), replacedBecause: reason)
             }
         }
         guard !consent.replacesBlockLog, !facts.hasCopyOfOldestBlock else { return }
-        throw refusal("the blocks from \(blocks.oldest) on", consentRemedy)
+        throw .onlyCopy(of: .history(from: blocks.oldest), replacedBecause: reason)
     }
 }
 

@@ -69,7 +69,7 @@ struct SnapshotRun {
 
     /// Notes why the run has failed, or why it has not asked nodeos.
     mutating func record(_ error: CommandError) {
-        attempt.fail(error.reason, isRefusal: error.exitCode == OutcomeKind.refused.exitCode)
+        attempt.fail(error.reason, isRefusal: error.kind == .refused)
         try? account.perform { try store.record(attempt) }
     }
 
@@ -161,8 +161,8 @@ struct SnapshotRun {
     }
 
     private static let interruption = CommandError(
-        "it was interrupted, and no snapshot is kept", name: OutcomeKind.interrupted.rawValue,
-        exitCode: OutcomeKind.interrupted.exitCode)
+        .interrupted,
+        "it was interrupted, and no snapshot is kept")
 
     /// nodeos cannot be told to stop writing. Its file is emptied again and again instead, until nodeos has finished.
     private mutating func abandon(_ file: String, until answer: NIOLockedValueBox<Result<String, CommandError>?>) {

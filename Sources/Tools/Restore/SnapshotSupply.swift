@@ -30,7 +30,7 @@ struct SnapshotSupply {
     /// - Parameters:
     ///   - origin: the peer that the operator has named.
     ///   - outside: a nodeos that the operator trusts.
-    func stock(_ sight: GroupSight, from origin: String?, outside: ServiceURL?) throws(CommandError) -> Stock {
+    func stock(_ sight: RestorePeers, from origin: String?, outside: ServiceURL?) throws(CommandError) -> Stock {
         let own = try inspector.snapshots(of: sight.own.peer.target)
         let lists = zip(sight.members, inspector.ask(Endpoints.snapshots, of: sight.members.map(\.peer.target)))
             .compactMap { member, answer in (try? answer.get()).map { (member, $0) } }
@@ -81,10 +81,13 @@ struct SnapshotSupply {
         }
     }
 
-    static func offer(of file: OpenFile, chain: Checksum256) throws(CommandError) -> RestoreFacts.Offer {
+    /// - Parameter name: what an error calls the file, if that is only a copy.
+    static func offer(of file: OpenFile, named name: String? = nil, chain: Checksum256) throws(CommandError)
+        -> RestoreFacts.Offer
+    {
         let content: SnapshotFile
-        do { content = try SnapshotFile(file) } catch { throw .refused("\(error)") }
-        guard content.isOf(chain: chain) else { throw .refused("\(file.path) is a snapshot of another chain") }
+        do { content = try SnapshotFile(file, named: name) } catch { throw .refused("\(error)") }
+        guard content.isOf(chain: chain) else { throw .refused("\(name ?? file.path) is a snapshot of another chain") }
         return .init(
             place: .file(file.path), block: content.block, time: content.blockTime, bytes: file.size,
             format: content.format, sha256: SnapshotStore.record(of: file.path)?.sha256)

@@ -6,6 +6,7 @@ import CommandKit
 import Console
 import Operations
 import Setup
+import Vocabulary
 
 /// For the commands that let a region begin to produce.
 struct StartOptions: ParsableArguments {
@@ -23,7 +24,7 @@ struct StartOptions: ParsableArguments {
     }
 }
 
-struct ActivateCommand: ActCommand {
+struct ActivateCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "activate",
         abstract: "Let a standby region produce.",
@@ -36,7 +37,7 @@ struct ActivateCommand: ActCommand {
               prodha activate
               prodha activate --take-over 10.0.0.1:9876
 
-            \(ActOptions.exitCodes)
+            \(OperationOptions.exitCodes)
             """)
 
     @Option(
@@ -49,25 +50,28 @@ struct ActivateCommand: ActCommand {
     var force = false
 
     @OptionGroup var start: StartOptions
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    func validate() throws { _ = try act }
+    func validate() throws { _ = try oldProducer }
 
-    var act: any Act {
+    private var oldProducer: HostPort? {
         get throws {
-            guard let takeOver else { return ActivateAct(word: start.word) }
-            do throws(CommandError) {
-                return ActivateAct(takeOver: try GroupPlan.address(takeOver, usualPort: 9876), word: start.word)
-            } catch {
+            do { return try takeOver.map { try GroupPlan.address($0, usualPort: 9876) } } catch {
                 throw ValidationError("--take-over: \(error)")
             }
         }
     }
 
-    func execute() throws { try options.startProduction(act, skipsChecks: force) }
+    func question(region: String) -> ConfirmationPrompt? { try? .activating(region, takingOver: oldProducer) }
+
+    func execute() throws {
+        try options.conclude("activate", skipsChecks: force) { runner, request, _ in
+            runner.namingNextStep(after: runner.activate(takingOver: try oldProducer, start.word, request))
+        }
+    }
 }
 
-struct DeactivateCommand: ActCommand {
+struct DeactivateCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "deactivate",
         abstract: "Make the active region standby.",
@@ -78,15 +82,19 @@ struct DeactivateCommand: ActCommand {
             Example:
               prodha deactivate --reason "back to a plain nodeos"
 
-            \(ActOptions.exitCodes)
+            \(OperationOptions.exitCodes)
             """)
 
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    var act: any Act { DeactivateAct() }
+    func question(region: String) -> ConfirmationPrompt? { .deactivating(region) }
+
+    func execute() throws {
+        try options.conclude("deactivate") { runner, request, _ in runner.deactivate(request) }
+    }
 }
 
-struct SurviveCommand: ClientCommand, SessionCommand {
+struct SurviveCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "survive",
         abstract: "Let the remaining peers continue without a quorum.",
@@ -110,26 +118,24 @@ struct SurviveCommand: ClientCommand, SessionCommand {
     var force = false
 
     @OptionGroup var start: StartOptions
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    var target: TargetOptions { options.target }
     var canBeWatched: Bool { false }
-    func confirmation(region: String) -> Confirmation? { .question(.survival(of: region)) }
+    func question(region: String) -> ConfirmationPrompt? { .survival(of: region) }
 
     func execute() throws {
         guard confirm != nil || !options.yes && !options.isUnconfirmed else {
-            throw CommandError(
-                "this can fork the chain: type the region's name at a terminal, or give --confirm REGION; nothing was done",
-                name: "not_confirmed", exitCode: 3)
+            throw CommandError.notConfirmed(
+                "this can fork the chain: type the region's name at a terminal, or give --confirm REGION")
         }
-        try options.conclude("survive", skipsChecks: force) { runner, metadata, _ in
+        try options.conclude("survive", skipsChecks: force) { runner, request, _ in
             runner.survive(
-                region: options.region, metadata, confirmation: confirm, word: start.word)
+                request, confirmation: confirm, word: start.word)
         }
     }
 }
 
-struct RejoinCommand: ClientCommand, SessionCommand {
+struct RejoinCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "rejoin",
         abstract: "Let a returned peer join the survivor of its group.",
@@ -155,16 +161,15 @@ struct RejoinCommand: ClientCommand, SessionCommand {
     @Option(help: ArgumentHelp("How long to wait for the vote, up to 300s.", valueName: "time"))
     var wait = Timeout(.seconds(60))
 
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    var target: TargetOptions { options.target }
     var canBeWatched: Bool { false }
-    func confirmation(region: String) -> Confirmation? { .question(.rejoining(region)) }
+    func question(region: String) -> ConfirmationPrompt? { .rejoining(region) }
     var namedPeer: PeerName? { peer }
 
     func execute() throws {
-        try options.conclude("rejoin") { runner, metadata, _ in
-            runner.rejoin(peer, region: options.region, metadata, waitMS: Int64(wait.milliseconds))
+        try options.conclude("rejoin") { runner, request, _ in
+            runner.rejoin(peer, request, waitMS: Int64(wait.milliseconds))
         }
     }
 }

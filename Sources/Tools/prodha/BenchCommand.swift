@@ -44,9 +44,9 @@ struct BenchCommand: ParsableCommand {
                 }
             }
         } catch {
-            throw ExitCode(CommandError("\(error)", name: "bench_failed", exitCode: 1).report(isJSON: output == .json))
+            throw ExitCode(CommandError(.failed, name: "bench_failed", "\(error)").report(isJSON: output == .json))
         }
-        guard let text else { throw ExitCode(130) }
+        guard let text else { throw ExitCode(OutcomeKind.interrupted.exitCode) }
         try invocation.print(text, isJSON: output == .json)
     }
 }

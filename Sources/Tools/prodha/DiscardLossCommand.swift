@@ -7,7 +7,7 @@ import Console
 import Operations
 import Vocabulary
 
-struct DiscardLossCommand: ClientCommand, SessionCommand {
+struct DiscardLossCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "discard-loss",
         abstract: "Delete the record of what a region lost in a forced switch.",
@@ -28,20 +28,17 @@ struct DiscardLossCommand: ClientCommand, SessionCommand {
     @Argument(help: ArgumentHelp("The epoch of the loss, as `prodha history --loss` shows it.", valueName: "epoch"))
     var epoch: UInt64
 
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    var target: TargetOptions { options.target }
     var canBeWatched: Bool { false }
-    func confirmation(region: String) -> Confirmation? { .question(.discardingLoss(atEpoch: Epoch(epoch), in: region)) }
+    func question(region: String) -> ConfirmationPrompt? { .discardingLoss(atEpoch: Epoch(epoch), in: region) }
 
     func execute() throws {
         guard !options.isUnconfirmed else {
-            throw CommandError(
-                "this cannot be undone: without a terminal it needs --yes; nothing was done", name: "not_confirmed",
-                exitCode: 3)
+            throw CommandError.notConfirmed("this cannot be undone: without a terminal it needs --yes")
         }
-        try options.conclude("discard-loss") { runner, metadata, _ in
-            runner.discardLoss(atEpoch: Epoch(epoch), region: options.region, metadata)
+        try options.conclude("discard-loss") { runner, request, _ in
+            runner.discardLoss(atEpoch: Epoch(epoch), request)
         }
     }
 }

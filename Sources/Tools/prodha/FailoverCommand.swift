@@ -107,7 +107,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
                 "a switch is confirmed with the region's name, not with --yes: type it when asked, or in a script give "
                     + (region.map { shell("--confirm \($0)") } ?? "--confirm"))
         }
-        try ActOptions.check(reason: reason)
+        try OperationOptions.check(reason: reason)
     }
 
     var request: FailoverRequest {
@@ -125,7 +125,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         let (sink, terminal) = (Invocation.current.sink, Invocation.current.errorTerminal)
         var countsSignals = false
         let runner = FailoverRunner(
-            try target.inspector(), who: ActOptions.whoami(), reason: reason, isVerbose: verbose,
+            try target.inspector(), who: OperationOptions.whoami(), reason: reason, isVerbose: verbose,
             interruptions: { Interruptions.count },
             progress: { text in
                 if showsProgress { sink.writeError(folded(text, width: terminal.width)) }
@@ -140,7 +140,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         if countsSignals { Interruptions.release() }
         Invocation.current.peers.keepOutcome?(outcome)
         try target.print(report.text(outcome, isVerbose: verbose))
-        if outcome.kind.exitCode != 0, target.output == .table {
+        if !outcome.kind.isSuccess, target.output == .table {
             sink.writeError(folded("prodha: \(outcome.message)", width: terminal.width))
         }
         throw ExitCode(outcome.kind.exitCode)

@@ -56,7 +56,7 @@ struct KeyOptions: ParsableArguments {
         (options.selfID, options.nodeosConfig, options.wait) = (selfID, nodeosConfig, wait.duration)
         (options.restart, options.reload, options.isForced) = (restart, reload, isForced)
         let report = try change(
-            MachineKeys(file: file, options: options, inspector: inspector, who: ActOptions.whoami()))
+            MachineKeys(file: file, options: options, inspector: inspector, who: OperationOptions.whoami()))
         try target.print(target.output.text(table: report.text, document: report.document, tsv: report.text))
     }
 }

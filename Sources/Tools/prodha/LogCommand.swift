@@ -148,7 +148,7 @@ struct LogCommand: ClientCommand, SessionCommand {
             }
         } catch let error as OfflineLog.Failure {
             let place = last.map { "; the last sound entry shown is \($0)" } ?? ""
-            throw CommandError(error.message + place, name: "damaged", exitCode: ExitCode.failure.rawValue)
+            throw CommandError(.failed, name: "damaged", error.message + place)
         }
     }
 }

@@ -89,7 +89,7 @@ struct NewMemberOptions: ParsableArguments {
         help: ArgumentHelp(
             "How long to wait for the peer to become a voter, up to 300s. It can still become one later.",
             valueName: "time"))
-    var wait = Timeout(.milliseconds(ActRunner.joiningMS))
+    var wait: Timeout = Timeout(.milliseconds(OperationRunner.joiningMS))
 
     @Flag(help: "Continue even if the group gets weaker or its files invalid.")
     var force = false
@@ -122,7 +122,7 @@ struct NewMemberOptions: ParsableArguments {
     }
 }
 
-struct MemberAddCommand: ActCommand {
+struct MemberAddCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "add",
         abstract: "Add a peer to the group.",
@@ -132,22 +132,22 @@ struct MemberAddCommand: ActCommand {
             """)
 
     @OptionGroup var new: NewMemberOptions
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    var act: any Act { get throws { AddMemberAct(try new.request) } }
+    func question(region: String) -> ConfirmationPrompt? { try? .adding(new.request, to: region, replacing: nil) }
     var canBeWatched: Bool { false }
 
     func execute() throws {
-        let request = try new.request
-        try options.conclude("member-add", skipsChecks: new.force) { runner, metadata, show in
-            runner.add(request, region: options.region, metadata, waitMS: Int64(new.wait.milliseconds)) {
+        let member: MemberAddRequest = try new.request
+        try options.conclude("member-add", skipsChecks: new.force) { runner, request, show in
+            runner.add(member, request, waitMS: Int64(new.wait.milliseconds)) {
                 show(new.instructions($0, file: try? target.source().file))
             }
         }
     }
 }
 
-struct MemberRemoveCommand: ActCommand {
+struct MemberRemoveCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "remove",
         abstract: "Remove a peer from the group permanently.",
@@ -165,21 +165,22 @@ struct MemberRemoveCommand: ActCommand {
     @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false
 
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    var act: any Act { RemoveMemberAct(peer, isForced: force) }
+    var namedPeer: PeerName? { peer }
+    func question(region: String) -> ConfirmationPrompt? { .removing(peer, from: region, isForced: force) }
 
     func execute() throws {
         if force, options.isUnconfirmed {
-            throw CommandError(
-                "--force can stop the region: without a terminal it needs --yes; nothing was done",
-                name: "not_confirmed", exitCode: 3)
+            throw CommandError.notConfirmed("--force can stop the region: without a terminal it needs --yes")
         }
-        try options.carryOut(act, isNow: now)
+        try options.conclude("member-remove", isNow: now) { runner, request, _ in
+            runner.remove(peer, isForced: force, request)
+        }
     }
 }
 
-struct MemberReplaceCommand: ActCommand {
+struct MemberReplaceCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "replace",
         abstract: "Add a peer, and remove another one once the new one has its vote.",
@@ -198,23 +199,23 @@ struct MemberReplaceCommand: ActCommand {
     @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false
 
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    var act: any Act { get throws { AddMemberAct(try new.request, replacing: old) } }
+    var namedPeer: PeerName? { old }
+    func question(region: String) -> ConfirmationPrompt? { try? .adding(new.request, to: region, replacing: old) }
     var canBeWatched: Bool { false }
 
     func execute() throws {
-        let request = try new.request
-        try options.conclude("member-replace", skipsChecks: new.force) { runner, metadata, show in
-            runner.replace(
-                old, with: request, region: options.region, metadata, isNow: now,
-                waitMS: Int64(new.wait.milliseconds)
-            ) { show(new.instructions($0, file: try? target.source().file)) }
+        let member: MemberAddRequest = try new.request
+        try options.conclude("member-replace", isNow: now, skipsChecks: new.force) { runner, request, show in
+            runner.replace(old, with: member, request, waitMS: Int64(new.wait.milliseconds)) {
+                show(new.instructions($0, file: try? target.source().file))
+            }
         }
     }
 }
 
-struct MemberSetCommand: ActCommand {
+struct MemberSetCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",
         abstract: "Change a peer's site, or whether it is a witness.",
@@ -238,14 +239,19 @@ struct MemberSetCommand: ActCommand {
     @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false
 
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
     func validate() throws {
         if witness, noWitness { throw ValidationError("--witness and --no-witness exclude each other") }
         if site == nil, !witness, !noWitness { throw ValidationError("give --site, --witness or --no-witness") }
     }
 
-    var act: any Act { SetMemberAct(peer, site: site, isWitness: witness || noWitness ? witness : nil) }
+    var namedPeer: PeerName? { peer }
+    func question(region: String) -> ConfirmationPrompt? { .changing(peer, of: region) }
 
-    func execute() throws { try options.carryOut(act, isNow: now, skipsChecks: force) }
+    func execute() throws {
+        try options.conclude("member-set", isNow: now, skipsChecks: force) { runner, request, _ in
+            runner.setMember(peer, site: site, isWitness: witness || noWitness ? witness : nil, request)
+        }
+    }
 }

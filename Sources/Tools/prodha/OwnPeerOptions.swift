@@ -40,11 +40,9 @@ extension TargetOptions {
     func confirm(_ plan: [String], _ text: String, isConfirmed: Bool) throws(CommandError) {
         if output != .json || !isConfirmed && Invocation.current.ask != nil { show(plan: plan) }
         guard !isConfirmed else { return }
-        let question = ActQuestion(text: text)
+        let question: ConfirmationPrompt = ConfirmationPrompt(text: text)
         guard question.isConfirmed(by: Invocation.current.ask?(question.prompt)) else {
-            throw CommandError(
-                "nothing was changed; confirm at a terminal, or give --yes", name: "not_confirmed",
-                exitCode: OutcomeKind.refused.exitCode)
+            throw .notConfirmed("confirm at a terminal, or give --yes")
         }
     }
 }

@@ -100,9 +100,9 @@ struct Prodha: ParsableCommand {
 
 extension ExitCode {
     /// The exit codes of the operator commands. The daemon declares those of `run`.
-    static let degraded = ExitCode(2)
-    static let usage = ExitCode(64)
-    static let unreachable = ExitCode(69)
-    static let denied = ExitCode(77)
-    static let badConfiguration = ExitCode(78)
+    static let degraded: ExitCode = ExitCode(OutcomeKind.degraded.exitCode)
+    static let usage: ExitCode = ExitCode(OutcomeKind.usage.exitCode)
+    static let unreachable: ExitCode = ExitCode(OutcomeKind.unreachable.exitCode)
+    static let denied: ExitCode = ExitCode(OutcomeKind.denied.exitCode)
+    static let badConfiguration: ExitCode = ExitCode(OutcomeKind.badConfiguration.exitCode)
 }

@@ -103,7 +103,8 @@ struct ReinitCommand: ClientCommand {
         (options.allowsLeader, options.replacesBlockLog) = (allowLeader, replaceBlockLog)
         let peer = try own.resolved()
         options.selfID = peer.id
-        let reinit = try Reinit(file: peer.file, options: options, inspector: peer.inspector, who: ActOptions.whoami())
+        let reinit = try Reinit(
+            file: peer.file, options: options, inspector: peer.inspector, who: OperationOptions.whoami())
         let report: ReinitReport? =
             if ifDirty {
                 try reinit.runIfDirty { if target.output != .json { target.show(plan: $0) } }

@@ -39,7 +39,7 @@ struct ReloadCommand: Command, SessionCommand {
     var printsErrorsAsJSON: Bool { Invocation.current.defaultFormat == .json }
 
     func confirmation(region _: String) -> Confirmation? {
-        .ofThisMachine(ActQuestion(text: "Let the peer on this machine read its files again?"))
+        .ofThisMachine(ConfirmationPrompt(text: "Let the peer on this machine read its files again?"))
     }
 
     func validate() throws {
@@ -78,7 +78,7 @@ struct ReloadCommand: Command, SessionCommand {
         _ = chdir("/proc/\(process)/cwd")
         guard let configuration = try Self.asPeer(command.load) else { throw ExitCode.badConfiguration }
         if let refusal = Daemon.refusalOfReload(of: configuration) {
-            throw CommandError(refusal, name: "bad_configuration", exitCode: ExitCode.badConfiguration.rawValue)
+            throw CommandError(.badConfiguration, name: "bad_configuration", refusal)
         }
         guard kill(process, SIGHUP) == 0 else { throw refuse("takes no signal: \(errorText())") }
     }
@@ -110,6 +110,6 @@ struct ReloadCommand: Command, SessionCommand {
     }
 
     private static func noPeer(_ message: String) -> CommandError {
-        CommandError(message, name: "no_peer", exitCode: ExitCode.unreachable.rawValue)
+        CommandError(.unreachable, name: "no_peer", message)
     }
 }

@@ -88,7 +88,7 @@ struct RestartCommand: ClientCommand {
         (options.whileStopped, options.stop, options.restart) = (whileStopped, stop, restart)
         (options.restartPeer, options.wait, options.isForced) = (restartPeer, wait.duration, force)
         let restart = try MachineRestart(
-            file: peer.file, options: options, inspector: peer.inspector, who: ActOptions.whoami(),
+            file: peer.file, options: options, inspector: peer.inspector, who: OperationOptions.whoami(),
             validate: { id, nodeosFile throws(CommandError) in
                 do { return try ValidateCommand.findings(in: peer.file, peer: id, nodeosFile: nodeosFile) } catch {
                     throw .usage(Self.message(for: error))

@@ -365,9 +365,9 @@ struct SetupCommand: Command {
         guard setup.isUsable else { throw refusal(of: setup.notes, setup.findings, "correct the errors") }
         try obtainConsent(for: setup.notes, findings: setup.findings)
         guard !dryRun else { return setup.report(in: directory, isDryRun: true) }
-        let question = ActQuestion(text: "Make the folder \(directory) with this?")
+        let question = ConfirmationPrompt(text: "Make the folder \(directory) with this?")
         if let ask, !question.isConfirmed(by: ask("\n" + question.prompt)) {
-            throw CommandError("nothing was written", name: "not_confirmed", exitCode: 1)
+            throw CommandError(.failed, name: "not_confirmed", "nothing was written")
         }
         try folder.create(setup)
         return setup.report(in: directory)
@@ -399,9 +399,9 @@ struct SetupCommand: Command {
             throw refusal(of: notes, findings, "to continue despite the warning above, give \(options)")
         }
         for consent in missing {
-            let question = ActQuestion(text: "Continue despite the warning above (\(consent.rawValue))?")
+            let question = ConfirmationPrompt(text: "Continue despite the warning above (\(consent.rawValue))?")
             guard question.isConfirmed(by: ask(question.prompt)) else {
-                throw CommandError("nothing was written", name: "not_confirmed", exitCode: 1)
+                throw CommandError(.failed, name: "not_confirmed", "nothing was written")
             }
         }
     }

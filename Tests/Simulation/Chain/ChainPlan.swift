@@ -131,7 +131,7 @@ public struct ChainPlan: Sendable {
         guard othersAreVotedIn == nil else { return }
         if random.chance(1, in: 25) {
             // Only other producers can drop blocks.
-            let kind = random.pick(Handicap.allCases.filter { !isSole || $0 != .endsTurnsLate })
+            let kind = random.pick(Handicap.unreported.filter { !isSole || $0 != .endsTurnsLate })
             giveHandicaps(kind, from: random.milliseconds(8000...26_000), hitsAll: random.chance(1, in: 3))
         } else if interlude == nil, random.chance(1, in: isSole ? 4 : 30) {
             let kind: SignerTrouble.Kind = random.pick([.failsOnce, .failsForGood, .erratic, .erratic, .erratic])

@@ -1,11 +1,12 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Antelope
+import Guard
 import Raft
 import Simulation
 
 /// A lasting cause of lost blocks on one machine, which leaves its nodeos healthy by all that the guard can ask it.
-enum Handicap: CaseIterable, Sendable {
+enum Handicap: Sendable {
     /// It lacks `producer-name`, or its requests do not reach the gate.
     case asksForNoSignature
     /// Its `keosd-provider-timeout` is too short.
@@ -13,6 +14,12 @@ enum Handicap: CaseIterable, Sendable {
     /// The last blocks of its turns are so large that they reach the next producer too late.
     case endsTurnsLate
     case slowClock
+    /// Its signer lacks the producer's key, and its peer reports that check as failed. If no machine is spared, the check is
+    /// one that costs no block.
+    case failsCheck
+
+    /// Those that only lost blocks or the other peers' clocks reveal.
+    static let unreported: [Self] = [.asksForNoSignature, .ignoresSignatures, .endsTurnsLate, .slowClock]
 }
 
 extension ChainPlan {
@@ -40,6 +47,7 @@ extension ChainPlan {
         guard let handicaps else { return 0 }
         let tries = Time(group.peers - group.witnesses - 1)
         switch handicaps.kind {
+        case .failsCheck: return handicaps.from + milliseconds(1000)
         case .slowClock: return handicaps.from + milliseconds(4500)
         case .asksForNoSignature: return handicaps.from + round * (1 + (tries + 1) / 2)
         case .ignoresSignatures: return handicaps.from + round * (1 + tries)
@@ -59,7 +67,17 @@ extension GuardedRun {
             // The spared machine is the one that a leader would choose last.
             let all = machines.compactMap(\.self)
             let spared = handicaps.hitsAll ? nil : all.last { $0.host != leader }
-            for machine in all where machine !== spared { machine.nodeos.handicap = handicaps.kind }
+            for machine in all where machine !== spared {
+                guard handicaps.kind == .failsCheck else {
+                    machine.nodeos.handicap = handicaps.kind
+                    continue
+                }
+                if !handicaps.hitsAll { machine.nodeos.handicap = .asksForNoSignature }
+                // The leader notices last, so that it knows of the others.
+                timeline.after(milliseconds(machine.host == leader ? 200 : 0)) {
+                    machine.peer?.handle(.request(.noteFailedCheck("producer_key")))
+                }
+            }
         }
     }
 }

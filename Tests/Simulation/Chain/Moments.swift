@@ -125,6 +125,12 @@ public struct Moment: Sendable, CustomStringConvertible {
         Moment("spares-make-no-blocks", at: [milliseconds(-2000)], mostChanges: 2) { plan, offset in
             plan.giveHandicaps(.asksForNoSignature, from: turn.start + offset, hitsAll: false)
         },
+        Moment("leader-and-spare-fail-a-check", at: [-5000, -2000].map(milliseconds)) { plan, offset in
+            plan.giveHandicaps(.failsCheck, from: turn.start + offset, hitsAll: false)
+        },
+        Moment("all-fail-a-check", at: [milliseconds(-2000)], mostChanges: 0) { plan, offset in
+            plan.giveHandicaps(.failsCheck, from: turn.start + offset, hitsAll: true)
+        },
         Moment("blocks-are-dropped", on: [.savanna], at: [milliseconds(-2000)], mostChanges: 2) { plan, offset in
             plan.giveHandicaps(.endsTurnsLate, from: turn.start + offset, hitsAll: false)
         },

@@ -178,7 +178,15 @@ package struct SharedFinding {
     package let first: Finding
     package var others: [Finding] = []
 
+    package init(first: Finding) { self.first = first }
+
     package var all: [Finding] { [first] + others }
+    /// What to put into the first remedy for each further peer, where that differs.
+    package var otherRemedies: [(label: String, text: String)] {
+        others.filter { $0.remedy != first.remedy }.map {
+            ("likewise for \(peerNames([$0.peer ?? 0]))", $0.differences(from: first).joined(separator: ", "))
+        }
+    }
     package var peers: [Int] { all.compactMap(\.peer).sorted() }
     package var sentence: String { first.sentence(about: peers) }
     /// "clock off (peer 2)".

@@ -41,7 +41,7 @@ extension NodeosGuard {
         return result
     }
 
-    private func fault(isBlockOverdue: Bool, _ facts: Facts) -> NodeosFault? {
+    private func fault(isBlockOverdue: Bool, _ facts: Facts) -> HandOverCause? {
         guard !holdsSurvivorsBlock(facts) else { return nil }
         // Every nodeos of a group that yields has the other signer's blocks as its head.
         if facts.groupObstacle == .otherSigner, status.isDiverged { return nil }

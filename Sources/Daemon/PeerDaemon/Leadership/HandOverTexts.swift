@@ -26,7 +26,7 @@ extension HandOverPolicy.Reason {
 extension Shortfall {
     fileprivate var text: String {
         switch self {
-        case .emptySlots: NodeosFault.lateBlock.text
+        case .emptySlots: HandOverCause.lateBlock.text
         case .failedTest: "the local nodeos has failed its production test"
         case .droppedBlocks(let count): "the chain has dropped \(count) or more blocks of two of its recent turns"
         case .clock(let offset): "its clock differs from the other peers' by \(Int(offset.inMilliseconds)) ms"
@@ -34,7 +34,7 @@ extension Shortfall {
     }
 }
 
-extension NodeosFault {
+extension HandOverCause {
     fileprivate var text: String {
         switch self {
         case .obstacle(let obstacle): obstacle.rawValue

@@ -10,7 +10,6 @@ import Vocabulary
 // What the status says about nodeos's place on the chain.
 
 extension NodeosAttachment {
-    /// If there are several problems, the last one below is reported.
     func describeChain(in document: inout StatusDocument.Nodeos) {
         let now = Clock.now()
         document.scheduled = nodeosGuard.isScheduled
@@ -21,10 +20,5 @@ extension NodeosAttachment {
             document.announcedHead = .init(blockNum: head.height, by: head.source)
         }
         document.describeBlocksFromElsewhere(at: nodeosGuard, facts)
-        if let lag = nodeosGuard.lag(facts) {
-            document.condition = .behind
-            document.problem = "it lacks \(lag) blocks that another peer's nodeos has: see its p2p links and its load"
-        }
-        if let text = nodeosGuard.unexpectedProducersText(facts) { document.problem = text }
     }
 }

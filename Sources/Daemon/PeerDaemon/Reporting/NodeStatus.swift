@@ -56,6 +56,7 @@ extension PeerSnapshot {
         let hasExternalControl: Bool = configuration.hasExternalControl || hasProducerCalled
         production.control = nodeos != nil ? .nodeos : hasExternalControl ? .external : .nobody
         production.missedSlots = missedSlots?.countsByName ?? SlotLedger.noCounts
+        production.unconfirmedSlots = missedSlots.map(\.unconfirmedSlots).flatMap { $0 > 0 ? $0 : nil }
         production.turnEndsInMS = nodeos?.turnEndsIn.map { Milliseconds($0) }
         production.keptLosses = keptLosses.isEmpty ? nil : keptLosses
         production.lostTransactions = lostTransactions.isEmpty ? nil : lostTransactions

@@ -60,7 +60,7 @@ extension CommandError {
     }
 
     package static func outputFailed(_ error: SystemError) -> Self {
-        Self("cannot write the result to standard output: \(error)", name: "output_failed", exitCode: 1)
+        Self(.failed, name: "output_failed", "cannot write the result to standard output: \(error)")
     }
 
     fileprivate static func exists(_ path: String) -> Self {

@@ -8,16 +8,22 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The error's name in JSON output.
     public var name: String
     public var exitCode: Int32
-    /// The message, without the statement that nothing was changed. A command that fails later than the step that has thrown
+    /// The message, without the statement that the command had no effect. A command that fails later than the step that has thrown
     /// this error passes on only the reason.
     public var reason: String
-    package var isRefusal: Bool = false
+    private var isRefusal: Bool = false
     /// The warnings and errors of the configuration file. Only errors of peer discovery have this list.
     public var findings: [Diagnostic]?
 
     /// The message tells of a `DeniedRead`.
     public private(set) var namesDenial = false
 
+    /// - Parameter name: by default that of `kind`.
+    package init(_ kind: OutcomeKind, name: String? = nil, _ message: String, findings: [Diagnostic]? = nil) {
+        self.init(message, name: name ?? kind.rawValue, exitCode: kind.exitCode, findings: findings)
+    }
+
+    /// Passes on the exit code of another command or of the daemon's code.
     package init(_ message: String, name: String, exitCode: Int32, findings: [Diagnostic]? = nil) {
         reason = message
         self.name = name
@@ -25,13 +31,27 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
         self.findings = findings
     }
 
-    public var description: String { isRefusal ? "nothing was changed: \(reason)" : reason }
+    public var kind: OutcomeKind { OutcomeKind.allCases.first { $0.exitCode == exitCode } ?? .failed }
+    public var description: String { isRefusal ? kind.withoutEffect(reason) : reason }
 
-    package static func usage(_ message: String) -> Self { Self(message, name: "usage", exitCode: 64) }
-    package static func unreachable(_ message: String) -> Self { Self(message, name: "unreachable", exitCode: 69) }
-    package static func cannotWrite(_ message: String) -> Self { Self(message, name: "cannot_write", exitCode: 74) }
-    package static func denied(_ message: String) -> Self { Self(message, name: "unauthorized", exitCode: 77) }
-    package static func credentials(_ message: String) -> Self { Self(message, name: "credentials", exitCode: 78) }
+    /// The command ends before it has changed anything, and its message says so.
+    package static func refused(_ reason: String, name: String? = nil, as kind: OutcomeKind = .refused) -> Self {
+        var error: Self = Self(kind, name: name, reason)
+        error.isRefusal = true
+        return error
+    }
+
+    package static func notConfirmed(_ reason: String = "it was not confirmed") -> Self {
+        .refused(reason, name: "not_confirmed")
+    }
+
+    package static func usage(_ message: String) -> Self { Self(.usage, message) }
+    package static func halfway(_ message: String) -> Self { Self(.halfway, message) }
+    package static func unreachable(_ message: String) -> Self { Self(.unreachable, message) }
+    package static func cannotWrite(_ message: String) -> Self { Self(.cannotWrite, message) }
+    package static func denied(_ message: String) -> Self { Self(.denied, name: "unauthorized", message) }
+    package static func credentials(_ message: String) -> Self { Self(.badConfiguration, name: "credentials", message) }
+    package static func commandFailed(_ message: String) -> Self { Self(.failed, name: "command_failed", message) }
 
     package static func denied(_ consequence: String, _ denial: DeniedRead) -> Self {
         var error = denied("\(consequence), and \(denial)")
@@ -40,7 +60,7 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     package static func badConfiguration(_ message: String, findings: [Diagnostic]? = nil) -> Self {
-        Self(message, name: "bad_configuration", exitCode: 78, findings: findings)
+        Self(.badConfiguration, message, findings: findings)
     }
 
     /// - Parameter otherwise: the remedy if no command is similar.
@@ -50,7 +70,7 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     package static func unknownRegion(_ name: String, known: [String]) -> Self {
-        Self(unknownRegionText(name, known: known), name: "unknown_region", exitCode: 64)
+        Self(.usage, name: "unknown_region", unknownRegionText(name, known: known))
     }
 
     public var document: Tree {

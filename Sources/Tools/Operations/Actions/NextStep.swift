@@ -1,15 +1,16 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Checks
+import CommandKit
 import Vocabulary
 
-extension ActRunner {
+extension OperationRunner {
     /// For a command that is meant to start production. If the region still does not produce, this adds what helps.
-    public func namingNextStep(after outcome: ActOutcome) -> ActOutcome {
-        guard outcome.kind.exitCode == 0, let step = inspector.clusterView().stepToProduction(in: outcome.region) else {
+    public func namingNextStep(after outcome: CommandResult) -> CommandResult {
+        guard outcome.kind.isSuccess, let step = inspector.clusterView().stepToProduction(in: outcome.region) else {
             return outcome
         }
-        var result: ActOutcome = outcome
+        var result: CommandResult = outcome
         result.message += ". \(step)"
         return result
     }

@@ -11,11 +11,11 @@ import Vocabulary
 struct PeerReply: Sendable {
     enum Kind: Sendable {
         case done
-        /// Nothing was done, and the same request may soon succeed.
+        /// The request had no effect, and may soon succeed.
         case postponed
-        /// Nothing was done.
+        /// The request had no effect.
         case refused
-        /// Nothing was done, for lack of a valid token.
+        /// The request had no effect, for lack of a valid token.
         case denied
         /// The peer has answered with a fault of its own, and may have made the change before it.
         case failed
@@ -68,7 +68,7 @@ extension Inspector {
     /// Repeats a request to one peer while that postpones it, and returns the last reply. Blocks like `wait(for:)`.
     func reply(repeatingFor timeout: Duration, to send: () -> EventLoopFuture<HTTPAnswer>) -> PeerReply {
         var reply = PeerReply { throw HTTPClientError.cancelled }
-        Poll(every: ActRunner.interval, timeout: timeout).run { () -> Poll.Step<Void> in
+        Poll(every: OperationRunner.interval, timeout: timeout).run { () -> Poll.Step<Void> in
             reply = PeerReply { try wait(for: send()) }
             return .unless(reply.kind == .postponed ? reply.text : nil)
         }

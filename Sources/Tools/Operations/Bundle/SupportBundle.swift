@@ -135,7 +135,7 @@ public struct SupportBundle: Sendable {
     public var gaps: [Item] { items.filter { $0.missing != nil } }
 
     /// 2 if something is missing.
-    public var exitCode: Int32 { gaps.isEmpty ? 0 : 2 }
+    public var exitCode: Int32 { (gaps.isEmpty ? OutcomeKind.done : .degraded).exitCode }
 
     /// The list of all other files, which `sha256sum --check` can read.
     public var manifest: String {

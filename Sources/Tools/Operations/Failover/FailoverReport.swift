@@ -66,6 +66,10 @@ public struct FailoverOutcome: Hashable, Sendable {
         self.region = region
     }
 
+    init(_ error: CommandError, region: String? = nil) {
+        self.init(error.kind, reason: error.name, "\(error)", region: region)
+    }
+
     /// The outcome of a switch that has ended without its command.
     public init(ofSwitch id: String, endedAs entry: HistoryEntry) {
         let kind: OutcomeKind = entry.result == .done ? .done : .rolledBack
@@ -85,9 +89,7 @@ public struct FailoverOutcome: Hashable, Sendable {
     }
 
     static func tokenRefused(_ why: String) -> FailoverOutcome {
-        FailoverOutcome(
-            .denied, reason: "unauthorized",
-            "nothing was done: the token was refused: \(clause(why)); \(CredentialChoice.hint)")
+        FailoverOutcome(.tokenRefused("the token was refused: \(clause(why))"))
     }
 }
 

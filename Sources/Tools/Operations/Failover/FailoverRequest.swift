@@ -88,10 +88,10 @@ public struct FailoverRequest: Hashable, Sendable {
     }
 
     /// The questions to ask before the switch begins, in order.
-    public func prompts(to region: String) -> [ActQuestion] {
-        let name = ActQuestion(
+    public func prompts(to region: String) -> [ConfirmationPrompt] {
+        let name = ConfirmationPrompt(
             text: "Type the name of the region that is to take over (\(region)) to begin: ", expected: region)
-        let loss = ActQuestion(text: "Type 'accept loss' if its blocks may be lost: ", expected: "accept loss")
+        let loss = ConfirmationPrompt(text: "Type 'accept loss' if its blocks may be lost: ", expected: "accept loss")
         return purpose == .forced ? [name, loss] : [name]
     }
 }

@@ -51,18 +51,11 @@ public final class FailoverRunner {
     public func run(_ request: FailoverRequest) -> FailoverOutcome {
         if let mistake = request.mistake { return FailoverOutcome(.usage, reason: "usage", mistake) }
         if !request.isDryRun, let refusal = inspector.refusalOfChanges() {
-            return FailoverOutcome(.denied, reason: "unauthorized", refusal)
+            return FailoverOutcome(refusal)
         }
         let view = viewOfDisaster(for: request) ?? inspector.clusterView()
-        if view.isDenied {
-            return FailoverOutcome(
-                .denied, reason: "unauthorized",
-                "nothing was done: \(view.synopsis); \(CredentialChoice.hint)")
-        }
-        if view.verdict == .unreachable {
-            return FailoverOutcome(
-                .unreachable, reason: "unreachable", "nothing was done: \(view.synopsis)")
-        }
+        if view.isDenied { return FailoverOutcome(.tokenRefused(view.synopsis)) }
+        if view.verdict == .unreachable { return FailoverOutcome(.refused(view.synopsis, as: .unreachable)) }
         var request = request
         if let name = request.region, let (group, site) = view.group(withSite: name) {
             request.confirmation = request.confirmation.map { group.site(named: $0)?.name ?? $0 }
@@ -119,9 +112,9 @@ public final class FailoverRunner {
             case .passed(let again) where again.preflight.isSameSwitch(as: checked.preflight): checked = again
             case .passed:
                 return FailoverOutcome(
-                    .refused, reason: "refused",
-                    "nothing was done: the regions have changed since the plan was shown; see prodha status, and repeat the "
-                        + "command for a new plan", region: region)
+                    .refused(
+                        "the regions have changed since the plan was shown; see prodha status, and repeat the "
+                            + "command for a new plan"), region: region)
             }
         }
         var job = checked.job
@@ -154,7 +147,8 @@ public final class FailoverRunner {
             if preflight.kind == .forced, view.regions.contains(where: { $0.isActive == nil }), arriving == nil {
                 rest += ". To take back a switch that was forced to a silent region: \(Check.ownBranch(of: region))"
             }
-            let message = "\(region) is active already (epoch \(to.epoch ?? .unset)); nothing was done\(rest)"
+            let message: String =
+                OutcomeKind.unchanged.withoutEffect("\(region) is active already (epoch \(to.epoch ?? .unset))") + rest
             return .ended(FailoverOutcome(.unchanged, message, region: region))
         }
         var outcome = FailoverOutcome(.wouldBegin, "Dry run: all checks passed. Nothing was changed.", region: region)
@@ -173,14 +167,14 @@ public final class FailoverRunner {
         guard let ask else {
             let loss = request.purpose == .forced ? " --accept-loss" : ""
             return FailoverOutcome(
-                .usage, reason: "not_confirmed",
-                "nothing was done: there is nobody to ask here; confirm with " + shell("--confirm \(region)") + loss,
+                .refused(
+                    "there is nobody to ask here; confirm with " + shell("--confirm \(region)") + loss,
+                    name: "not_confirmed", as: .usage),
                 region: region
             )
         }
         guard request.prompts(to: region).allSatisfy({ $0.isConfirmed(by: ask($0.prompt)) }) else {
-            return FailoverOutcome(
-                .refused, reason: "not_confirmed", "nothing was done: it was not confirmed", region: region)
+            return FailoverOutcome(.notConfirmed(), region: region)
         }
         return nil
     }
@@ -216,8 +210,7 @@ public final class FailoverRunner {
         }
         if let why = job.objectionToResuming {
             return FailoverOutcome(
-                .refused, reason: "refused",
-                "nothing was done: \(why); close the open switch with " + shell("prodha failover --rollback"),
+                .refused("\(why); close the open switch with " + shell("prodha failover --rollback")),
                 region: record.to)
         }
         willBegin(goal == .forward ? record.id : nil)
@@ -246,9 +239,8 @@ public final class FailoverRunner {
         }
         let isAsWanted = isActive.map { $0 == (goal == .forward) } ?? true
         return isAsWanted
-            ? FailoverOutcome(.unchanged, "\(text); nothing was done", region: request.region)
-            : FailoverOutcome(
-                .refused, reason: "no_such_switch", "nothing was done: \(text)", region: request.region)
+            ? FailoverOutcome(.unchanged, OutcomeKind.unchanged.withoutEffect(text), region: request.region)
+            : FailoverOutcome(.refused(text, name: "no_such_switch"), region: request.region)
     }
 
     func carryOut(_ job: SwitchJob) -> FailoverOutcome { SwitchRun(job, by: self).run() }
@@ -261,9 +253,8 @@ extension FailoverOutcome {
         outcome.findings = preflight.findings
         outcome.kind = refusals.contains { $0.check == .denied } ? .denied : .refused
         outcome.reason = refusals.first?.check.name
-        outcome.message =
-            "refused, nothing was done: "
-            + refusals.map { "\($0.text) (to make it pass: \($0.remedy))" }.joined(separator: "; ")
+        outcome.message = outcome.kind.withoutEffect(
+            refusals.map { "\($0.text) (to make it pass: \($0.remedy))" }.joined(separator: "; "))
         if preflight.needsConsent { outcome.message += ". To switch all the same, give --accept-faults" }
         if preflight.mayHaveStoppedSince, refusals.contains(where: { $0.check == .blocksArrive }) {
             outcome.message += ". Only if you have seen that region stop since its last turn, give --old-region-stopped"

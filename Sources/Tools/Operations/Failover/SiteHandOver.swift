@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
+import CommandKit
 import Vocabulary
 
 // `prodha failover --region` with the name of a site. This is a leadership transfer within one group, which loses
@@ -53,14 +54,13 @@ extension FailoverRunner {
                     + shell("prodha failover --region \(name)") + " goes with it")
         }
         if let leader = group.leader, site.peers.contains(leader.id) {
-            return ended(.unchanged, "peer \(leader.id) in \(name) leads already; nothing was done")
+            return ended(.unchanged, OutcomeKind.unchanged.withoutEffect("peer \(leader.id) in \(name) leads already"))
         }
         let peers = group.peers.filter { $0.site == site.name }
         let obstacles = peers.compactMap { peer in group.obstacleToLeading(peer).map { "\(peer.name): \($0)" } }
         guard obstacles.count < peers.count else {
-            return ended(
-                .refused, reason: "transfer_refused",
-                "refused, nothing was done: no peer in \(name) could take over: \(obstacles.joined(separator: "; "))")
+            let reason: String = "no peer in \(name) could take over: \(obstacles.joined(separator: "; "))"
+            return FailoverOutcome(.refused(reason, name: "transfer_refused"), region: site.name)
         }
         let plan = "Leadership of \(group.label) goes to \(name), without a loss and without a gap."
         if request.isDryRun { return ended(.wouldBegin, "\(plan) Dry run: all checks passed. Nothing was changed.") }
@@ -69,8 +69,8 @@ extension FailoverRunner {
         willBegin(nil)
         let metadata = metadata(newID())
         if !request.isNow { waitForTurn(of: group.name) }
-        let outcome = ActRunner(inspector).carryOut(
-            TransferAct(site: site.name), region: group.name, metadata, isNow: true)
+        let outcome: CommandResult = OperationRunner(inspector).transfer(
+            site: site.name, OperationRequest(region: group.name, metadata, isNow: true))
         return ended(outcome.kind == .interrupted ? .refused : outcome.kind, reason: outcome.reason, outcome.message)
     }
 }

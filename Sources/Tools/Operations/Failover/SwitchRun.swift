@@ -243,8 +243,8 @@ final class SwitchRun {
         case .rolledBack(let why):
             return FailoverOutcome(.rolledBack, reason: "rolled_back", "rolled back: \(clause(why)). \(afterRollback)")
         case .refused(let why) where denial != nil:
-            return FailoverOutcome(.denied, reason: "unauthorized", "nothing was done: \(why)")
-        case .refused(let why): return FailoverOutcome(.refused, reason: "refused", "nothing was done: \(why)")
+            return FailoverOutcome(.refused(why, name: "unauthorized", as: .denied))
+        case .refused(let why): return FailoverOutcome(.refused(why))
         case .halfway(let why, let states, let remedy) where job.isSeen:
             return FailoverOutcome(
                 .halfway, reason: "halfway", "halfway: \(clause(why)). \(states). \(remedy)\(lostRegionAdvice)")
@@ -277,7 +277,7 @@ final class SwitchRun {
         }
         return mayHaveChanged
             ? FailoverOutcome(.unknown, reason: "interrupted", "interrupted; unknown whether it has begun: \(remedy)")
-            : FailoverOutcome(.refused, reason: "interrupted", "interrupted; nothing was done")
+            : FailoverOutcome(.refused("it was interrupted", name: "interrupted"))
     }
 
     /// Advice for a region that seems lost. Empty while any of its peers answers, or the other region hears it.

@@ -6,12 +6,13 @@ import Vocabulary
 
 // How a command ends because of what the peers have answered.
 extension ClusterView {
-    /// 0 well, 2 degraded, 69 nothing reachable, 77 the token is refused.
-    public var exitCode: Int32 {
+    public var exitCode: Int32 { outcome.exitCode }
+
+    private var outcome: OutcomeKind {
         switch verdict {
-        case .well: 0
-        case .degraded: 2
-        case .unreachable: isDenied ? 77 : 69
+        case .well: .done
+        case .degraded: .degraded
+        case .unreachable: isDenied ? .denied : .unreachable
         }
     }
 

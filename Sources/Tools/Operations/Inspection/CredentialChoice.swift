@@ -89,7 +89,7 @@ public struct CredentialChoice: Hashable, Sendable {
 extension Inspector {
     /// Why no change can succeed; `credentials.denial` has the cause and the remedy. Ask this before the first question of
     /// a change, which would otherwise be confirmed and then refused. Blocks.
-    public func refusalOfChanges() -> String? {
+    public func refusalOfChanges() -> CommandError? {
         guard credentials.denial != nil else { return nil }
         // The unread file may set no token. Only such a peer shows its configuration to a caller without one.
         if source.deniedFile != nil, let own = source.targets.first(where: \.isNamed),
@@ -97,12 +97,12 @@ extension Inspector {
         {
             return nil
         }
-        return "nothing was done: a change needs the operator's token"
+        return .refused("a change needs the operator's token", name: "unauthorized", as: .denied)
     }
 
     /// For a command that has no outcome to print.
     public func requireOperator() throws(CommandError) {
-        if let denial = credentials.denial, let refusal = refusalOfChanges() { throw .denied(refusal, denial) }
+        if let denial = credentials.denial, let refusal = refusalOfChanges() { throw .denied("\(refusal)", denial) }
     }
 }
 

@@ -9,16 +9,9 @@ import Vocabulary
 extension ClusterView {
     /// The chain's head as far as a standby region can know it. Its own log ends where it last produced.
     public func chainHead(seenFrom region: RegionView) -> UInt32? {
-        func heads(of region: RegionView) -> [UInt32] {
-            let nodeos = region.answers.compactMap(\.status.nodeos)
-            return nodeos.filter { $0.reachable && $0.condition != .diverged }.compactMap(\.head?.blockNum)
-        }
-        // The nodeos of a region that has returned may be ahead, on an orphaned branch.
-        if let active = regions.first(where: { $0.isActive == true }) {
-            return (heads(of: active) + [active.head?.blockNum].compactMap(\.self)).max()
-        }
-        let reports = region.heardEverywhere.compactMap(\.report).filter { $0.state == .active }
-        return (heads(of: region) + reports.compactMap(\.head?.blockNum)).max()
+        let reports: [RegionReportDocument] = hasActiveRegion ? [] : region.heardEverywhere.compactMap(\.report)
+        let reported: [UInt32] = reports.filter { $0.state == .active }.compactMap(\.head?.blockNum)
+        return (reported + [chainHeight()]).filter { $0 > 0 }.max()
     }
 
     public var hasAlarm: Bool { !alarms.isEmpty || regions.contains { !$0.alarms.isEmpty } }

@@ -97,70 +97,73 @@ public final class Inspector: Sendable {
     /// Runs one round of status requests. It never fails: errors are in the reports. It takes at most one timeout, and
     /// another one each if it discovers peers, finds rivals or tries the peers' ports.
     public func inspect(_ purpose: Purpose = .calling) -> EventLoopFuture<Inspection> {
-        guard eventLoop.inEventLoop else { return eventLoop.flatSubmit { self.inspect(purpose) } }
-        let inspection = askAPIs()
-        let completed = source.ports?.complete(inspection, for: purpose, timeoutMS: timeoutMS) ?? inspection
-        guard purpose == .looking else { return completed }
-        return completed.flatMap {
-            $0.findingStoppedPeers(within: Self.probeTimeout(of: self.timeoutMS), on: self.eventLoop)
+        eventLoop.runTask { [self] in
+            // Beside the requests, so that a name that does not resolve adds no second timeout.
+            let local: EventLoopFuture<MachinePeer?>? = source.ports?.localPeer(
+                for: purpose, timeoutMS: timeoutMS, on: eventLoop)
+            var inspection: Inspection = Inspection(reports: await askAPIs(), quorumInFile: source.quorum)
+            if let local { await source.ports?.complete(&inspection, local: local, for: purpose, timeoutMS: timeoutMS) }
+            if purpose == .looking {
+                await inspection.findStoppedPeers(within: Self.probeTimeout(of: timeoutMS), on: eventLoop)
+            }
+            return inspection
         }
     }
 
-    private func askAPIs() -> EventLoopFuture<Inspection> {
+    private func askAPIs() async -> [StatusReply] {
         probeLocalAPI()
-        let unlisted = discovered.value.filter { !source.targets.contains(where: $0.isSamePeer) }
-        let reports = source.isSeed ? askFromSeeds() : ask(source.targets + unlisted)
-        return reports.flatMap(askNewMembers).flatMap(askRivalsAgain)
-            .map { Inspection(reports: $0, quorumInFile: self.source.quorum) }
+        let unlisted: [PeerTarget] = discovered.value.filter { !source.targets.contains(where: $0.isSamePeer) }
+        let known: [StatusReply] = await source.isSeed ? askFromSeeds() : ask(source.targets + unlisted)
+        return await askRivalsAgain(known + askNewMembers(known))
     }
 
     /// Peers answer at different moments, so around a hand-over both the old and the new leader can say that they may
     /// produce. That is an alarm only if they still say so after both have answered. A claim stands if its peer does not
     /// answer again.
-    private func askRivalsAgain(_ reports: [StatusReply]) -> EventLoopFuture<[StatusReply]> {
+    private func askRivalsAgain(_ reports: [StatusReply]) async -> [StatusReply] {
         let producers = reports.filter { $0.answer?.status.production.canProduce == true }
         let holders = reports.filter { $0.answer?.status.raft.lease.held == true }
         let sharesLease = holders.grouped(by: \.answer?.status.peer.region).contains { $0.elements.count > 1 }
-        guard producers.count > 1 || sharesLease else { return eventLoop.makeSucceededFuture(reports) }
-        let rivals = (producers + holders).map(\.target)
-        let second = reports.map { first in
-            guard rivals.contains(first.target) else { return eventLoop.makeSucceededFuture(first) }
-            return ask(first.target).map { $0.answer == nil ? first : $0 }
-        }
-        return EventLoopFuture.whenAllSucceed(second, on: eventLoop)
+        guard producers.count > 1 || sharesLease else { return reports }
+        let rivals: [StatusReply] = await ask((producers + holders).map(\.target).uniqued())
+        return reports.map { first in rivals.first { $0.target == first.target && $0.answer != nil } ?? first }
     }
 
-    /// Adds reports for the members that joined a group after the configuration file was written.
-    private func askNewMembers(_ reports: [StatusReply]) -> EventLoopFuture<[StatusReply]> {
+    /// Asks the members that joined a group after the configuration file was written.
+    private func askNewMembers(_ reports: [StatusReply]) async -> [StatusReply] {
         let members = reports.compactMap(\.answer?.status).filter(\.hasChangedMembers).flatMap(\.neighbours)
         var new: [PeerTarget] = []
         for member in members where !(reports.map(\.target) + new).contains(where: member.isSamePeer) {
             new.append(member)
         }
         discovered.value += new
-        return ask(new).map { reports + $0 }
+        return await ask(new)
     }
 
-    private func ask(_ targets: [PeerTarget]) -> EventLoopFuture<[StatusReply]> {
-        EventLoopFuture.whenAllSucceed(targets.map { ask($0) }, on: eventLoop)
+    private func ask(_ targets: [PeerTarget]) async -> [StatusReply] {
+        await replies(targets.map { ask($0) })
+    }
+
+    /// A request for a status never fails: its error is in the reply.
+    private func replies(_ requests: [EventLoopFuture<StatusReply>]) async -> [StatusReply] {
+        await requests.concurrentMap { try? await $0.get() }.compactMap(\.self)
     }
 
     /// Asks the given addresses until one answers, and from then on the peers that their answers listed.
-    private func askFromSeeds() -> EventLoopFuture<[StatusReply]> {
-        guard discovered.value.isEmpty else { return ask(discovered.value) }
+    private func askFromSeeds() async -> [StatusReply] {
+        guard discovered.value.isEmpty else { return await ask(discovered.value) }
         // A seed becomes a relay only when it is known to belong to the group.
         let probes = source.targets.map { status(of: $0, timeoutMS, via: router.value.sendDirectly) }
-        return EventLoopFuture.whenAllSucceed(probes, on: eventLoop).flatMap(discover)
+        return await discover(from: replies(probes))
     }
 
     /// The reports are sorted by id, and the region of the first seed that answered comes first.
-    private func discover(from probes: [StatusReply]) -> EventLoopFuture<[StatusReply]> {
+    private func discover(from probes: [StatusReply]) async -> [StatusReply] {
         let statuses = probes.compactMap(\.answer?.status)
-        guard !statuses.isEmpty else { return eventLoop.makeSucceededFuture(probes) }
+        guard !statuses.isEmpty else { return probes }
         guard statuses.indices.dropFirst().allSatisfy({ statuses[$0].belongs(with: Array(statuses[..<$0])) }) else {
             let failure = PeerFailure.cannotBeCalled("these addresses are of different groups; give those of one")
-            return eventLoop.makeSucceededFuture(
-                probes.map { StatusReply(target: $0.target, outcome: .failure(failure)) })
+            return probes.map { StatusReply(target: $0.target, outcome: .failure(failure)) }
         }
         let seeds = probes.filter { $0.answer != nil }
             .map { StatusReply(target: $0.identifiedTarget, outcome: $0.outcome) }.uniqued(by: \.target.label)
@@ -172,16 +175,14 @@ public final class Inspector: Sendable {
             if probes.contains(where: { $0.answer == nil && $0.target.api == target.api }) { target.origin = .given }
             return target
         }
-        return ask(others).map { [self] answers in
-            let regions = (seeds + answers).grouped(by: \.target.region).map(\.elements)
-            // A local reader needs no token for its own region. Without one, the command keeps to that region.
-            let open = regions.filter { region in
-                region.contains { $0.answer != nil } || !region.contains { $0.failure?.isDenial == true }
-            }
-            let reports = open.flatMap { $0.sorted { ($0.target.id ?? -1) < ($1.target.id ?? -1) } }
-            discovered.value = reports.map(\.target)
-            return reports
+        let regions: [[StatusReply]] = await (seeds + ask(others)).grouped(by: \.target.region).map(\.elements)
+        // A local reader needs no token for its own region. Without one, the command keeps to that region.
+        let open: [[StatusReply]] = regions.filter { region in
+            region.contains { $0.answer != nil } || !region.contains { $0.failure?.isDenial == true }
         }
+        let reports: [StatusReply] = open.flatMap { $0.sorted { ($0.target.id ?? -1) < ($1.target.id ?? -1) } }
+        discovered.value = reports.map(\.target)
+        return reports
     }
 
     /// Asks one peer for its status directly, and also through a relay if that fails or is slow. The first status wins;

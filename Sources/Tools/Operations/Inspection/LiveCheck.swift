@@ -149,7 +149,9 @@ public struct LiveCheck: Hashable, Sendable {
     }
 
     /// 0 everything matches, 2 something differs, 69 no peer answers, 77 the token is rejected.
-    public var exitCode: Int32 { isDenied ? 77 : !isReachable ? 69 : findings.isEmpty ? 0 : 2 }
+    public var exitCode: Int32 {
+        (isDenied ? OutcomeKind.denied : !isReachable ? .unreachable : findings.isEmpty ? .done : .degraded).exitCode
+    }
 
     public var document: Tree {
         [

@@ -56,9 +56,10 @@ extension RegionView {
                 peer.id.map { "\($0)" + (peer.host.map { " (\(printable($0, limit: 80)))" } ?? "") }
             })
         throw CommandError(
+            .usage, name: "unknown_peer",
             matches.isEmpty
                 ? "there is no peer \(shown) in \(label); there is \(ids)"
-                : "\(shown) can be \(peerNames(matches)) of \(label); give the id", name: "unknown_peer", exitCode: 64)
+                : "\(shown) can be \(peerNames(matches)) of \(label); give the id")
     }
 }
 

@@ -31,9 +31,12 @@ struct PeerPorts: Hashable, Sendable {
 
     private var candidates: [Peer] { configuration.peers.filter { !isSelfGiven || $0.id == configuration.selfID } }
 
-    /// Nil on an operator's own machine.
-    private func localPeer(timeoutMS: Int64, on eventLoop: any EventLoop) -> EventLoopFuture<MachinePeer?> {
-        candidates.ofThisMachine(within: .milliseconds(timeoutMS), on: eventLoop).map(localPeer)
+    /// Finds the peer of this machine; an operator's own machine has none. Nil if the round needs no ports.
+    func localPeer(for purpose: Inspector.Purpose, timeoutMS: Int64, on eventLoop: any EventLoop) -> EventLoopFuture<
+        MachinePeer?
+    >? {
+        guard purpose == .looking || configuration.peers.contains(where: hasHiddenAPI) else { return nil }
+        return candidates.ofThisMachine(within: .milliseconds(timeoutMS), on: eventLoop).map(localPeer)
     }
 
     private func localPeer(among local: [Peer]) -> MachinePeer? {
@@ -65,23 +68,20 @@ struct PeerPorts: Hashable, Sendable {
     /// because this machine may be that copy, and has no other way to find out.
     private func examineHidden(
         _ reports: [StatusReply], local: MachinePeer?, timeoutMS: Int64, on eventLoop: any EventLoop
-    )
-        -> EventLoopFuture<[StatusReply]>
-    {
-        guard reports.contains(where: { hiddenPeer(of: $0, local: local) != nil }) else {
-            return eventLoop.makeSucceededFuture(reports)
-        }
-        let identity = configuration.tls.flatMap { try? TLSIdentity($0) }
-        let answers: [EventLoopFuture<StatusReply>] = reports.map { report in
-            guard let peer = hiddenPeer(of: report, local: local) else { return eventLoop.makeSucceededFuture(report) }
-            return status(of: peer, as: identity, timeoutMS: timeoutMS, on: eventLoop).map { answer in
-                guard let answer, answer.status.evidence.links.contains(where: { !$0.copies.isEmpty }) else {
-                    return StatusReply(target: report.target, outcome: .failure(.unlinked))
-                }
+    ) async -> [StatusReply] {
+        guard reports.contains(where: { hiddenPeer(of: $0, local: local) != nil }) else { return reports }
+        let identity: TLSIdentity? = configuration.tls.flatMap { try? TLSIdentity($0) }
+        return await reports.concurrentMap { report in
+            guard let peer = hiddenPeer(of: report, local: local) else { return report }
+            do {
+                guard let answer = try await status(of: peer, as: identity, timeoutMS: timeoutMS, on: eventLoop).get(),
+                    answer.status.evidence.links.contains(where: { !$0.copies.isEmpty })
+                else { return StatusReply(target: report.target, outcome: .failure(.unlinked)) }
                 return StatusReply(target: report.target, outcome: .success(answer))
-            }.recover { Self.judged(report, byPort: $0, timeoutMS: timeoutMS) }
+            } catch {
+                return Self.judged(report, byPort: error, timeoutMS: timeoutMS)
+            }
         }
-        return EventLoopFuture.whenAllSucceed(answers, on: eventLoop)
     }
 
     /// Nil if something else than this peer answers. Fails with a `StatusInquiry.Failure`, or with `PeerFailure.outdated`.
@@ -119,70 +119,56 @@ struct PeerPorts: Hashable, Sendable {
 
     /// Asks the peers of the file's region whose APIs refused the connection, or were silent.
     private func askAll(_ reports: [StatusReply], local: MachinePeer?, timeoutMS: Int64, on eventLoop: any EventLoop)
-        -> EventLoopFuture<[StatusReply]>
+        async -> [StatusReply]
     {
-        let identity = Result { try configuration.tls.map { try TLSIdentity($0) } }
-        let answers: [EventLoopFuture<StatusReply>] = reports.map { report in
+        let identity: Result<TLSIdentity?, any Error> = Result { try configuration.tls.map { try TLSIdentity($0) } }
+        return await reports.concurrentMap { report in
             guard report.target.region == region,
                 let peer = configuration.peers.first(where: { $0.id == report.target.id })
-            else { return eventLoop.makeSucceededFuture(report) }
+            else { return report }
             /// Only an API on the loopback of another machine refuses although its peer may run.
-            @Sendable func unasked(_ why: String) -> StatusReply {
+            func unasked(_ why: String) -> StatusReply {
                 local != nil && peer.id != local?.id && hasHiddenAPI(peer) ? Self.uncallable(report, why) : report
             }
             guard case .success(let identity) = identity else {
-                return eventLoop.makeSucceededFuture(
-                    unasked("this user cannot read the peers' certificate without sudo"))
+                return unasked("this user cannot read the peers' certificate without sudo")
             }
-            return status(of: peer, as: identity, timeoutMS: timeoutMS, on: eventLoop).map { answer in
-                answer.map { StatusReply(target: report.target, outcome: .success($0)) } ?? report
-            }.recover { error in
-                guard case StatusInquiry.Failure.declined(let why) = error else {
-                    guard error is PeerFailure || hiddenPeer(of: report, local: local) != nil else { return report }
-                    return Self.judged(report, byPort: error, timeoutMS: timeoutMS)
-                }
+            do {
+                let answer: PeerAnswer? = try await status(of: peer, as: identity, timeoutMS: timeoutMS, on: eventLoop)
+                    .get()
+                return answer.map { StatusReply(target: report.target, outcome: .success($0)) } ?? report
+            } catch StatusInquiry.Failure.declined(let why) {
                 return unasked("its peer port gives no status (\(why))")
+            } catch {
+                guard error is PeerFailure || hiddenPeer(of: report, local: local) != nil else { return report }
+                return Self.judged(report, byPort: error, timeoutMS: timeoutMS)
             }
         }
-        return EventLoopFuture.whenAllSucceed(answers, on: eventLoop)
     }
 }
 
 extension PeerPorts {
     /// Adds what the ports show about the peers whose APIs gave no status, and whether this machine's peer is among them.
-    func complete(_ round: EventLoopFuture<Inspection>, for purpose: Inspector.Purpose, timeoutMS: Int64)
-        -> EventLoopFuture<Inspection>
-    {
-        guard purpose == .looking || configuration.peers.contains(where: hasHiddenAPI) else { return round }
-        let eventLoop = round.eventLoop
-        // Beside the round, so that a name that does not resolve adds no second timeout.
-        let local = localPeer(timeoutMS: timeoutMS, on: eventLoop)
-        return round.flatMap { inspection in
-            let own = inspection.reports.filter { $0.target.region == region }
-            // The peer of this machine refuses if it is stopped, because no firewall stands before loopback.
-            guard own.contains(where: { $0.failure == .refused || hiddenPeer(of: $0, local: nil) != nil }) else {
-                return round
-            }
-            let isAllSilent = own.allSatisfy { $0.failure?.isSilence == true }
-            return local.flatMap { local in
-                let ask = isAllSilent ? askAll : examineHidden
-                return ask(inspection.reports, local, timeoutMS, eventLoop).map { reports in
-                    var result = inspection
-                    result.reports =
-                        purpose == .looking
-                        ? reports
-                        : zip(inspection.reports, reports).map { ofAPI, ofPort in
-                            guard hiddenPeer(of: ofAPI, local: local) != nil else { return ofAPI }
-                            return ofPort.answer == nil
-                                ? ofPort : Self.uncallable(ofAPI, "no peer here passes requests on")
-                        }
-                    result.localPeer = local
-                    result.triedPorts = own.filter { isAllSilent || hiddenPeer(of: $0, local: local) != nil }.map(
-                        \.target)
-                    return result
-                }
-            }
+    func complete(
+        _ inspection: inout Inspection, local lookUp: EventLoopFuture<MachinePeer?>, for purpose: Inspector.Purpose,
+        timeoutMS: Int64
+    ) async {
+        let own: [StatusReply] = inspection.reports.filter { $0.target.region == region }
+        // The peer of this machine refuses if it is stopped, because no firewall stands before loopback.
+        guard own.contains(where: { $0.failure == .refused || hiddenPeer(of: $0, local: nil) != nil }) else { return }
+        let isAllSilent: Bool = own.allSatisfy { $0.failure?.isSilence == true }
+        let local: MachinePeer? = try? await lookUp.get()
+        let ofPorts: [StatusReply] =
+            await isAllSilent
+            ? askAll(inspection.reports, local: local, timeoutMS: timeoutMS, on: lookUp.eventLoop)
+            : examineHidden(inspection.reports, local: local, timeoutMS: timeoutMS, on: lookUp.eventLoop)
+        inspection.reports = zip(inspection.reports, ofPorts).map { ofAPI, ofPort in
+            if purpose == .looking { return ofPort }
+            guard hiddenPeer(of: ofAPI, local: local) != nil else { return ofAPI }
+            return ofPort.answer == nil ? ofPort : Self.uncallable(ofAPI, "no peer here passes requests on")
         }
+        inspection.localPeer = local
+        inspection.triedPorts = own.filter { isAllSilent || hiddenPeer(of: $0, local: local) != nil }.map(\.target)
     }
 
     private static func uncallable(_ report: StatusReply, _ why: String) -> StatusReply {
@@ -194,22 +180,20 @@ extension PeerPorts {
 extension Inspection {
     /// Tells a stopped peer from a dead machine where no file has led to its peer port. The other members name that port, and
     /// their firewalls must leave it open, unlike that of the API.
-    func findingStoppedPeers(within limit: TimeAmount, on eventLoop: any EventLoop) -> EventLoopFuture<Inspection> {
-        let judged = reports.map { report -> EventLoopFuture<StatusReply> in
+    mutating func findStoppedPeers(within limit: TimeAmount, on eventLoop: any EventLoop) async {
+        let round: Inspection = self
+        reports = await reports.concurrentMap { report in
             guard report.failure?.mayBeOfFirewall == true, report.failure != .refused,
-                !triedPorts.contains(report.target),
-                let port = peerPort(of: report.target)
-            else { return eventLoop.makeSucceededFuture(report) }
-            return ClientBootstrap(group: eventLoop).connect(to: port, within: limit, on: eventLoop)
-                .flatMap { $0.close() }.map { report }
-                .recover {
-                    $0.isRefusedConnection ? StatusReply(target: report.target, outcome: .failure(.refused)) : report
-                }
-        }
-        return EventLoopFuture.whenAllSucceed(judged, on: eventLoop).map { reports in
-            var result = self
-            result.reports = reports
-            return result
+                !round.triedPorts.contains(report.target), let port = round.peerPort(of: report.target)
+            else { return report }
+            do {
+                try await ClientBootstrap(group: eventLoop).connect(to: port, within: limit, on: eventLoop).get()
+                    .close()
+                return report
+            } catch {
+                return error.isRefusedConnection
+                    ? StatusReply(target: report.target, outcome: .failure(.refused)) : report
+            }
         }
     }
 

@@ -97,7 +97,7 @@ public struct TargetChoice: Hashable, Sendable {
     }
 
     private static func usage(_ message: String) -> CommandError {
-        CommandError(message, name: "usage", exitCode: 64, findings: [])
+        CommandError(.usage, message, findings: [])
     }
 
     /// The peers go on with their old settings after a typo in their files, and must stay within the operator's reach.

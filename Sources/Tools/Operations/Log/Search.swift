@@ -65,7 +65,7 @@ public struct SearchResult: Hashable, Sendable {
     /// Why the answer may be incomplete.
     var warnings: [String] = []
 
-    public var exitCode: Int32 { state == .committed || state == .inChain ? 0 : 2 }
+    public var exitCode: Int32 { (state == .committed || state == .inChain ? OutcomeKind.done : .degraded).exitCode }
 }
 
 /// The part of nodeos's `get_block_info` that is shown.

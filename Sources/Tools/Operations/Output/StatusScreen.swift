@@ -81,10 +81,7 @@ public struct StatusScreen: Sendable {
         }
         if !effects.isEmpty, !first.isExpected { lines.append(style.dim(line(ofEffects: effects))) }
         lines += note(first.isExpected ? "next" : "remedy", first.remedy)
-        for other in cause.others where other.remedy != first.remedy {
-            lines += note(
-                "likewise for \(peerNames([other.peer ?? 0]))", other.differences(from: first).joined(separator: ", "))
-        }
+        for other in cause.otherRemedies { lines += note(other.label, other.text) }
         return lines
     }
 
@@ -167,9 +164,12 @@ extension RegionView {
         let counter = peers.first { $0.isLeader && $0.status != nil } ?? peers.first { $0.status?.nodeos != nil }
         guard let counter, let status = counter.status else { return nil }
         let count = status.production.missedSlots.values.reduce(0, &+)
-        guard count > 0 else { return nil }
+        let unconfirmed: Int = status.production.unconfirmedSlots ?? 0
+        guard count > 0 || unconfirmed > 0 else { return nil }
+        let further: String =
+            unconfirmed > 0 ? ", and no block has reached it for \(grouped(Int64(unconfirmed))) more" : ""
         return "\(counted(Int(clamping: count), "time slot")) went without a block since \(counter.name) started, "
-            + "\(span(status.peer.uptimeMS.value)) ago; prodha history has the reasons"
+            + "\(span(status.peer.uptimeMS.value)) ago\(further); prodha history has the reasons"
     }
 
     /// "active", "standby" or "activating".

@@ -56,7 +56,7 @@ extension PeerReply {
         case .denied: throw .denied("\(message); \(PeerFailure.remedyForDenial)")
         case .postponed, .failed, .unknown, .notSent: throw .unreachable(message)
         case .refused:
-            throw CommandError(message, name: OutcomeKind.refused.rawValue, exitCode: OutcomeKind.refused.exitCode)
+            throw CommandError(.refused, message)
         }
     }
 }

@@ -57,7 +57,7 @@ extension Inspector {
                 answer = try PeerReply { try wait(for: call) }.success(of: peer)
             } catch {
                 failures += 1
-                guard failures < Self.mostAttempts, error.exitCode == OutcomeKind.unreachable.exitCode else {
+                guard failures < Self.mostAttempts, error.kind == .unreachable else {
                     throw error
                 }
                 // The same outage has hit the later parts, and must cost one pause, not one for each.

@@ -56,7 +56,8 @@ public struct NodeosProcess {
     public func stop() throws(CommandError) {
         guard kill(id, SIGTERM) == 0 || errno == ESRCH else {
             throw CommandError(
-                "cannot stop process \(id): \(errorText()); run this as root (sudo)", name: "not_stopped", exitCode: 1)
+                .failed, name: "not_stopped",
+                "cannot stop process \(id): \(errorText()); run this as root (sudo)")
         }
         try wait { $0.isRunning ? "ends and writes its state" : nil }
     }
@@ -92,7 +93,8 @@ public struct NodeosProcess {
         }
         guard outcome.value != nil else {
             throw CommandError(
-                "process \(id) has not ended yet; see nodeos's log, and repeat this", name: "not_stopped", exitCode: 1)
+                .failed, name: "not_stopped",
+                "process \(id) has not ended yet; see nodeos's log, and repeat this")
         }
     }
 

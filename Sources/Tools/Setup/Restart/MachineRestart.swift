@@ -114,7 +114,7 @@ public struct MachineRestart {
 
     private func firstFacts() throws(CommandError) -> OwnPeerFacts {
         do { return try peer.facts() } catch {
-            guard error.exitCode == OutcomeKind.unreachable.exitCode else { throw error }
+            guard error.kind == .unreachable else { throw error }
             throw .unreachable(
                 "\(name) does not answer. If it does not run, or if you have changed the address of its API, first run: "
                     + "systemctl restart \(plan.unit)")

@@ -61,12 +61,9 @@ struct RunningOwnPeer: OwnPeer {
             reason: purpose.command + (isOn ? "; if it has ended, repeat it" : ""))
         let line = ProgressLine()
         defer { line.clear() }
-        let outcome = ActRunner(inspector, progress: { line.show($0) }).carryOut(
-            MaintenanceAct(PeerName(id: id), isOn: isOn), region: nil, metadata)
-        guard outcome.kind.exitCode == 0 else {
-            throw CommandError(
-                outcome.message, name: outcome.reason ?? outcome.kind.rawValue, exitCode: outcome.kind.exitCode)
-        }
+        let result: CommandResult = OperationRunner(inspector, progress: { line.show($0) })
+            .setMaintenance(of: PeerName(id: id), isOn: isOn, OperationRequest(metadata))
+        guard result.kind.isSuccess else { throw CommandError(result.kind, name: result.reason, result.message) }
     }
 
     func run(_ commands: [ShellCommand]) throws(CommandError) { try MachineShell.run(commands) }

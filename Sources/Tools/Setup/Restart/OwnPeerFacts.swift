@@ -40,8 +40,8 @@ struct OwnPeerFacts {
     var hasSigned = false
     /// Nil for a witness.
     var progress: CatchUp.Sighting?
-    /// The highest head of the region's other healthy nodeos.
-    var othersHead: UInt32 = 0
+    /// See `ClusterView.chainHeight`.
+    var chainHeight: UInt32 = 0
     /// The group makes all blocks, and its active region answers. So no block exists beyond the group's.
     var knowsChainHead = false
     /// Why this peer could not produce, apart from maintenance and from what follows from another peer's fault.
@@ -82,30 +82,10 @@ extension OwnPeerFacts {
             head: status.reachableHead, headAge: status.liveChain?.headAgeMS, nodeosFault: nodeosFault,
             otherFault: region.faults(of: id).first { $0.check.subject != .chainHead }?.sentence,
             forkedNode: status.liveChain?.forkedNodes?.first)
-        let others = region.peers.compactMap(\.status).filter { $0.peer.id != id && region.nodeosFault(of: $0) == nil }
-        othersHead = others.compactMap(\.reachableHead).max() ?? 0
-        knowsChainHead =
-            !view.regions.flatMap(\.peers).compactMap(\.status).isAmongOthers
-            && view.regions.contains { $0.isActive == true }
+        chainHeight = view.chainHeight(besides: status)
+        knowsChainHead = !view.statuses.isAmongOthers && view.hasActiveRegion
         if status.evidence.snapshots?.writingSince != nil { snapshot = .unfinished }
         awaitsFinalizerKey = nodeosFault == nil && leader.map { status.votes(untilReplacedBy: $0) } == true
-    }
-}
-
-extension RegionView {
-    /// Why a peer could not take over, apart from what only its operator or its turn can change.
-    fileprivate func faults(of peer: Int) -> [Finding] {
-        findings.filter {
-            $0.peer == peer && $0.severity >= .fault && ![Check.maintenance, .productionTest].contains($0.check)
-        }
-    }
-
-    /// Nil if that peer's nodeos is at the head of the chain.
-    package func nodeosFault(of status: StatusDocument) -> String? {
-        if let finding = faults(of: status.peer.id).first(where: { $0.check.subject == .chainHead }) {
-            return finding.sentence
-        }
-        return status.nodeos?.condition == .well ? nil : "nodeos is not at the head of the chain"
     }
 }
 
@@ -121,9 +101,6 @@ extension StatusDocument {
     fileprivate var signingKeys: [PublicKey] {
         (nodeos?.signer?.publicKeys ?? []).compactMap { try? PublicKey(text: $0) }
     }
-
-    /// That of its nodeos. Nil unless that answers.
-    package var reachableHead: UInt32? { nodeos?.reachable == true ? nodeos?.head?.blockNum : nil }
 
     /// Nil without a p2p gate, which alone sees the votes.
     private var isVoting: Bool? {

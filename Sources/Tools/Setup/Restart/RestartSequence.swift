@@ -103,7 +103,7 @@ package struct RestartSequence {
 
     static func refusal(_ error: CommandError) -> CommandError {
         if Invocation.current.isStopped { return interruption }
-        if [OutcomeKind.denied, .unreachable].map(\.exitCode).contains(error.exitCode) { return error }
+        if [.denied, .unreachable].contains(error.kind) { return error }
         return .refused("a restart could cost blocks or votes: \(error). To continue all the same, give --force")
     }
 
@@ -143,7 +143,8 @@ package struct RestartSequence {
             return nil
         }
         guard first.progress != nil else { return ("The peer has no nodeos.", first.fault == nil) }
-        var catchUp = CatchUp(target: target ?? first.othersHead, isTargetHead: first.knowsChainHead, timeout: timeout)
+        var catchUp: CatchUp = CatchUp(
+            target: target ?? first.chainHeight, isTargetHead: first.knowsChainHead, timeout: timeout)
         let (begun, isVisible) = (ContinuousClock.now, !peer.nodeos.processes.isEmpty)
         let outcome = try Poll().run { () throws(CommandError) -> Poll.Step<(line: String, isReady: Bool)> in
             var sighting = (try? peer.facts())?.progress ?? .init(nodeosFault: "the peer does not answer")
@@ -188,7 +189,8 @@ package struct RestartSequence {
     // MARK: - Waiting
 
     private static let interruption = CommandError(
-        "stopped waiting", name: "interrupted", exitCode: OutcomeKind.interrupted.exitCode)
+        .interrupted,
+        "stopped waiting")
 
     /// Throws the last obstacle when the time is over.
     /// - Parameter isPending: the limit begins when this no longer holds. `timeout` bounds the whole.

@@ -87,7 +87,7 @@ extension Peer {
         let (status, facts) = (nodeosGuard.status, facts)
         var document = StatusDocument.Nodeos(http: "", reachable: status.isReachable)
         document.condition = status.condition.name
-        document.describeBranch(at: nodeosGuard, facts)
+        document.describeFaults(at: nodeosGuard, facts)
         document.lastIrreversibleBlockNum = status.irreversible?.blockNumber
         document.head = status.head.map { head in
             let isShown = nodeosGuard.mayShow(head, madeBy: status.headProducer, at: status.headTime, facts)

@@ -281,7 +281,7 @@ final class StartRun {
         }
     }
 
-    /// Repeats a call as `ActRunner` does.
+    /// Repeats a call as `OperationRunner` does.
     func send(_ call: RegionCall, to region: Region, timeout: Time = milliseconds(12_000)) {
         let (operation, end) = (run.newOperation(), run.now + timeout)
         repeat {

@@ -60,7 +60,7 @@ import Vocabulary
         #expect(wrapped(Self.foreign, width: 80) == [Self.masked])
         #expect(folded(Self.foreign, width: 80) == Self.masked + "\n")
         #expect(tsvRow([Self.foreign + "\t"]) == Self.masked + "?\n")
-        #expect(ActQuestion(text: Self.foreign).prompt == Self.masked + " [y/N] ")
+        #expect(ConfirmationPrompt(text: Self.foreign).prompt == Self.masked + " [y/N] ")
         #expect(Diagnostic(file: Self.foreign, error: "x").description == Self.masked + ":1:1: error: x")
     }
 

@@ -163,6 +163,20 @@ import Vocabulary
         #expect(lines == ["13 finding_began peers_answer", "23 finding_ended peers_answer"])
     }
 
+    @Test func theSameFindingOfTwoPeersIsOneLineForAReader() {
+        var watcher = Watcher()
+        let start = ContinuousClock.now
+        let reports = well.map { report in
+            guard var answer = report.answer, answer.status.peer.id != 2 else { return report }
+            answer.status.evidence.automaticReboot = "/etc/apt/apt.conf.d/50unattended-upgrades"
+            return StatusReply(target: report.target, outcome: .success(answer))
+        }
+        let events = (0..<5).flatMap { watcher.events(after: Inspection(reports: reports), at: start + .seconds($0)) }
+        #expect(events.map(\.peer) == [1, 3])
+        let lines = ClusterEvent.merging(events).map(\.text)
+        #expect(lines.count == 1 && lines[0].hasPrefix("! on peers 1 and 3, the machine reboots"), "\(lines)")
+    }
+
     @Test func aLostRegionIsAnnouncedWithItsCommandOnceNobodyHearsIt() {
         var watcher = Watcher()
         let start = ContinuousClock.now

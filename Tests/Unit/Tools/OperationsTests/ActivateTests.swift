@@ -34,9 +34,9 @@ import Vocabulary
         let inspector = net.inspector(.directory(try directory("east", [port])))
         let outcome = await withCheckedContinuation { continuation in
             Thread.detachNewThread {
-                let runner = ActRunner(inspector, patienceMS: 30_000)
+                let runner = OperationRunner(inspector, timeoutMS: 30_000)
                 continuation.resume(
-                    returning: runner.carryOut(ActivateAct(), region: nil, RequestMetadata(operation: "test-1")))
+                    returning: runner.activate(StartWord(), OperationRequest(RequestMetadata(operation: "test-1"))))
             }
         }
         #expect(state.withLockedValue(\.expected) == [1], "\(outcome)")

@@ -98,12 +98,14 @@ private final class FakeGroup: Sendable {
         return status
     }
 
-    func run(_ body: @escaping @Sendable (ActRunner, RequestMetadata) -> ActOutcome) async throws -> ActOutcome {
+    func run(_ body: @escaping @Sendable (OperationRunner, OperationRequest) -> CommandResult) async throws
+        -> CommandResult
+    {
         let source = PeerSource.directory(try directory("east", Array(ports.ports.prefix(3))))
         return await withCheckedContinuation { continuation in
             Thread.detachNewThread {
-                let runner = ActRunner(self.net.inspector(source, timeout: .milliseconds(800)), patienceMS: 4_000)
-                continuation.resume(returning: body(runner, RequestMetadata(operation: "test-1")))
+                let runner = OperationRunner(self.net.inspector(source, timeout: .milliseconds(800)), timeoutMS: 4_000)
+                continuation.resume(returning: body(runner, OperationRequest(RequestMetadata(operation: "test-1"))))
             }
         }
     }
@@ -117,8 +119,8 @@ private final class FakeGroup: Sendable {
     @Test func aNewPeerIsWaitedForAndAddedOnce() async throws {
         let group = try await FakeGroup()
         let told = NIOLockedValueBox<[String]>([])
-        let add: @Sendable (ActRunner, RequestMetadata) -> ActOutcome = { [four] runner, metadata in
-            runner.add(four, region: nil, metadata) { lines in told.withLockedValue { $0.append(lines.text(for: nil)) }
+        let add: @Sendable (OperationRunner, OperationRequest) -> CommandResult = { [four] runner, request in
+            runner.add(four, request) { lines in told.withLockedValue { $0.append(lines.text(for: nil)) }
             }
         }
         let outcome = try await group.run(add)
@@ -130,8 +132,8 @@ private final class FakeGroup: Sendable {
             "\(lines)")
         let again = try await group.run(add)
         #expect(again.kind == .unchanged && group.requests == ["add 4"], "\(again)")
-        let elsewhere = try await group.run { runner, metadata in
-            runner.add(MemberAddRequest(id: 4, address: "10.0.0.9:8988"), region: nil, metadata)
+        let elsewhere = try await group.run { runner, request in
+            runner.add(MemberAddRequest(id: 4, address: "10.0.0.9:8988"), request)
         }
         #expect(
             elsewhere.kind == .refused && elsewhere.message.contains("with the address 10.0.0.4:8988"), "\(elsewhere)")
@@ -140,20 +142,20 @@ private final class FakeGroup: Sendable {
     @Test func aNewPeerStaysAMemberWhenTheWaitForItTimesOut() async throws {
         let group = try await FakeGroup()
         group.state.withLockedValue { $0.looksUntilVote = 1000 }
-        let added = try await group.run { [four] in $0.add(four, region: nil, $1, waitMS: 100) }
+        let added = try await group.run { [four] in $0.add(four, $1, waitMS: 100) }
         #expect(added.kind.exitCode == 0 && added.message.contains("gets its vote by itself"), "\(added)")
         let replaced = try await group.run { [four] in
-            $0.replace("1", with: four, region: nil, $1, isNow: false, waitMS: 100)
+            $0.replace("1", with: four, $1, waitMS: 100)
         }
         #expect(replaced.kind == .failed && replaced.message.contains("Peer 1 stays"), "\(replaced)")
         #expect(group.requests == ["add 4"])
         // The same command goes on from there.
         group.state.withLockedValue { $0.looksUntilVote = 2 }
-        let last = try await group.run { [four] in $0.replace("1", with: four, region: nil, $1, isNow: false)
+        let last = try await group.run { [four] in $0.replace("1", with: four, $1)
         }
         #expect(
             last.kind == .done && group.requests == ["add 4", "transfer to 2", "remove 1"], "\(last) \(group.requests)")
-        let again = try await group.run { [four] in $0.replace("1", with: four, region: nil, $1, isNow: false)
+        let again = try await group.run { [four] in $0.replace("1", with: four, $1)
         }
         #expect(again.kind == .unchanged && group.requests.count == 3, "\(again)")
     }
@@ -161,28 +163,28 @@ private final class FakeGroup: Sendable {
     @Test func aLostAnswerIsFoundInTheHistory() async throws {
         let group = try await FakeGroup()
         group.state.withLockedValue { $0.losesAnswer = "member/add" }
-        let added = try await group.run { [four] in $0.add(four, region: nil, $1) }
+        let added = try await group.run { [four] in $0.add(four, $1) }
         #expect(added.kind == .done && group.requests == ["add 4"], "\(added)")
         group.state.withLockedValue { $0.losesAnswer = "member/remove" }
-        let removed = try await group.run { $0.carryOut(RemoveMemberAct("3"), region: nil, $1) }
+        let removed = try await group.run { $0.remove("3", $1) }
         #expect(removed.kind == .done && group.requests == ["add 4", "remove 3"], "\(removed)")
     }
 
     @Test func theLeaderOfThreePeersIsNotRemoved() async throws {
         let group = try await FakeGroup()
-        let refused = try await group.run { $0.carryOut(RemoveMemberAct("1"), region: nil, $1) }
-        #expect(refused.kind == .refused && refused.message.contains("add another one first"), "\(refused)")
+        let refused = try await group.run { $0.remove("1", $1) }
+        #expect(refused.kind == .refused && refused.reason == ErrorKind.memberRefused.name, "\(refused)")
         #expect(group.requests == [])
         let unknown = try await group.run { [four] in
-            $0.replace("9", with: four, region: nil, $1, isNow: false)
+            $0.replace("9", with: four, $1)
         }
         #expect(unknown.kind == .usage && group.requests == [], "\(unknown)")
     }
 
     @Test func onlyAForcedRemovalMustBeConfirmedByName() {
-        let usual = RemoveMemberAct("3").question(region: "east")
+        let usual = ConfirmationPrompt.removing("3", from: "east", isForced: false)
         #expect(usual.expected == nil && usual.text.contains("for good"))
-        let forced = RemoveMemberAct("3", isForced: true).question(region: "east")
+        let forced = ConfirmationPrompt.removing("3", from: "east", isForced: true)
         #expect(forced.expected == "3" && forced.text.contains("stops producing"))
     }
 }

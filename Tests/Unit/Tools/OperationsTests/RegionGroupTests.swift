@@ -319,13 +319,13 @@ private func look(_ reports: [StatusReply]) -> RegionStatus { RegionStatus(name:
 }
 
 @Suite struct ConfirmTests {
-    private func confirm(_ fakes: FakeRegions, region: String) async throws -> ActOutcome {
+    private func confirm(_ fakes: FakeRegions, region: String) async throws -> CommandResult {
         let source = try fakes.source()
         return await withCheckedContinuation { continuation in
             Thread.detachNewThread {
-                let runner = ActRunner(fakes.net.inspector(source), patienceMS: 2_000)
+                let runner = OperationRunner(fakes.net.inspector(source), timeoutMS: 2_000)
                 let metadata = RequestMetadata(operation: "confirm-1", who: "alice@ops-1", reason: nil)
-                continuation.resume(returning: runner.carryOut(ConfirmAct(), region: region, metadata))
+                continuation.resume(returning: runner.confirm(StartWord(), OperationRequest(region: region, metadata)))
             }
         }
     }

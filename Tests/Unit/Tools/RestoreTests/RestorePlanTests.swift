@@ -59,39 +59,49 @@ private func plan(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .init(
     try #require(try RestorePlan.decide(facts, consent))
 }
 
-/// Empty if the plan is not refused.
-private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .init()) -> String {
+private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .init()) -> RestoreRefusal? {
     do {
         _ = try RestorePlan.decide(facts, consent)
-        return ""
+        return nil
     } catch {
-        return error.exitCode == 3 ? error.description : "exit code \(error.exitCode)"
+        return error
     }
+}
+
+extension RestoreRefusal {
+    fileprivate var objections: [SnapshotObjection]? {
+        if case .noSnapshot(let objections, _) = self { Array(objections.values) } else { nil }
+    }
+
+    fileprivate var lastCopy: Blocks? { if case .onlyCopy(let blocks, _) = self { blocks } else { nil } }
 }
 
 @Suite struct RestorePlanTests {
     @Test func aProducingNodeosIsRefusedAndAHealthyOneIsLeftAlone() throws {
         var facts = facts()
         facts.nodeos = .producing
-        #expect(refusal(facts, .init(isForced: true, allowsLeader: true, replacesBlockLog: true)).contains("produces"))
+        #expect(refusal(facts, .init(isForced: true, allowsLeader: true, replacesBlockLog: true)) == .producing)
         facts.nodeos = .healthy
-        #expect(try RestorePlan.decide(facts, .init()) == nil && refusal(facts, .init(isForced: true)).isEmpty)
+        #expect(try RestorePlan.decide(facts, .init()) == nil && refusal(facts, .init(isForced: true)) == nil)
         facts.risk = "finality would stop"
-        #expect(refusal(facts, .init(isForced: true)).contains("finality would stop"))
+        #expect(refusal(facts, .init(isForced: true)) == .neededByGroup(risk: "finality would stop"))
         facts.nodeos = .writingSnapshot
-        #expect(refusal(facts).contains("busy with a snapshot"))
+        #expect(refusal(facts) == .writingSnapshot)
         (facts.nodeos, facts.risk, facts.hasLastBlocks) = (.healthy, nil, true)
-        #expect(refusal(facts, .init(isForced: true)).contains("last blocks"))
+        #expect(refusal(facts, .init(isForced: true)) == .hasLastBlocks)
     }
 
     @Test func theBranchThatFinalityHasChosenIsNeverDiscarded() {
         var facts = facts()
-        facts.abandonedFinalBranch = FinalBranch(
+        let final = FinalBranch(
             regions: ["east"], rivals: ["west"], isAbandoned: true, progress: .irreversible)
+        facts.abandonedFinalBranch = final
         for nodeos in [RestoreFacts.Nodeos.ended(.dirty), .faulty("diverged"), .healthy] {
             facts.nodeos = nodeos
+            let refused = refusal(facts, .init(isForced: true, replacesBlockLog: true))
+            #expect(refused == .finalBranch(final, isDirty: nodeos == .ended(.dirty)))
             #expect(
-                refusal(facts, .init(isForced: true, replacesBlockLog: true)).contains("--region east --own-branch"))
+                refused?.error.kind == .refused && refused?.error.reason.contains("--region east --own-branch") == true)
         }
     }
 
@@ -123,7 +133,7 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         facts.makers = [leader, .init(peer: peer(2), risk: "finality would stop"), standby]
         #expect(try plan(facts, .init(allowsLeader: true)).source == .new(standby))
         facts.makers = [leader]
-        #expect(refusal(facts).contains("--allow-leader") && refusal(facts).contains("makes no blocks"))
+        #expect(try refusal(facts) == .noSnapshot([:], .onlyLeader(cost: #require(RestorePlan.cost(of: leader)))))
         let allowed = try plan(facts, .init(allowsLeader: true))
         #expect(allowed.source == .new(leader) && allowed.warnings.joined().contains("makes no blocks"))
     }
@@ -136,14 +146,14 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         #expect(try plan(facts).source == .existing(offer(400)))
         #expect(try plan(facts).blockLog == .replaced(because: "its block 900 is not on the chain"))
         (facts.offers, facts.makers) = ([facts.offers[0]], [])
-        #expect(refusal(facts).contains("not on the continued chain"))
+        #expect(refusal(facts)?.objections == [.offTheChain])
     }
 
     @Test func aSupersededRegionVerifiesNoSnapshot() {
         var facts = facts(inNodeos: nil)
         (facts.blockLog, facts.offers) = (log(1...900, orphaned: true), [offer(600, orphaned: true)])
         facts.testimonies = { [.init(id: block($0, orphaned: true), isFromNodeos: true, isAuthority: false)] }
-        #expect(refusal(facts).contains("cannot be verified"))
+        #expect(refusal(facts)?.objections == [.unverified])
     }
 
     @Test func afterAllHaveLostPowerTheBlockLogProvesAnOldSnapshot() throws {
@@ -151,7 +161,7 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         facts.offers = [offer(100)]
         #expect(try plan(facts).blockLog == .kept && plan(facts).warnings.isEmpty)
         facts.blockLog = log(1...700)
-        #expect(refusal(facts).contains("cannot be verified"))
+        #expect(refusal(facts)?.objections == [.unverified])
         (facts.isAmongOthers, facts.offers[0].isFinal) = (true, true)
         #expect(try plan(facts).blockLog == .kept)
     }
@@ -159,14 +169,14 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
     @Test func theOnlyCopyOfCommittedBlocksIsNotReplaced() throws {
         var alone = facts(inNodeos: nil)
         alone.offers = [offer(100)]
-        #expect(refusal(alone, .init(replacesBlockLog: true)).contains("only copy of block 101"))
+        #expect(refusal(alone, .init(replacesBlockLog: true))?.lastCopy == .needed(101))
         var oldest = facts(inNodeos: 950...1000)
-        #expect(refusal(oldest).contains("only copy of the blocks from 2 on"))
-        #expect(refusal(oldest, .init(replacesBlockLog: true)).isEmpty)
+        #expect(refusal(oldest)?.lastCopy == .history(from: 2))
+        #expect(refusal(oldest, .init(replacesBlockLog: true)) == nil)
         oldest.blockLog = .damaged("it is torn")
-        #expect(refusal(oldest).contains("only copy"))
+        #expect(refusal(oldest)?.lastCopy == .unknown)
         oldest.isAmongOthers = true
-        #expect(refusal(oldest).isEmpty)
+        #expect(refusal(oldest) == nil)
     }
 
     @Test func aSnapshotIsPassedOverIfNobodyHasTheBlocksAfterItOrItsFormatIsTooNew() throws {
@@ -192,9 +202,9 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
     @Test func aBranchIsNotOrphanedWhileNoRegionIsActive() throws {
         var facts = facts()
         (facts.blockLog, facts.isBranchUndecided) = (log(1...900, orphaned: true), true)
-        #expect(refusal(facts).contains("Choose a branch") && refusal(facts, .init(isForced: true)).isEmpty)
+        #expect(refusal(facts) == .branchUndecided && refusal(facts, .init(isForced: true)) == nil)
         facts.blockLog = log(1...400)
-        #expect(refusal(facts).isEmpty)
+        #expect(refusal(facts) == nil)
     }
 
     @Test func blocksThatNobodyKnowsDoNotFitWhereTheRegionHasOrphanedOnes() throws {
@@ -208,14 +218,14 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
     @Test func aRegionWithoutALossTrustsItsOwnSnapshotsOnlyIfNobodyElseAnswers() throws {
         var facts = facts(inNodeos: nil)
         (facts.testimonies, facts.chainHeight, facts.offers) = ({ _ in [] }, 0, [offer(600)])
-        #expect(refusal(facts).contains("cannot be verified"))
+        #expect(refusal(facts)?.objections == [.unverified])
         facts.isAlone = true
         #expect(try plan(facts).blockLog == .kept)
         facts.offers = [offer(600, orphaned: true)]
         facts.offers[0].isFinal = true
-        #expect(refusal(facts).contains("another block"))
+        #expect(refusal(facts)?.objections == [.notInBlockLog])
         (facts.offers, facts.orphanedHeights) = ([offer(600)], OrphanedHeights(nil))
-        #expect(refusal(facts).contains("cannot be verified"))
+        #expect(refusal(facts)?.objections == [.unverified])
     }
 
     @Test func onlyARecordWithBlocksMakesHeightsSuspect() {
@@ -232,7 +242,7 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         var facts = facts()
         #expect(try !plan(facts).retainsLog && plan(facts, .init(replacesBlockLog: true)).retainsLog)
         facts.testimonies = { _ in [] }
-        #expect(refusal(facts).contains("only copy"))
+        #expect(refusal(facts)?.lastCopy == .history(from: 2))
         facts.isAmongOthers = true
         #expect(try !plan(facts).retainsLog)
         let report = ReinitReport(
@@ -253,7 +263,7 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
     @Test func theRefusalNamesWhyRunningNodeosCannotMakeASnapshot() {
         var facts = facts(inNodeos: nil)
         facts.obstacles = ["production is paused", "production is paused"]
-        #expect(refusal(facts).hasSuffix("no nodeos can make one now: production is paused"))
+        #expect(refusal(facts) == .noSnapshot([:], .obstacles(["production is paused"])))
     }
 
     @Test func theAutomaticRestoreTriesOnceAndOnlyIfNodeosCannotStart() {
@@ -273,6 +283,6 @@ private func refusal(_ facts: RestoreFacts, _ consent: RestorePlan.Consent = .in
         facts.blockLog = log(1...1)
         #expect(try plan(facts).blockLog != .kept)
         facts.blockLog = log(1...2)
-        #expect(refusal(facts).contains("--replace-block-log"))
+        #expect(refusal(facts)?.lastCopy == .history(from: 2))
     }
 }

@@ -16,7 +16,7 @@ import Vocabulary
 private final class Machine: OwnPeer {
     let scratch: Scratch
     var state = OwnPeerFacts(
-        nodeID: "0", progress: .init(head: 30), othersHead: 30, knowsChainHead: true, uptime: .seconds(3600))
+        nodeID: "0", progress: .init(head: 30), chainHeight: 30, knowsChainHead: true, uptime: .seconds(3600))
     var nodeosRuns = true
     var (options, isWitness, handsOver) = (MachineRestart.Options(), false, true)
     var findings: [Diagnostic] = []

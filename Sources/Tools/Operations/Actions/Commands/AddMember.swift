@@ -5,66 +5,18 @@ import Checks
 import CommandKit
 import Vocabulary
 
-/// `prodha member add` and `replace`. A new member gets its vote only after it has caught up, so these commands wait longer
-/// than others. They can be repeated, and then skip what is already done.
-public struct AddMemberAct: Act {
-    let new: MemberAddRequest
-    let replaced: PeerName?
+// `prodha member add` and `replace`. A new member gets its vote only after it has caught up, so these commands wait longer
+// than others. They can be repeated, and then skip what is already done.
 
-    /// - Parameter replaced: the member that is to be removed afterwards.
-    public init(_ new: MemberAddRequest, replacing replaced: PeerName? = nil) {
-        self.new = new
-        self.replaced = replaced
-    }
-
-    public var name: String { "member-add" }
-    public var namedPeer: PeerName? { replaced }
-    public var endpoint: OperatorEndpoint<MemberAddRequest, MembersDocument> { Endpoints.addMember }
-
-    public func settled(in region: RegionView, _ run: ActRun) -> ActOutcome? {
-        guard let members = region.leaderStatus.map({ MembersDocument($0) }),
-            let member = members.members.first(where: { $0.id == new.id })
-        else { return nil }
-        guard member.address == new.address else {
-            return run.outcome(
-                .refused, reason: ErrorKind.memberRefused.name,
-                "peer \(new.id) is a member of \(region.label) already, with the address \(printable(member.address)); nothing was done"
-            )
-        }
-        return run.added(new.id, members, .unchanged)
-    }
-
-    public func change(in region: RegionView) throws(CommandError) -> MemberAddRequest {
-        if let replaced { _ = try region.id(ofPeer: replaced) }
-        return new
-    }
-
-    public func findings(in region: RegionView, of view: ClusterView) -> [String] {
-        guard let outlook = GroupOutlook(region, in: view) else { return [] }
-        return outlook.risks { members in
-            members.removeAll { $0.id == replaced.flatMap(region.peer(named:)) }
-            members.append(
-                .init(
-                    id: new.id, api: GroupOutlook.place(new.api ?? ""), site: new.site, isWitness: new.witness == true))
-        }
-    }
-
-    public func question(about region: String) -> ActQuestion {
-        let new = "peer \(new.id) (\(printable(new.address, limit: 80)))"
-        let text = replaced.map {
-            "Add \(new) to \(region), and remove \(named($0)) for good once the new one has its vote?"
-        }
-        return ActQuestion(text: text ?? "Add \(new) to \(region)?")
-    }
-
-    public func outcome(of document: MembersDocument, in region: RegionView, _ run: ActRun, runner: ActRunner)
-        -> ActOutcome
-    {
-        run.added(new.id, document, .done)
+extension ConfirmationPrompt {
+    public static func adding(_ new: MemberAddRequest, to region: String, replacing old: PeerName?) -> Self {
+        let addition: String = "Add peer \(new.id) (\(shown(new.address))) to \(shown(region))"
+        guard let old else { return Self(text: "\(addition)?") }
+        return Self(text: "\(addition), and remove peer \(shown(old.text)) for good once the new one has its vote?")
     }
 }
 
-extension ActRunner {
+extension OperationRunner {
     /// How long to wait for a new member to get its vote.
     public static let joiningMS: Int64 = 300_000
 
@@ -73,14 +25,42 @@ extension ActRunner {
     /// How many polls in a row may miss the member. A new leader may not have applied the latest change yet.
     private static let maxMissingPolls = 6
 
+    /// Makes the peer a member, without waiting for its vote.
+    /// - Parameter old: the member that is to be removed afterwards.
+    private func admit(_ new: MemberAddRequest, replacing old: PeerName?, _ request: OperationRequest) -> CommandResult
+    {
+        perform(request, naming: old) { attempt in
+            let region: RegionView = attempt.region
+            if let members = attempt.members, let member = members.members.first(where: { $0.id == new.id }) {
+                guard member.address == new.address else {
+                    throw CommandError.refused(
+                        "peer \(new.id) is a member of \(region.label) already, with the address \(printable(member.address))",
+                        name: ErrorKind.memberRefused.name)
+                }
+                return attempt.run.added(new.id, members, .unchanged)
+            }
+            let replaced: Int? = try old.map(attempt.id(of:))
+            let risks: [String]? = GroupOutlook(region, in: attempt.view)?.risks { members in
+                members.removeAll { $0.id == replaced }
+                members.append(
+                    .init(
+                        id: new.id, api: GroupOutlook.place(new.api ?? ""), site: new.site,
+                        isWitness: new.witness == true))
+            }
+            try attempt.requireNo(risks ?? [])
+            try attempt.confirm(.adding(new, to: region.label, replacing: old))
+            return attempt.run.added(new.id, try attempt.send(Endpoints.addMember, new), .done)
+        }
+    }
+
     /// Adds a peer and waits until it has its vote. After a timeout, the peer remains a member.
     /// - Parameter show: is called once the group knows the new peer, with the lines for its configuration file.
     public func add(
-        _ member: MemberAddRequest, replacing old: PeerName? = nil, region: String?, _ metadata: RequestMetadata,
+        _ member: MemberAddRequest, replacing old: PeerName? = nil, _ request: OperationRequest,
         waitMS: Int64 = joiningMS, show: (MemberLines) -> Void = { _ in }
-    ) -> ActOutcome {
-        var outcome = carryOut(AddMemberAct(member, replacing: old), region: region, metadata)
-        guard outcome.kind.exitCode == 0 else { return outcome }
+    ) -> CommandResult {
+        var outcome: CommandResult = admit(member, replacing: old, request)
+        guard outcome.kind.isSuccess else { return outcome }
         var (hasShownLines, unknown, text) = (false, 0, "")
         let poll = Poll(every: Self.joiningInterval, timeout: .milliseconds(waitMS), progress: progress)
         let result = poll.run { () -> Poll.Step<Void> in
@@ -136,27 +116,26 @@ extension ActRunner {
 
     /// Adds a peer, waits for its vote, and only then removes another one.
     public func replace(
-        _ old: PeerName, with new: MemberAddRequest, region: String?, _ metadata: RequestMetadata, isNow: Bool,
+        _ old: PeerName, with new: MemberAddRequest, _ request: OperationRequest,
         waitMS: Int64 = joiningMS, show: (MemberLines) -> Void = { _ in }
-    ) -> ActOutcome {
-        var added = add(new, replacing: old, region: region, metadata, waitMS: waitMS, show: show)
-        guard added.kind.exitCode == 0 else { return added }
+    ) -> CommandResult {
+        var added: CommandResult = add(new, replacing: old, request, waitMS: waitMS, show: show)
+        guard added.kind.isSuccess else { return added }
         guard added.hasVote else {
             added.kind = .failed
             added.reason = "no_vote_yet"
             added.message += ". Peer \(printable(old.text)) stays until then: give the same command again to continue"
             return added
         }
-        let (view, region) = (inspector.clusterView(), added.region ?? region)
+        let (view, region): (ClusterView, String?) = (inspector.clusterView(), added.region ?? request.region)
         if let region = view.region(named: region), region.leaderStatus != nil, region.peer(named: old) == nil {
-            added.message =
-                "peer \(new.id) has its vote, and there is no peer \(printable(old.text)) in \(region.label); nothing was done"
+            added.message = OutcomeKind.unchanged.withoutEffect(
+                "peer \(new.id) has its vote, and there is no peer \(printable(old.text)) in \(region.label)")
             added.kind = .unchanged
             return added
         }
-        var removed = carryOut(
-            RemoveMemberAct(old), region: region, metadata.with(suffix: "remove"), isNow: isNow, isConfirmed: true)
-        if removed.kind.exitCode != 0 {
+        var removed: CommandResult = remove(old, request.step("remove", in: region))
+        if !removed.kind.isSuccess {
             removed.message =
                 "peer \(new.id) has its vote, and peer \(printable(old.text)) was not removed: \(removed.message)"
         }
@@ -164,18 +143,18 @@ extension ActRunner {
     }
 }
 
-extension ActRun {
-    fileprivate func added(_ id: Int, _ members: MembersDocument, _ kind: OutcomeKind) -> ActOutcome {
+extension OperationRun {
+    fileprivate func added(_ id: Int, _ members: MembersDocument, _ kind: OutcomeKind) -> CommandResult {
         let votes = members.members.contains { $0.id == id && $0.voter }
         let state = votes ? "has its vote" : "has no vote yet"
         let already = kind == .done ? "" : " already"
-        return outcome(
+        return result(
             kind, "peer \(id) is a member of \(region?.label ?? "the group")\(already), and \(state)",
             members.facts.updated(with: ["peer": id, "voter": votes]))
     }
 }
 
-extension ActOutcome {
+extension CommandResult {
     fileprivate var hasVote: Bool {
         get { facts.fields.contains(.init(key: "voter", value: .bool(true))) }
         set { facts = facts.updated(with: ["voter": newValue]) }

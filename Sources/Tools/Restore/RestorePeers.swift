@@ -9,8 +9,8 @@ import Operations
 import Setup
 import Vocabulary
 
-/// All regions at one moment, as `prodha reinit` and `prodha snapshot` see them from this machine.
-struct GroupSight {
+/// The peers that `prodha reinit` and `prodha snapshot` can ask for snapshots and block ids, by their distance from this machine.
+struct RestorePeers {
     /// A nodeos with an older head is behind, or its chain has stopped. Its snapshot would not become irreversible.
     static let liveHead = Milliseconds(30_000)
     /// A busy nodeos falls behind for a moment, which is no reason to restore it, nor to do without it.
@@ -28,7 +28,7 @@ struct GroupSight {
         /// As `prodha status` says.
         var isReady: Bool { region.peers.contains { $0.id == id && region.isReady($0) == true } }
         var isOffTheChain: Bool { [.diverged, .wrongChain].contains(status.nodeos?.condition) }
-        var isLive: Bool { status.liveChain?.headAgeMS.map { $0 < GroupSight.liveHead } ?? false }
+        var isLive: Bool { status.liveChain?.headAgeMS.map { $0 < RestorePeers.liveHead } ?? false }
         var head: UInt32? { status.reachableHead }
 
         /// Why its nodeos could not make a snapshot of the chain. nodeos finishes one when its block is irreversible.
@@ -52,12 +52,10 @@ struct GroupSight {
     /// Those that answer.
     let members: [Member]
     let own: Member
-    /// The region that has continued the chain, among those that answer.
-    private let authority: String?
 
     init(_ inspector: Inspector, _ configuration: Configuration) throws(CommandError) {
         let (view, id) = (inspector.clusterView(), configuration.selfID)
-        let statuses = view.regions.flatMap(\.peers).compactMap(\.status)
+        let statuses: [StatusDocument] = view.statuses
         let isPaused =
             statuses.contains { $0.production.regionActive && $0.production.paused }
             && !statuses.isAmongOthers
@@ -79,12 +77,6 @@ struct GroupSight {
             throw .unreachable("peer \(id) does not answer; start it, and see prodha status")
         }
         self.own = own
-        authority =
-            view.regions.filter { $0.up > 0 && $0.superseded == nil }.max {
-                ($0.activatedEpoch ?? .unset, $0.isActive == true ? 1 : 0) < (
-                    $1.activatedEpoch ?? .unset, $1.isActive == true ? 1 : 0
-                )
-            }?.name
     }
 
     /// Looks until `fault` is nil, or has lasted for `settleTime`.
@@ -124,11 +116,6 @@ struct GroupSight {
         return Dictionary(zip(suspects, answers).map { ($0.peer, OrphanedHeights(try? $1.get().records)) }) { $1 }
     }
 
-    var isAmongOthers: Bool { members.map(\.status).isAmongOthers }
-
-    /// The active region answers, so its log says where a sole producer's chain ends.
-    var hasActiveRegion: Bool { view.regions.contains { $0.isActive == true } }
-
     /// Nil unless another region is active, and names its chain.
     var otherActiveRegion: (name: String, chainID: String)? {
         let asked = members.filter { $0.peer.distance == 2 && $0.status.production.regionActive && isAuthority($0) }
@@ -136,34 +123,15 @@ struct GroupSight {
         return asked.first ?? Facts(own.status, others: [], now: .now).activeRegion
     }
 
-    /// The highest block for which another nodeos of the continued chain vouches.
-    var irreversibleHeight: UInt32 {
-        members.filter { isAuthority($0) && $0.peer.distance > 0 && $0.nodeosFault == nil }
-            .compactMap(\.status.nodeos?.lastIrreversibleBlockNum).max() ?? 0
-    }
+    func isAuthority(_ member: Member) -> Bool { member.region.name == view.continuingRegion?.name }
 
-    func isAuthority(_ member: Member) -> Bool { member.region.name == authority }
-
-    /// The highest block of the continued chain that a peer or another nodeos has.
-    var chainHeight: UInt32 {
-        members.filter(isAuthority).flatMap { member in
-            let isWitness = member.peer.distance > 0 && member.nodeosFault == nil
-            return [member.status.production.head?.blockNum, isWitness ? member.head : nil].compactMap(\.self)
-        }.max() ?? 0
-    }
+    var chainHeight: UInt32 { view.chainHeight(besides: own.status) }
 
     /// See `RestoreFacts.abandonedFinalBranch`.
     func abandonedFinalBranch(withStoredOrphans hasStoredOrphans: Bool) -> FinalBranch? {
         own.region.facts?.finalBranch(withStoredOrphans: hasStoredOrphans).flatMap {
             $0.isAbandoned && $0.regions.contains(own.status.peer.region) ? $0 : nil
         }
-    }
-
-    var hasLastBlocks: Bool {
-        guard let head = own.head, !own.status.production.regionActive, own.region.superseded == nil,
-            own.status.nodeos?.condition == .well, view.regions.allSatisfy(\.producers.isEmpty)
-        else { return false }
-        return head > chainHeight && members.allSatisfy { $0.peer.distance == 0 || $0.head ?? 0 < head }
     }
 
     /// Finds a peer by its id, `REGION/ID`, address or host. This machine's region comes first.
@@ -178,7 +146,7 @@ struct GroupSight {
         let ofPeers = zip(members, answers).flatMap { member, answer -> [RestoreFacts.Testimony] in
             guard let ids = try? answer.get() else { return [] }
             // The log of a superseded region has orphaned blocks, and other producers may have dropped any block.
-            let inLog = isAuthority(member) && !isAmongOthers ? ids.inLog : nil
+            let inLog: String? = isAuthority(member) && !view.statuses.isAmongOthers ? ids.inLog : nil
             return [(inLog, false), (member.peer.distance > 0 ? ids.inNodeos : nil, true)].compactMap {
                 text, isFromNodeos in
                 text.flatMap { BlockID(hex: $0) }.map {

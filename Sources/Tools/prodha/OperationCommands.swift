@@ -8,34 +8,22 @@ import Glibc
 import Operations
 
 /// A subcommand that changes something in one region.
-protocol ActCommand: ClientCommand, SessionCommand {
-    var act: any Act { get throws }
-    var options: ActOptions { get }
-    /// `--now`
-    var now: Bool { get }
+protocol OperationCommand: ClientCommand, SessionCommand {
+    var options: OperationOptions { get }
+    /// What the console asks before it runs the command.
+    func question(region: String) -> ConfirmationPrompt?
 }
 
-extension ActCommand {
+extension OperationCommand {
     var target: TargetOptions { options.target }
-    var now: Bool { false }
-
-    func confirmation(region: String) -> Confirmation? {
-        // An act that cannot be built also makes `execute` fail.
-        try? .question(act.question(region: region))
-    }
-
-    var namedPeer: PeerName? { (try? act)?.namedPeer }
-
-    func execute() throws { try options.carryOut(act, isNow: now) }
+    func confirmation(region: String) -> Confirmation? { question(region: region).map(Confirmation.question) }
 }
 
 /// The options of every command that changes something.
-struct ActOptions: ParsableArguments {
-    static let exitCodes = """
-        Exit codes: 0 done, or nothing to do; 1 failed, nothing changed; 3 refused, nothing was done; 5 unknown, \
-        `prodha history` shows whether it was done; 64 usage; 69 no peer could be asked, nothing was done; 77 the \
-        peers refuse the token; 78 the configuration file cannot be used; 130 after ^C, if nothing was done.
-        """
+struct OperationOptions: ParsableArguments {
+    static let exitCodes: String = OutcomeKind.help([
+        .done, .failed, .refused, .unknown, .usage, .unreachable, .denied, .badConfiguration, .interrupted,
+    ])
 
     @OptionGroup var target: TargetOptions
 
@@ -65,26 +53,13 @@ struct ActOptions: ParsableArguments {
     /// Whether the command can neither ask for confirmation nor has `--yes`.
     var isUnconfirmed: Bool { !yes && ask == nil && Invocation.current.ownsProcess }
 
-    /// Performs the action, prints the outcome, and throws the exit code.
-    func carryOut(_ act: any Act, isNow: Bool, skipsChecks: Bool = false) throws {
-        try conclude(act.name, skipsChecks: skipsChecks) { runner, metadata, _ in
-            runner.carryOut(act, region: region, metadata, isNow: isNow)
-        }
-    }
-
-    /// The same for an act after which the region is meant to produce.
-    func startProduction(_ act: any Act, skipsChecks: Bool = false) throws {
-        try conclude(act.name, skipsChecks: skipsChecks) { runner, metadata, _ in
-            runner.namingNextStep(after: runner.carryOut(act, region: region, metadata))
-        }
-    }
-
+    /// Runs a command, prints its result, and throws the exit code.
     /// - Parameters:
     ///   - name: the prefix of the operation id.
     ///   - body: does the work. It can print intermediate text through the closure that it receives.
     func conclude(
-        _ name: String, skipsChecks: Bool = false,
-        _ body: (ActRunner, RequestMetadata, _ show: (String) -> Void) throws -> ActOutcome
+        _ name: String, isNow: Bool = false, skipsChecks: Bool = false,
+        _ body: (OperationRunner, OperationRequest, _ show: (String) -> Void) throws -> CommandResult
     ) throws {
         let progress = ProgressLine()
         let invocation = Invocation.current
@@ -98,10 +73,12 @@ struct ActOptions: ParsableArguments {
                 return answer
             }
         }
-        let runner = ActRunner(try target.inspector(), progress: progress.show, ask: question, skipsChecks: skipsChecks)
+        let runner: OperationRunner = OperationRunner(
+            try target.inspector(), progress: progress.show, ask: question, skipsChecks: skipsChecks)
         let metadata = RequestMetadata(
             operation: "\(name)-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: Self.whoami(), reason: reason
         )
+        let request: OperationRequest = OperationRequest(region: region, metadata, isNow: isNow)
         if question == nil { invocation.stopsOnInterrupt() }
         let isPlain = target.output == .table || target.output == .tsv
         func show(_ text: String) {
@@ -109,9 +86,9 @@ struct ActOptions: ParsableArguments {
             // A result in JSON or YAML is one document.
             if isPlain { try? invocation.sink.write(text) } else { target.note(text) }
         }
-        let outcome = try runner.denial(of: metadata) ?? body(runner, metadata, show)
+        let outcome: CommandResult = try runner.denial(of: request) ?? body(runner, request, show)
         progress.clear()
-        let isError = invocation.isStopped || isPlain && outcome.kind.exitCode != 0
+        let isError: Bool = invocation.isStopped || isPlain && !outcome.kind.isSuccess
         let line = (isError ? "prodha: " : "") + outcome.message
         let text = target.output.text(
             table: folded(line, width: (isError ? invocation.errorTerminal : invocation.terminal).width),
@@ -128,7 +105,7 @@ struct ActOptions: ParsableArguments {
     }
 }
 
-struct PauseCommand: ActCommand {
+struct PauseCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "pause",
         abstract: "Stop a region's production, until it is resumed.",
@@ -139,15 +116,19 @@ struct PauseCommand: ActCommand {
             Example:
               prodha pause --reason "chain upgrade"
 
-            \(ActOptions.exitCodes)
+            \(OperationOptions.exitCodes)
             """)
 
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    var act: any Act { PauseAct(isPaused: true) }
+    func question(region: String) -> ConfirmationPrompt? { .pausing(region, true) }
+
+    func execute() throws {
+        try options.conclude("pause") { runner, request, _ in runner.setPaused(true, request) }
+    }
 }
 
-struct ResumeCommand: ActCommand {
+struct ResumeCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume", abstract: "Let a paused region produce again.",
         discussion: """
@@ -156,17 +137,21 @@ struct ResumeCommand: ActCommand {
             Example:
               prodha resume
 
-            \(ActOptions.exitCodes)
+            \(OperationOptions.exitCodes)
             """)
 
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    var act: any Act { PauseAct(isPaused: false) }
+    func question(region: String) -> ConfirmationPrompt? { .pausing(region, false) }
 
-    func execute() throws { try options.startProduction(act) }
+    func execute() throws {
+        try options.conclude("resume") { runner, request, _ in
+            runner.namingNextStep(after: runner.setPaused(false, request))
+        }
+    }
 }
 
-struct ConfirmCommand: ActCommand {
+struct ConfirmCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "confirm",
         abstract: "Confirm that no other region is producing.",
@@ -179,18 +164,22 @@ struct ConfirmCommand: ActCommand {
             Example:
               prodha confirm --region east --reason "west has no power"
 
-            \(ActOptions.exitCodes)
+            \(OperationOptions.exitCodes)
             """)
 
     @OptionGroup var start: StartOptions
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    var act: any Act { ConfirmAct(word: start.word) }
+    func question(region: String) -> ConfirmationPrompt? { .confirming(region) }
 
-    func execute() throws { try options.startProduction(act) }
+    func execute() throws {
+        try options.conclude("confirm") { runner, request, _ in
+            runner.namingNextStep(after: runner.confirm(start.word, request))
+        }
+    }
 }
 
-struct TransferCommand: ActCommand {
+struct TransferCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "transfer",
         abstract: "Move leadership to another peer of the region.",
@@ -203,7 +192,7 @@ struct TransferCommand: ActCommand {
               prodha transfer 2 --reason "new kernel on bp1"
               prodha transfer --site west
 
-            \(ActOptions.exitCodes)
+            \(OperationOptions.exitCodes)
             """)
 
     @Argument(
@@ -222,7 +211,7 @@ struct TransferCommand: ActCommand {
     @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false
 
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
     func validate() throws {
         if peer != nil, to != nil { throw ValidationError("name the new leader once, with or without --to") }
@@ -230,10 +219,17 @@ struct TransferCommand: ActCommand {
         if peer != nil, site != nil { throw ValidationError("a peer and --site exclude each other") }
     }
 
-    var act: any Act { TransferAct(to: peer ?? to, site: site) }
+    var namedPeer: PeerName? { peer ?? to }
+    func question(region: String) -> ConfirmationPrompt? { .transferring(region, to: namedPeer, site: site) }
+
+    func execute() throws {
+        try options.conclude("transfer", isNow: now) { runner, request, _ in
+            runner.transfer(to: namedPeer, site: site, request)
+        }
+    }
 }
 
-struct MaintenanceCommand: ActCommand {
+struct MaintenanceCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "maintenance",
         abstract: "Keep a peer from leading, or let it lead again.",
@@ -246,7 +242,7 @@ struct MaintenanceCommand: ActCommand {
               prodha maintenance on 1 --reason "new kernel"
               prodha maintenance off 1
 
-            \(ActOptions.exitCodes)
+            \(OperationOptions.exitCodes)
             """)
 
     enum Switch: String, ExpressibleByArgument, CaseIterable { case on, off }
@@ -260,9 +256,16 @@ struct MaintenanceCommand: ActCommand {
     @Flag(help: "Do not wait for the end of the producer's turn.")
     var now = false
 
-    @OptionGroup var options: ActOptions
+    @OptionGroup var options: OperationOptions
 
-    var act: any Act { MaintenanceAct(peer, isOn: state == .on) }
+    var namedPeer: PeerName? { peer }
+    func question(region: String) -> ConfirmationPrompt? { .maintenance(of: peer, in: region, isOn: state == .on) }
+
+    func execute() throws {
+        try options.conclude("maintenance", isNow: now) { runner, request, _ in
+            runner.setMaintenance(of: peer, isOn: state == .on, request)
+        }
+    }
 }
 
 struct HistoryCommand: ClientCommand, SessionCommand {

@@ -3,16 +3,19 @@ import APITypes
 import Checks
 import Vocabulary
 
-/// The confirmation question that the operator answers before an act or a switch.
-public struct ActQuestion: Hashable, Sendable {
+/// The confirmation question that the operator answers before a change.
+public struct ConfirmationPrompt: Hashable, Sendable {
     public var text: String
-    /// The text that the operator must type. If nil, a yes is enough, because the act can be undone.
+    /// The text that the operator must type. If nil, a yes is enough, because the change can be undone.
     public var expected: String?
 
     public init(text: String, expected: String? = nil) {
         self.text = text
         self.expected = expected
     }
+
+    /// A name from the operator or from a peer, for a question.
+    static func shown(_ name: String) -> String { printable(name, limit: 80) }
 
     public var prompt: String { printable(text, limit: .max) + (expected == nil ? " [y/N] " : "") }
 

@@ -4,7 +4,8 @@ import APITypes
 import CommandKit
 import Vocabulary
 
-public struct ActOutcome: Hashable, Sendable {
+/// How a command that changes a group has ended.
+public struct CommandResult: Hashable, Sendable {
     public var kind: OutcomeKind
     /// The error's name; nil when all is well.
     public var reason: String?
@@ -13,7 +14,7 @@ public struct ActOutcome: Hashable, Sendable {
     public var operation: String
     /// The region that was to be changed.
     public var region: String?
-    /// The region that was active before the act, if one is known.
+    /// The region that was active before the command, if one is known.
     public var activeRegion: String?
     /// Facts for scripts.
     public var facts: Tree

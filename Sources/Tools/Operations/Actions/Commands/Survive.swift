@@ -5,12 +5,12 @@ import Checks
 import CommandKit
 import Vocabulary
 
-// `prodha survive`. It is no `Act`, because the group has no leader to ask.
+// `prodha survive`. The group has no leader to ask, so it goes to a single peer.
 
-extension ActQuestion {
-    public static func survival(of region: String) -> ActQuestion {
+extension ConfirmationPrompt {
+    public static func survival(of region: String) -> ConfirmationPrompt {
         let region = printable(region, limit: 80)
-        return ActQuestion(
+        return ConfirmationPrompt(
             text: """
                 The peers that do not answer must be off, and not only cut off: if they still produce, the chain forks. Type \
                 the name of the region (\(region)) to continue without them:\u{20}
@@ -22,7 +22,7 @@ extension RegionView {
     /// The peer with a nodeos and the longest log, or why none may go on alone.
     func survivor(isForced: Bool) -> Result<PeerView, CommandError> {
         func refuse(_ name: String, _ text: String) -> Result<PeerView, CommandError> {
-            .failure(CommandError("nothing was done: \(text)", name: name, exitCode: OutcomeKind.refused.exitCode))
+            .failure(.refused(text, name: name))
         }
         if let leader, !obsoletePeers.contains(where: { $0.id == leader.id }) {
             return refuse("has_quorum", "\(label) has a quorum, and peer \(leader.id) leads")
@@ -52,43 +52,44 @@ extension RegionView {
     }
 }
 
-extension ActRunner {
+extension OperationRunner {
     /// A node that has the last blocks and dials in is back within two `connection-cleanup-period` of 30 s. The region stays
     /// standby if the command gives up.
-    private static let survivorsPatienceMS: Int64 = 80_000
+    private static let survivorsTimeoutMS: Int64 = 80_000
 
     /// Lets the best of the peers that answer continue as the group, and activates the region if it was active.
     /// - Parameter confirmation: the region's name, in place of the question.
     public func survive(
-        region name: String?, _ metadata: RequestMetadata, confirmation: String?, word: StartWord = StartWord()
-    ) -> ActOutcome {
-        var run = OwnPeerRun(metadata: metadata)
+        _ request: OperationRequest, confirmation: String?, word: StartWord = StartWord()
+    ) -> CommandResult {
+        let run: OperationRun = OperationRun(request, by: self)
         do throws(CommandError) {
-            var region = try inspect(name, &run)
+            var region: RegionView = try run.inspect()
             _ = try region.survivor(isForced: skipsChecks).get()
-            let question = ActQuestion.survival(of: region.label)
+            let question: ConfirmationPrompt = .survival(of: region.label)
             if confirmation != nil || ask != nil {
                 let answer = confirmation ?? ask?([region.synopsis].printedLines + question.prompt)
                 guard question.isConfirmed(by: answer) else { throw .wrongName(answer, of: region.label) }
-                region = try inspect(name, &run)
+                region = try run.inspect()
             }
             let survivor = try region.survivor(isForced: skipsChecks).get()
-            var request = OwnPeerRequest(id: survivor.id ?? -1)
-            word.add(to: &request)
-            try call(Endpoints.survive, request, of: survivor, metadata)
-            let leads = waitUntil(name) {
+            var change: OwnPeerRequest = OwnPeerRequest(id: survivor.id ?? -1)
+            word.add(to: &change)
+            try call(Endpoints.survive, change, of: survivor, request.metadata)
+            let leads: Bool = waitUntil(request.region) {
                 $0.leaderStatus?.peer.id == survivor.id && $0.leaderStatus?.raft.lease.held == true
             }
             guard leads else {
-                return run.outcome(.unknown, "outcome_unknown", "\(survivor.name) does not lead yet; see prodha status")
+                return run.result(
+                    .unknown, reason: "outcome_unknown", "\(survivor.name) does not lead yet; see prodha status")
             }
             let done =
                 "\(survivor.name) continues \(region.label) alone. On each machine that returns, run prodha rejoin"
             guard survivor.status?.production.regionActive == true else {
-                return namingNextStep(after: run.outcome(.done, nil, "\(done). The region is standby, as before"))
+                return namingNextStep(after: run.done("\(done). The region is standby, as before"))
             }
-            var outcome: ActOutcome = activateSurvivor(of: name, word, metadata)
-            let isActive = outcome.kind.exitCode == 0
+            var outcome: CommandResult = activateSurvivor(word, run)
+            let isActive: Bool = outcome.kind.isSuccess
             if !isActive { outcome.kind = .halfway }
             outcome.message =
                 isActive
@@ -96,23 +97,32 @@ extension ActRunner {
                 : "\(done). It is standby until prodha activate --force, or failover --force if another region is lost, too: \(outcome.message)"
             return outcome
         } catch {
-            return run.outcome(error)
+            return run.result(error)
         }
     }
 
     /// Repeats the search for the base while the survivor waits for an outside node.
-    private func activateSurvivor(of name: String?, _ word: StartWord, _ metadata: RequestMetadata) -> ActOutcome {
+    private func activateSurvivor(_ word: StartWord, _ run: OperationRun) -> CommandResult {
         // The checks would find the missing peers.
-        let runner = ActRunner(inspector, patienceMS: Self.survivorsPatienceMS, progress: progress, skipsChecks: true)
-        let deadline = clock.now + .milliseconds(Self.survivorsPatienceMS)
-        var run: OwnPeerRun = OwnPeerRun(metadata: metadata)
+        let runner: OperationRunner = OperationRunner(
+            inspector, timeoutMS: Self.survivorsTimeoutMS, progress: progress, skipsChecks: true)
+        let deadline: ContinuousClock.Instant = .now + .milliseconds(Self.survivorsTimeoutMS)
         while true {
-            let outcome: ActOutcome = runner.carryOut(
-                ActivateAct(word: word), region: name, metadata.with(suffix: "activate"))
-            guard outcome.kind == .refused, clock.now < deadline, !Invocation.current.isStopped,
-                let nodes = (try? inspect(name, &run))?.leaderStatus?.nodeos?.awaitedNodes
+            let outcome: CommandResult = runner.activate(word, run.request.step("activate", in: run.request.region))
+            guard outcome.kind == .refused, ContinuousClock.now < deadline, !Invocation.current.isStopped,
+                let nodes = (try? run.inspect())?.leaderStatus?.nodeos?.awaitedNodes
             else { return outcome }
             progress("waiting for the last blocks of \(printable(enumeration(nodes), limit: 200))")
         }
+    }
+}
+
+extension CommandError {
+    /// The operator was to confirm with the region's name.
+    fileprivate static func wrongName(_ answer: String?, of region: String) -> Self {
+        guard let answer = answer?.filter({ !$0.isNewline }), !answer.isEmpty else { return notConfirmed() }
+        return notConfirmed(
+            "the confirmation must be the region's name, \(printable(region, limit: 80)), and not "
+                + "\(printable(answer, limit: 80)); --region chooses another region")
     }
 }

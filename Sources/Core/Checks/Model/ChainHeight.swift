@@ -1,0 +1,74 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Vocabulary
+
+// What the peers' answers say about the chain as a whole.
+
+extension ClusterView {
+    package var statuses: [StatusDocument] { regions.flatMap(\.peers).compactMap(\.status) }
+
+    /// The active region answers, so its log says where a sole producer's chain ends.
+    package var hasActiveRegion: Bool { regions.contains { $0.isActive == true } }
+
+    /// The region that has continued the chain, among those that answer. Another one may be ahead, on an orphaned branch.
+    package var continuingRegion: RegionView? {
+        func rank(_ region: RegionView) -> (Epoch, Int) {
+            (region.activatedEpoch ?? .unset, region.isActive == true ? 1 : 0)
+        }
+        return regions.filter { $0.up > 0 && $0.superseded == nil }.max { rank($0) < rank($1) }
+    }
+
+    /// The highest block of the continued chain that a peer's log or a nodeos without a fault has. 0 if none is known.
+    /// - Parameter own: the peer whose nodeos is to be compared with the result, and so does not count.
+    package func chainHeight(besides own: StatusDocument? = nil) -> UInt32 {
+        let inLogs: [UInt32] = continuingRegion?.answers.compactMap(\.status.production.head?.blockNum) ?? []
+        return (inLogs + soundNodeos(besides: own).compactMap(\.head?.blockNum)).max() ?? 0
+    }
+
+    /// The highest irreversible block for which another nodeos of the continued chain vouches.
+    package func irreversibleHeight(besides own: StatusDocument) -> UInt32 {
+        soundNodeos(besides: own).compactMap(\.lastIrreversibleBlockNum).max() ?? 0
+    }
+
+    private func soundNodeos(besides own: StatusDocument?) -> [StatusDocument.Nodeos] {
+        guard let region = continuingRegion else { return [] }
+        return region.answers.map(\.status).filter { !$0.isSamePeer(as: own) && region.nodeosFault(of: $0) == nil }
+            .compactMap(\.nodeos)
+    }
+
+    /// That standby peer's nodeos has blocks that no log and no other nodeos has.
+    package func hasLastBlocks(_ own: StatusDocument, in region: RegionView) -> Bool {
+        guard let head = own.reachableHead, !own.production.regionActive, region.superseded == nil,
+            own.nodeos?.condition == .well, regions.allSatisfy(\.producers.isEmpty)
+        else { return false }
+        return head > chainHeight(besides: own)
+            && statuses.allSatisfy { $0.isSamePeer(as: own) || $0.reachableHead ?? 0 < head }
+    }
+}
+
+extension RegionView {
+    /// Why a peer could not take over, apart from what only its operator or its turn can change.
+    package func faults(of peer: Int) -> [Finding] {
+        findings.filter {
+            $0.peer == peer && $0.severity >= .fault && ![Check.maintenance, .productionTest].contains($0.check)
+        }
+    }
+
+    /// Nil if that peer's nodeos is at the head of the chain.
+    package func nodeosFault(of status: StatusDocument) -> String? {
+        if let finding = faults(of: status.peer.id).first(where: { $0.check.subject == .chainHead }) {
+            return finding.sentence
+        }
+        return status.nodeos?.condition == .well ? nil : "nodeos is not at the head of the chain"
+    }
+}
+
+extension StatusDocument {
+    /// That of its nodeos. Nil unless that answers.
+    package var reachableHead: UInt32? { nodeos?.reachable == true ? nodeos?.head?.blockNum : nil }
+
+    fileprivate func isSamePeer(as other: StatusDocument?) -> Bool {
+        peer.id == other?.peer.id && peer.region == other?.peer.region
+    }
+}
