@@ -277,16 +277,17 @@ extension Check {
     ]
 
     private static let redundancy: [Check] = [
-        // It has no causes, so that it is shown beside the leader's fault, and not as one of its effects.
+        // The finding stands beside the leader's fault if it has a remedy of its own. Without a successor it has none.
         Check(
             "hand_over", .warning, about: .group, label: "leader stays", promise: "a leader that fails hands over",
-            remedy: "prodha transfer{region}", alert: nil
+            remedy: "prodha transfer{region}", alert: nil, explainedBy: [.anywhere("successor")]
         ) { facts in
             guard let leader = facts.status(of: facts.status.raft.leaderID), let stay = leader.evidence.stay else {
                 return .passed
             }
             let text = "peer \(leader.peer.id) \(printable(stay.text, limit: 600))"
-            return .failed(Symptom(text, remedy: printable(stay.remedy, limit: 300), relation: .unrelated))
+            let relation: Symptom.Relation = stay.reason == .noSuccessor ? .usual : .unrelated
+            return .failed(Symptom(text, remedy: printable(stay.remedy, limit: 300), relation: relation))
         },
         Check(
             "successor", .fault, about: .group, label: "no successor",

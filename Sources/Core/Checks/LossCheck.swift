@@ -4,7 +4,7 @@ import APITypes
 import Vocabulary
 
 extension Check {
-    /// It outlasts the failback, so that the next shift does not see a healthy group before somebody has told the senders.
+    /// The finding outlasts the failback, so that the group does not look healthy before somebody has told the senders.
     public static let lostTransactions: Check = Check(
         "lost_transactions", .warning, about: .group, label: "transactions lost",
         promise: "no record of a forced switch has a transaction that the chain lacks",

@@ -72,14 +72,21 @@ extension StatusDocument {
 
     /// Why a leader does not hand over.
     public struct Stay: Codable, Hashable, Sendable {
-        /// `no_successor`, `none_is_better`, `all_are_slow`, `awaits_results`, `awaits_own_nodeos`, `others_were_tried`,
+        /// Besides `noSuccessor`: `none_is_better`, `all_are_slow`, `awaits_results`, `awaits_own_nodeos`, `others_were_tried`,
         /// `no_peer_gets_votes` or `backs_off`.
-        public var reason: String
+        public struct Reason: Word {
+            public let rawValue: String
+            public init(rawValue: String) { self.rawValue = rawValue }
+
+            public static let noSuccessor: Self = "no_successor"
+        }
+
+        public var reason: Reason
         /// The rest of a sentence about the peer.
         public var text: String
         public var remedy: String
 
-        public init(reason: String, text: String, remedy: String) {
+        public init(reason: Reason, text: String, remedy: String) {
             self.reason = reason
             self.text = text
             self.remedy = remedy

@@ -121,7 +121,7 @@ extension Session {
 
     func listPeers() throws(CommandError) {
         let found = try inspector().inspectAndWait(.looking)
-        if isStopped { throw .silent(exitCode: 1) }
+        if isStopped { throw .silent(exitCode: OutcomeKind.failed.exitCode) }
         let connected = state.withLockedValue { $0.connected }
         let peers = ClusterView(found).regions.flatMap(\.peers)
         let list = peers.map { peer -> Tree in

@@ -127,7 +127,7 @@ public final class ConsoleLoop {
         var descriptors = [signals.reader, inbox.pipe.reader, editor.isEditing ? STDIN_FILENO : -1]
             .map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
         guard poll(&descriptors, 3, 1000) >= 0 || errno == EINTR else {
-            exitCode = 1
+            exitCode = OutcomeKind.failed.exitCode
             return
         }
         if descriptors[0].revents != 0 { for number in signals.read() where exitCode == nil { handle(signal: number) } }

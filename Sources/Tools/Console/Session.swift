@@ -299,7 +299,7 @@ final class Session: Sendable {
     var isJSON: Bool { Invocation.current.defaultFormat == .json }
 
     func print(_ text: String) throws(CommandError) {
-        do { try Invocation.current.sink.write(text) } catch { throw .silent(exitCode: 1) }
+        do { try Invocation.current.sink.write(text) } catch { throw .silent(exitCode: OutcomeKind.failed.exitCode) }
     }
 
     /// Prints a text, or a document where JSON is wanted.

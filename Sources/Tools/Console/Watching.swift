@@ -96,7 +96,7 @@ extension Session {
             if isInteractive, !isPainted { sink.show([title].printedLines) }
             let code = Invocation.$current.withValue(invocation) { command() }
             let (text, errors) = copy.take()
-            if copy.hasFailed, !isStopped { throw .silent(exitCode: 1) }
+            if copy.hasFailed, !isStopped { throw .silent(exitCode: OutcomeKind.failed.exitCode) }
             if isPainted {
                 let size = terminal.size ?? (rows: 24, columns: terminal.width)
                 let lines = Self.frame(title, result: text, errors: errors, width: size.columns)

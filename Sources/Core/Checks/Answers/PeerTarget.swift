@@ -47,7 +47,7 @@ extension PeerTarget {
 package struct MachinePeer: Hashable, Sendable {
     package let region: String
     package let id: Int
-    /// Its systemd unit.
+    /// The peer's systemd unit.
     let service: String
 
     package init(region: String, id: Int, service: String) {

@@ -65,7 +65,7 @@ extension RegionView {
 }
 
 extension StatusDocument {
-    /// That of its nodeos. Nil unless that answers.
+    /// The height of nodeos's head. Nil unless nodeos answers.
     package var reachableHead: UInt32? { nodeos?.reachable == true ? nodeos?.head?.blockNum : nil }
 
     fileprivate func isSamePeer(as other: StatusDocument?) -> Bool {

@@ -105,7 +105,7 @@ extension RegionView {
             .uniqued()
     }
 
-    /// Those of its own machines and sites.
+    /// The assumed losses of the region's own machines and sites.
     package var losses: [AssumedLoss] {
         func loss(of lost: [Int], site: String? = nil) -> AssumedLoss {
             let survival = survival(ofLosing: lost)
@@ -153,7 +153,7 @@ extension RegionView {
 }
 
 extension Survival {
-    /// Nil if it is unknown.
+    /// Nil if the consequence of the loss is unknown.
     package var isSurvived: Bool? { if case .unknown = self { nil } else { self == .survives } }
 
     package var obstacle: String? {

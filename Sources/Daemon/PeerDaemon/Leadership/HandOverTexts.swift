@@ -58,9 +58,9 @@ extension StatusDocument.Stay {
         }
         let listed = obstacles.isEmpty ? "" : " (\(obstacles.joined(separator: "; ")))"
         let repair = "repair this nodeos or another one; prodha doctor lists what each lacks"
-        let (reason, because, remedy) =
+        let (reason, because, remedy): (Reason, String, String) =
             switch stay {
-            case .noSuccessor: ("no_successor", "no other peer could take over\(listed)", repair)
+            case .noSuccessor: (.noSuccessor, "no other peer could take over\(listed)", repair)
             case .noneIsBetter: ("none_is_better", "no other peer is known to keep more blocks\(listed)", repair)
             case .allAreSlow:
                 (

@@ -93,7 +93,7 @@ final class HandOvers {
         if !group.isLeader { stay = nil }
         if let explanation = explanationOfStay(at: now) {
             group.problems.log(
-                .leaderStays(explanation.reason), at: now, "\(explanation.text); \(explanation.remedy)")
+                .leaderStays(explanation.reason.rawValue), at: now, "\(explanation.text); \(explanation.remedy)")
         } else if stay?.reason == .maintenance, stay?.why == .noSuccessor {
             group.problems.log(
                 .leaderStays("maintenance"), at: now,

@@ -31,8 +31,9 @@ struct Attempt {
         return Retry()
     }
 
-    /// Looks for a request whose answer was lost. One peer's record proves that it was committed.
-    func resultInHistory() -> CommandResult? {
+    /// Looks for a request whose answer was lost. One peer's record proves that it was committed, so the request is not sent
+    /// again, even while that record has no result.
+    func resultInHistory() throws -> CommandResult? {
         guard run.mayBeApplied else { return nil }
         for peer in region.respondents {
             let entries: [HistoryEntry] = runner.inspector.history(of: peer)?.entries ?? []
@@ -45,7 +46,7 @@ struct Attempt {
             return switch entry.result {
             case .done: run.done("it was done: \(evidence)", facts)
             case .failed: run.result(.failed, reason: "transfer_failed", "it failed: \(evidence)", facts)
-            default: nil
+            default: throw Retry()
             }
         }
         return nil
@@ -119,7 +120,7 @@ struct Attempt {
             run.remark = nil
             throw CommandError(
                 result.kind, name: result.reason,
-                "the peer leads and could not hand over, so nothing changed: \(result.message)")
+                "the peer leads, and stays as it is, because it could not hand over: \(result.message)")
         }
         run.restartTimeout()
         throw Retry()

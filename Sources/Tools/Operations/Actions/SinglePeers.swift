@@ -52,7 +52,7 @@ extension OperationRunner {
             throw CommandError(
                 .unknown, name: ErrorKind.outcomeUnknown.name,
                 "whether it was done is unknown, see prodha status: \(text)")
-        case .denied: throw CommandError(.denied, name: reply.name, text)
+        case .denied: throw CommandError(.denied, name: reply.name, "\(clause(text)); \(CredentialChoice.hint)")
         case .postponed, .refused, .failed: throw CommandError(.refused, name: reply.name, text)
         }
     }

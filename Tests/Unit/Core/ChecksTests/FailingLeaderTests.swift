@@ -2,6 +2,7 @@
 
 import APITypes
 import Testing
+import Vocabulary
 
 @testable import Checks
 
@@ -19,6 +20,16 @@ import Testing
         #expect(complaints.first?.check.name == "nodeos_answers")
         let stay = try #require(complaints.first { $0.check.name == "hand_over" })
         #expect(stay.sentence == "peer 2 keeps the lead" && stay.remedy == "prodha transfer 3")
+    }
+
+    @Test func theLackOfASuccessorIsAnEffectOfTheOthersFaults() {
+        var group = Group()
+        for index in 0..<3 {
+            group.peers[index].nodeos = .init(http: "http://127.0.0.1:8888", reachable: false, condition: .unreachable)
+        }
+        group.peers[1].evidence.stay = .init(reason: "no_successor", text: "keeps the lead", remedy: "repair them")
+        #expect(Set(findings(group).complaints.map(\.check.name)) == ["nodeos_answers"])
+        #expect(findings(group).contains { $0.check.name == "hand_over" })
     }
 
     @Test(arguments: [false, true]) func theOnlyWorkingNodeosIsNotToBeRestored(hasOther: Bool) throws {

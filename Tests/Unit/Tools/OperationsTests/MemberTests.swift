@@ -27,6 +27,8 @@ private final class FakeGroup: Sendable {
         var history: [HistoryEntry] = []
         /// This request is carried out, but the leader answers that its outcome is unknown.
         var losesAnswer: String?
+        /// How many answers with the history have no result for its entries yet.
+        var looksUntilResult = 0
     }
 
     let net = Loopback()
@@ -47,7 +49,10 @@ private final class FakeGroup: Sendable {
     private func answer(_ id: Int, _ request: Request, _ state: inout State) -> Response {
         guard request.method == .POST else {
             if request.path.hasSuffix("/history") {
-                return .json(.ok, HistoryDocument(region: "east", entries: state.history).json())
+                state.looksUntilResult -= 1
+                var entries = state.history
+                for index in entries.indices where state.looksUntilResult > 0 { entries[index].result = .open }
+                return .json(.ok, HistoryDocument(region: "east", entries: entries).json())
             }
             if id == state.leader, state.joining != nil {
                 state.looksUntilVote -= 1
@@ -72,7 +77,10 @@ private final class FakeGroup: Sendable {
         } else {
             state.leader = state.members.first { $0 != id } ?? id
             state.requests.append("transfer to \(state.leader)")
-            return .json(.ok, TransferDocument(leaderID: state.leader, term: 8).json())
+            guard state.losesAnswer == call else {
+                return .json(.ok, TransferDocument(leaderID: state.leader, term: 8).json())
+            }
+            operation = (try? OperatorRequest<TransferRequest>(json: body))?.metadata.operation
         }
         state.index += 1
         state.history.append(
@@ -125,6 +133,7 @@ private final class FakeGroup: Sendable {
         }
         let outcome = try await group.run(add)
         #expect(outcome.kind == .done && outcome.message.hasPrefix("peer 4 of east has its vote"), "\(outcome)")
+        #expect(outcome.facts.fields.contains { $0.key == "quorum_size" && $0.value == .integer(3) }, "\(outcome)")
         let lines = told.withLockedValue { $0 }
         try #require(lines.count == 1)
         #expect(
@@ -168,6 +177,13 @@ private final class FakeGroup: Sendable {
         group.state.withLockedValue { $0.losesAnswer = "member/remove" }
         let removed = try await group.run { $0.remove("3", $1) }
         #expect(removed.kind == .done && group.requests == ["add 4", "remove 3"], "\(removed)")
+    }
+
+    @Test func aRequestThatTheHistoryHasWithoutAResultIsNotSentAgain() async throws {
+        let group = try await FakeGroup()
+        group.state.withLockedValue { ($0.losesAnswer, $0.looksUntilResult) = ("transfer", 3) }
+        let result = try await group.run { $0.transfer($1) }
+        #expect(result.kind == .done && group.requests == ["transfer to 2"], "\(result) \(group.requests)")
     }
 
     @Test func theLeaderOfThreePeersIsNotRemoved() async throws {

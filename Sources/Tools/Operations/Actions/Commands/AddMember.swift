@@ -76,7 +76,7 @@ extension OperationRunner {
                     outcome.message =
                         "peer \(member.id) of \(outcome.region ?? "the group") has its vote; \(members.text). "
                         + "If the other peers' files lack it, prodha setup --update adds it, or prodha validate --live prints the lines"
-                    outcome.hasVote = true
+                    outcome.facts = members.facts.updated(with: ["peer": member.id, "voter": true])
                     return .done(())
                 case false?:
                     if !hasShownLines { show(MemberLines(members: members, new: (region.label, member.id))) }
