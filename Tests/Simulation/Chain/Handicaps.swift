@@ -59,7 +59,8 @@ extension ChainPlan {
 extension GuardedRun {
     func scheduleHandicaps() {
         guard let handicaps = plan.handicaps else { return }
-        disturbed = handicaps.from..<(handicaps.hitsAll ? .max : plan.handicapsAreOvercomeAt)
+        let isLasting = handicaps.hitsAll && handicaps.kind != .failsCheck
+        disturbed = handicaps.from..<(isLasting ? .max : plan.handicapsAreOvercomeAt)
         timeline.after(handicaps.from) { [self] in
             checkers.count("runs with handicaps")
             guard let leader = group.leader else { return }
