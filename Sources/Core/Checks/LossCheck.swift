@@ -20,7 +20,7 @@ extension Check {
                 Symptom(
                     "the chain lacks \(counted(count, "transaction")) of blocks that a forced switch has orphaned",
                     remedy:
-                        "deal with each that prodha history --loss{region} lists, then: prodha discard-loss \(epoch){region}",
+                        "tell their senders, and then run discard-loss \(epoch); to list them: prodha history --loss{region}",
                     relation: .unrelated)
             })
     }

@@ -97,7 +97,8 @@ import Vocabulary
         group.peers[2].production.lostTransactions?[0].count = 1
         #expect(
             group.findings.map(\.text) == ["the chain lacks 1 transaction of blocks that a forced switch has orphaned"])
-        #expect(group.findings[0].remedy.hasSuffix("prodha discard-loss 1000000") && group.view.exitCode == 2)
+        #expect(group.findings[0].remedy.hasSuffix("discard-loss 1000000; to list them: prodha history --loss"))
+        #expect(group.view.exitCode == 2)
         #expect(group.view.regions[0].obstaclesToActivation().isEmpty, "it does not bar the failback")
         group.peers[2].production.lostTransactions?[0].count = 0
         #expect(group.view.exitCode == 0)
