@@ -296,6 +296,11 @@ extension Acceptance {
                         try await peer.status()["regions"]?.array?.first?["report.head.block_id"]?.string
                             == shared[3].id
                     }
+                    // That report may be second-hand, and a peer that has never answered has no age.
+                    try await eventually("each peer of east has answered peer \(peer.id)") {
+                        let contacts = try await peer.status()["regions"]?.array?.first?["peers"]?.array
+                        return contacts?.allSatisfy { $0["age_ms"]?.double != nil } == true
+                    }
                 }
                 for peer in regions.east.peers { peer.send(SIGSTOP) }
                 let west = try await regions.west.leader()
