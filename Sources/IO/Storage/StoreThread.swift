@@ -96,6 +96,11 @@ public final class StoreThread: Sendable {
         read(reply) { (store) throws(StoreError) in try store.page(of: range, detail, isNewestFirst: isNewestFirst) }
     }
 
+    /// Replies when all earlier writes are durable.
+    public func flush(_ reply: @escaping @Sendable (Result<Void, StoreError>) -> Void) {
+        read(reply) { (_) throws(StoreError) in }
+    }
+
     private func read<Found>(
         _ reply: @escaping @Sendable (Result<Found, StoreError>) -> Void,
         _ body: @escaping @Sendable (Store) throws(StoreError) -> Found

@@ -35,6 +35,8 @@ protocol Group: AnyObject {
     func page(
         of range: ClosedRange<LogIndex>, _ detail: EntryDetail, isNewestFirst: Bool
     ) -> EventLoopFuture<[EntryOutline]>
+    /// Succeeds when the writes of all finished steps are durable. Fails while the disk is full.
+    func flushStore() -> EventLoopFuture<Void>
 }
 
 extension Group {

@@ -179,6 +179,12 @@ final class Node: Group {
         return promise.futureResult
     }
 
+    func flushStore() -> EventLoopFuture<Void> {
+        let promise: EventLoopPromise<Void> = eventLoop.makePromise()
+        store.flush { promise.completeWith($0.mapError { $0 }) }
+        return promise.futureResult
+    }
+
     /// Reads entries for a follower. The core keeps that follower's position, and asks again for the rest.
     private func load(from first: LogIndex, through last: LogIndex, for peer: PeerID) {
         let promise = eventLoop.makePromise(of: [Entry].self)

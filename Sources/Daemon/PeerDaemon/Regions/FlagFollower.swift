@@ -2,6 +2,7 @@
 
 import APITypes
 import Logging
+import NIOCore
 import Raft
 import RegionRules
 import ReplicatedState
@@ -31,9 +32,13 @@ final class FlagFollower {
         let before = group.replica.flags.record.lastRead
         group.perform { replica, _ in replica.readFlag(isActive).map { [.write(.flag($0))] } ?? [] }
         if let before, let isActive, isActive != before {
-            group.logger.notice(
-                "is_active_raft_cluster was edited to \(isActive); it takes effect when \(group.quorum) peers have the same edit"
-            )
+            let (logger, quorum): (Logger, Int) = (group.logger, group.quorum)
+            // The line tells the operator that the edit survives a crash. A full disk has a line of its own.
+            group.flushStore().whenComplete { _ in
+                logger.notice(
+                    "is_active_raft_cluster was edited to \(isActive); it takes effect when \(quorum) peers have the same edit"
+                )
+            }
         }
         group.problems.log(
             .forbiddenByFile, if: group.replica.isForbidden(), at: Clock.now(),

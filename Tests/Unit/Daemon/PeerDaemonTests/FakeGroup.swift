@@ -74,6 +74,8 @@ final class FakeGroup: Group {
         loop.makeSucceededFuture(.refused(CommitBlockReason(.notLeader)))
     }
 
+    func flushStore() -> EventLoopFuture<Void> { loop.makeSucceededVoidFuture() }
+
     /// A page of `log` has only one entry, as with the largest blocks.
     func page(
         of range: ClosedRange<LogIndex>, _ detail: EntryDetail, isNewestFirst: Bool
