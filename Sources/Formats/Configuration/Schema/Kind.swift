@@ -128,13 +128,14 @@ extension Duration {
 }
 
 extension Kind<Double> {
-    static let fraction = Kind(name: "fraction", bounds: "above 0 and below 1", show: JSONValue.number) {
+    /// The kernel lets NTP change a clock's rate by 500 ppm, so the rates of two healthy clocks may differ by 0.001.
+    static let clockDrift: Kind = Kind(name: "fraction", bounds: "from 0.001 to below 1", show: JSONValue.number) {
         field, _ throws(Malformed) in
         guard case .number(let literal) = field.node.value, let number = Double(literal), number.isFinite else {
             throw Malformed("found \(field.node.summary), wanted a number", "write it like 0.01, without quotes")
         }
-        if number > 0, number < 1 { return number }
-        throw Malformed("\(number) is not a fraction above 0 and below 1", "one percent is 0.01")
+        if number >= 0.001, number < 1 { return number }
+        throw Malformed("\(number) is not a fraction from 0.001 to below 1", "one percent is 0.01")
     }
 }
 

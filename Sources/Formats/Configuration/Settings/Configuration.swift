@@ -249,13 +249,14 @@ public struct Configuration: FileObject, Hashable, Sendable {
             producing, and prodha says so when it starts, in `prodha validate` and in `prodha status`.
             """),
         FileKey(
-            "max_clock_drift", \.maxClockDrift, .fraction,
+            "max_clock_drift", \.maxClockDrift, .clockDrift,
             """
             By how much the rates of two peers' clocks may differ; 0.01 is one percent. The wait for an earlier \
             lease is extended by it.
             """),
+        // After more than a minute, an operator may well have forced a switch.
         FileKey(
-            "return_gate_ms", \.returnGate, .milliseconds(1...largestNumber),
+            "return_gate_ms", \.returnGate, .milliseconds(1...60_000),
             """
             An active region that has had no leader for longer than this asks the other regions before it produces. \
             A region that keeps its quorum never asks, whatever the age of its last block. \
