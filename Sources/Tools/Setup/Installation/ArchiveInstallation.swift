@@ -12,9 +12,9 @@ public enum ArchiveInstallation {
     /// What the operator says about the machine's nodeos, beyond the archive.
     public struct Choices {
         public var user: String?
-        /// Its finalizer key has never voted, although the chain counts it.
+        /// Its finalizer key has never voted, whether or not the chain counts it.
         public var hasUnusedKey: Bool
-        var countedKeys: (Configuration) -> [String] = VoteRecord.countedKeys
+        var policyReports: (Configuration, NodeosService) -> [PolicyReport] = VoteRecord.policyReports
 
         public init(user: String? = nil, hasUnusedKey: Bool = false) {
             (self.user, self.hasUnusedKey) = (user, hasUnusedKey)
@@ -65,12 +65,8 @@ public enum ArchiveInstallation {
             for entry in due where !isDryRun && (entry.name == "\(folder)/" || entry.name.hasPrefix("\(folder)/tls/")) {
                 try put(entry)
             }
-            if let key = record.key(among: choices.countedKeys(archive.configuration)) {
-                throw .badConfiguration(
-                    "\(path) was not installed: the chain counts its finalizer key, \(key.prefix(24))..., and this machine lacks "
-                        + "that key's record of votes, safety.dat, so it could vote for two branches. Make a new archive with "
-                        + shell("prodha setup --new-finalizer-key \(archive.machine.name)")
-                        + "; or, if the key has never voted, give --accept \(SetupConsent.unusedKey.rawValue)")
+            if let obstacle = record.obstacle(given: choices.policyReports(archive.configuration, service)) {
+                throw .badConfiguration("\(path) was not installed: \(text(of: obstacle, on: archive.machine))")
             }
         }
         for entry in due where !isDryRun { try put(entry) }
@@ -106,6 +102,22 @@ public enum ArchiveInstallation {
             report.notes.append(SetupNote(.warning, at: SourcePlace(file: path), text))
         }
         return report
+    }
+
+    private static func text(of obstacle: VoteRecord.Obstacle, on machine: GroupPlan.Machine) -> String {
+        let consent: String = "if the key has never voted, give --accept \(SetupConsent.unusedKey.rawValue)"
+        switch obstacle {
+        case .counted(let key):
+            return
+                "the chain counts its finalizer key, \(key.prefix(24))..., and this machine lacks that key's record of "
+                + "votes, safety.dat, so it could vote for two branches. Make a new archive with "
+                + shell("prodha setup --new-finalizer-key \(machine.name)") + "; or, \(consent)"
+        case .policyUnknown:
+            return
+                "this machine lacks its finalizer key's record of votes, safety.dat, and no nodeos with a current head says "
+                + "whether the chain counts that key. Start nodeos without the key, wait until it follows the chain, and "
+                + "repeat this command; or, \(consent)"
+        }
     }
 
     /// With the user that the operator names, or else the script, the unit or the running nodeos.

@@ -88,7 +88,7 @@ public struct MachineStart {
             do throws(CommandError) {
                 if change.preparation.isEmpty { try nodeos.resume() } else { try restart(nodeos, change, &report) }
             } catch {
-                throw .commandFailed("\(error), and repeat this command. \(unit) was not started")
+                throw .commandFailed("\(error). \(unit) was not started. \(RestartSequence.adviceToRepeat)")
             }
             try recordRestartCommand(&report, started: nodeos.processes())
         }

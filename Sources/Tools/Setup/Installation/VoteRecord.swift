@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
 import CommandKit
 import Configuration
 import Glibc
@@ -50,17 +51,30 @@ struct VoteRecord {
             && ![folder, system + ownFolder].contains { $0.map { access("\($0)/\(Self.file)", F_OK) == 0 } ?? false }
     }
 
-    /// The key that the chain counts, if any. The votes of a key that has left the policy no longer bind it.
-    /// - Parameter counted: keys, or their beginnings.
-    func key(among counted: [String]) -> String? { keys.first { key in counted.contains(where: key.hasPrefix) } }
+    /// Why the keys may have voted.
+    enum Obstacle: Equatable {
+        case counted(key: String)
+        case policyUnknown
+    }
 
-    /// The finalizer policy, as each nodeos of this machine and the region's other peers know it.
-    static func countedKeys(for configuration: Configuration) -> [String] {
-        let own: [ServiceURL] = NodeosProcess.all.compactMap(\.allOptions).flatMap(\.httpAddresses).uniqued()
-        let policies: [StatusDocument.FinalizerPolicy] = configuration.statusesOfOtherPeers().compactMap {
-            $0.evidence.chain?.finalizerPolicy
+    /// Nil if the chain counts none of the keys. The votes of a key that has left the policy no longer bind it.
+    func obstacle(given reports: [PolicyReport]) -> Obstacle? {
+        let counted: [String] = reports.flatMap(\.keys)
+        if let key = keys.first(where: { counted.contains(where: $0.hasPrefix) }) { return .counted(key: key) }
+        return reports.contains(where: \.isCurrent) ? nil : .policyUnknown
+    }
+
+    /// The finalizer policy, as this machine's nodeos and the region's other peers know it.
+    static func policyReports(for configuration: Configuration, service: NodeosService) -> [PolicyReport] {
+        // Another nodeos of this machine may follow another chain.
+        let processes: [NodeosProcess] =
+            service.configFile.map { (try? NodeosProcess.all(reading: $0)) ?? [] } ?? NodeosProcess.all
+        let own: [ServiceURL] = processes.compactMap(\.allOptions).flatMap(\.httpAddresses).uniqued()
+        let ofPeers: [PolicyReport] = configuration.statusesOfOtherPeers().compactMap { status in
+            guard let chain = status.evidence.chain, let policy = chain.finalizerPolicy else { return nil }
+            return PolicyReport(keys: policy.finalizers.map(\.keyStart), headAgeMS: status.liveChain?.headAgeMS?.value)
         }
-        return own.flatMap(RunningNodeos.countedFinalizerKeys) + policies.flatMap { $0.finalizers.map(\.keyStart) }
+        return own.compactMap { try? RunningNodeos.finalizerPolicy(at: $0) } + ofPeers
     }
 
     // MARK: - Leaving the data directory
@@ -100,6 +114,19 @@ struct VoteRecord {
         try NewFile.edit([InputFile(name: configFile, text: NodeosFolders.naming(ownFolder, in: text))])
         return "moved nodeos's record of votes to \(ownFolder)"
     }
+}
+
+/// The finalizer policy that one nodeos knows.
+struct PolicyReport {
+    /// A nodeos with an older head is still catching up, or is cut off. It may not know that a key has joined the policy.
+    private static let oldestHeadMS: Double = 60_000
+
+    /// Keys, or their beginnings.
+    var keys: [String]
+    /// Nil if it is not known.
+    var headAgeMS: Double?
+
+    var isCurrent: Bool { headAgeMS.map { $0 <= Self.oldestHeadMS } ?? false }
 }
 
 extension EffectiveOptions {

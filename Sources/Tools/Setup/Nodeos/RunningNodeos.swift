@@ -125,10 +125,13 @@ public struct RunningNodeos: Hashable, Sendable {
         return try? send(.blockInfo(at: number), to: url).id
     }
 
-    /// Those of the active and the pending policy. Empty if nodeos does not answer.
-    static func countedFinalizerKeys(at url: ServiceURL) -> [String] {
-        guard let info = try? send(.finalizerInfo, to: url) else { return [] }
-        return (info.active + info.pending).compactMap { FinalizerKey(text: $0.publicKey)?.description }
+    /// The active and the pending policy, which are empty before Savanna.
+    static func finalizerPolicy(at url: ServiceURL) throws -> PolicyReport {
+        let headAgeMS: Int64 = try UTCInstant.now.unixMilliseconds - send(.info, to: url).headTime.unixMilliseconds
+        let keys: [String]? = try sendIfServed(.finalizerInfo, to: url).map { info in
+            (info.active + info.pending).compactMap { FinalizerKey(text: $0.publicKey)?.description }
+        }
+        return PolicyReport(keys: keys ?? [], headAgeMS: Double(headAgeMS))
     }
 
     /// What the state takes of its database. Nil without `db_size_api_plugin`.

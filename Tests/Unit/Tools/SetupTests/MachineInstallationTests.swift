@@ -39,7 +39,7 @@ import Vocabulary
 
     private func choices(counted: [String], hasUnusedKey: Bool = false) -> ArchiveInstallation.Choices {
         var choices = ArchiveInstallation.Choices(hasUnusedKey: hasUnusedKey)
-        choices.countedKeys = { _ in counted }
+        choices.policyReports = { _, _ in [PolicyReport(keys: counted, headAgeMS: 500)] }
         return choices
     }
 
@@ -159,6 +159,19 @@ import Vocabulary
         }
         try scratch.write("n/data/finalizers/safety.dat", "vote\n")
         #expect(try ArchiveInstallation.run(archive, counted, in: root).isChanged)
+    }
+
+    /// Nobody answers, or only a nodeos that is down or far behind.
+    @Test(arguments: [[], [nil], [3_600_000]] as [[Double?]])
+    func aKeyWithoutItsRecordIsNotInstalledWhileThePolicyIsUnknown(headAgesMS: [Double?]) throws {
+        try setUp(Self.finalizer)
+        var choices = ArchiveInstallation.Choices()
+        choices.policyReports = { _, _ in headAgesMS.map { PolicyReport(keys: [], headAgeMS: $0) } }
+        let error = #expect(throws: CommandError.self) { try ArchiveInstallation.run(archive, choices, in: root) }
+        #expect(error?.description.contains("wait until it follows the chain") == true)
+        #expect(try FileManager.default.contentsOfDirectory(atPath: root) == ["tls"])
+        choices.hasUnusedKey = true
+        #expect(try ArchiveInstallation.run(archive, choices, in: root).isChanged)
     }
 
     // MARK: - The queue
