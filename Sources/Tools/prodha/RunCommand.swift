@@ -52,9 +52,9 @@ struct RunCommand: ParsableCommand {
     @Flag(help: .private)
     var allowTestHalt = false
 
-    /// For prodha-ports@.service: only keeps the ports that have no TLS.
-    @Flag(help: .private)
-    var reservePorts: Bool = false
+    /// For prodha-ports@.service: only keeps the ports that this file lists.
+    @Option(help: .private)
+    var reservePorts: String?
 
     /// A variable that a service has inherited by accident must not be able to stop a producer.
     private var environment: [String: String] {
@@ -76,17 +76,11 @@ struct RunCommand: ParsableCommand {
     }
 
     func run() throws {
+        if let reservePorts { return try PortReservation.hold(recordedIn: reservePorts, environment: environment) }
         let file: String
         // An error about a group's name repeats that argument, so `Prodha.report` must scrub it.
         do { file = try self.file() } catch let error as ValidationError where instance == nil || selfID != nil {
             throw ExitCode(CommandError.usage("\(error). See prodha run --help").report(isJSON: false))
-        }
-        if reservePorts {
-            // The peer has just reported what there is to say about the file.
-            let result = ConfigurationLoader.load(
-                file: file, overrides: overrides, environment: environment, purpose: .tool)
-            guard let configuration = result.configuration else { throw ExitCode.badConfiguration }
-            return try PortReservation.hold(for: configuration)
         }
         guard let configuration = load(file) else { throw ExitCode.badConfiguration }
         let code = Daemon.run(

@@ -33,6 +33,7 @@ enum RecordKind: String, CaseIterable {
     case consoleLines = "lines"
     case lastSwitch = "last-switch"
     case outsideNodes = "outside-nodes"
+    case ports = "ports-1.json"
     case productionTest = "production-test"
     case watermarks = "watermarks.sql"
 
@@ -61,6 +62,7 @@ enum RecordKind: String, CaseIterable {
             guard case .ended(let outcome)? = LastSwitch(folder: folder) else { return .null }
             return try json(outcome)
         case .outsideNodes: return try json(MarkerFiles(directory: folder).outsideNodes())
+        case .ports: return try json(PortReservation.recorded(in: file.path))
         case .productionTest: return .bool(MarkerFiles(directory: folder).hasTestMark)
         case .watermarks: return try Self.watermarks(from: file, in: folder)
         }

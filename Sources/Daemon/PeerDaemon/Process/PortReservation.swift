@@ -1,9 +1,9 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
+import FoundationEssentials
 import Glibc
 import NIOCore
-import NIOPosix
 import Networking
 import POSIX
 import Vocabulary
@@ -14,14 +14,47 @@ import Vocabulary
 /// A socket that is bound and does not listen lets the system refuse connections as before. `SO_REUSEPORT` admits further
 /// sockets of the same user only, and so the peer's. A socket unit of systemd would instead start a peer that the operator
 /// has stopped, as soon as nodeos asks for a signature.
+///
+/// The peer lists its addresses in a file. So the reservation works early in a boot, when no name resolves yet, and also
+/// when an error in the configuration keeps the peer from starting.
 public enum PortReservation {
-    /// Binds the ports, and replaces this process by one that only keeps them.
-    public static func hold(for configuration: Configuration) throws {
+    struct Listener: Codable, Equatable {
+        var address: String
+        var port: Int
+    }
+
+    /// The peer's unit names the file.
+    static let variable: String = "PRODHA_PORTS_FILE"
+
+    /// Call this when the peer listens.
+    static func record(for configuration: Configuration, in file: String, on loop: any EventLoop)
+        -> EventLoopFuture<Void>
+    {
         let api: HostPort? = configuration.apiTLS == nil ? configuration.apiListen : nil
-        let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
-        for case let place? in [configuration.nodeos.signer?.listen, api] {
-            _ = try reserve(NameResolver.shared.addresses(of: place, on: loop).wait())
+        let lookups: [EventLoopFuture<[SocketAddress]>] = [configuration.nodeos.signer?.listen, api].compactMap {
+            $0.map { NameResolver.shared.addresses(of: $0, on: loop) }
         }
+        return EventLoopFuture.whenAllSucceed(lookups, on: loop).flatMapThrowing { addresses in
+            let listeners: [Listener] = addresses.joined().map { Listener(address: $0.plainHost, port: $0.port ?? 0) }
+            guard listeners != (try? recorded(in: file)) else { return }
+            try AtomicFile(file).write(Array(JSONEncoder().encode(listeners)))
+        }
+    }
+
+    static func recorded(in file: String) throws -> [Listener] {
+        try JSONDecoder().decode([Listener].self, from: Data(contentsOf: URL(filePath: file)))
+    }
+
+    /// Binds the recorded ports, and replaces this process by one that only keeps them.
+    public static func hold(recordedIn file: String, environment: [String: String]) throws {
+        let addresses: [SocketAddress]
+        do {
+            addresses = try recorded(in: file).map { try SocketAddress(ipAddress: $0.address, port: $0.port) }
+        } catch {
+            throw PlainError("cannot read the peer's ports from \(file); restart the peer, which writes it: \(error)")
+        }
+        _ = try reserve(addresses)
+        SystemdNotifier(environment: environment).ready()
         execvp("sleep", [strdup("sleep"), strdup("infinity"), nil])
         throw PlainError("cannot run sleep: \(errorText())")
     }

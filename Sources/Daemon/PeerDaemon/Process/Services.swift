@@ -19,6 +19,8 @@ final class Services {
     let peer: RunningPeer
     let systemd: SystemdNotifier
     private let links: PeerLinks
+    /// Nil without systemd.
+    private let portsFile: String?
     /// The certificates for new connections.
     private var security: Security
     /// `security.api`, for the API's loop.
@@ -34,6 +36,7 @@ final class Services {
         self.security = security
         apiIdentity = security.api.map(NIOLockedValueBox.init)
         systemd = SystemdNotifier(environment: origin.environment)
+        portsFile = origin.environment[PortReservation.variable]
         peer = try RunningPeer(node, security: security, nodeos: nodeos, origin: origin)
         links = PeerLinks(
             eventLoop: node.eventLoop, queue: node.workers.queue, listenerLoop: node.workers.handshakeLoop,
@@ -86,7 +89,21 @@ final class Services {
             .flatMap(serveUnixSocket)
             .flatMap { self.links.start(self.security.links) }
             .flatMap { self.peer.attachment?.start() ?? self.done }
+            .flatMap(recordPorts)
             .map(reportReadiness).nonisolated()
+    }
+
+    /// A failure does not stop the peer, which has the ports now.
+    private func recordPorts() -> EventLoopFuture<Void> {
+        guard let portsFile else { return done }
+        let logger: Logger = node.logger
+        return PortReservation.record(for: live.configuration, in: portsFile, on: node.eventLoop).recover { error in
+            logger.error(
+                """
+                cannot write \(portsFile), so other accounts may take this peer's ports while it is down; check the disk \
+                and the folder's permissions, and restart the peer: \(error)
+                """)
+        }
     }
 
     private func serveUnixSocket() -> EventLoopFuture<Void> {
