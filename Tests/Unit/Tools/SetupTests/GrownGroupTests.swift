@@ -309,7 +309,8 @@ private struct Folder {
         try group.folder.pack(archive.entries, "east-2.tar")
         func install(over file: String) throws {
             try group.scratch.write("config.ini", file)
-            _ = try ArchiveInstallation.run("\(group.folder.path)/east-2.tar", in: group.scratch.path, isDryRun: true)
+            _ = try ArchiveInstallation.run(
+                "\(group.folder.path)/east-2.tar", .init(hasUnusedKey: true), in: group.scratch.path, isDryRun: true)
         }
         try install(over: producer)
         try install(over: text)
