@@ -68,9 +68,12 @@ public enum PortReservation {
                 setsockopt(descriptor, SOL_SOCKET, option, &value, socklen_t(MemoryLayout<Int32>.size))
             }
             set(SO_REUSEPORT, to: 1)
-            // To bind beside closed connections that linger. Afterwards it would let anybody listen beside this socket.
+            func bindPort() -> Bool { address.withSockAddr { bind(descriptor, $0, socklen_t($1)) } == 0 }
+            // If the first socket of a port has SO_REUSEADDR, Linux admits every later one that has it too, without a check. So
+            // that option is only for a port on which closed connections linger, and only until the socket is bound.
+            if bindPort() { return descriptor }
             set(SO_REUSEADDR, to: 1)
-            guard address.withSockAddr({ bind(descriptor, $0, socklen_t($1)) }) == 0 else {
+            guard bindPort() else {
                 throw PlainError("cannot reserve port \(address.port ?? 0) of \(address.plainHost): \(errorText())")
             }
             set(SO_REUSEADDR, to: 0)

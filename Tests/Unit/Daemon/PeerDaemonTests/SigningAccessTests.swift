@@ -64,6 +64,18 @@ import Vocabulary
         try await again.stop().get()
     }
 
+    /// As at a boot.
+    @Test func aPortThatIsReservedBeforeAnyListenerCannotBeTaken() async throws {
+        let bootstrap = ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton).serverChannelOption(
+            .socketOption(.so_reuseaddr), value: 1)
+        let finder = try await bootstrap.bind(to: SocketAddress(ipAddress: "127.0.0.1", port: 0)).get()
+        let address = try #require(finder.localAddress)
+        try await finder.close()
+        let sockets = try PortReservation.reserve([address])
+        defer { for socket in sockets { close(socket) } }
+        await #expect(throws: IOError.self) { try await bootstrap.bind(to: address).get() }
+    }
+
     @Test func onlyTheWholeSecretIsAdmitted() {
         let secret = SigningSecret()
         #expect(refusal(secret.path, secret: secret) == nil)
