@@ -325,7 +325,10 @@ let toolsTests = folder(
             ]),
         tests(
             "ConsoleTests",
-            uses: ["APITypes", "Checks", "CommandKit", "Console", "Operations", "StatusFixtures", "Vocabulary"]),
+            uses: [
+                "APITypes", "Checks", "CommandKit", "Console", "Operations", "StatusFixtures", "Vocabulary",
+                "ArgumentParser",
+            ]),
     ])
 
 // Of the sources as a whole.

@@ -324,9 +324,11 @@ _prodha_log() {
     # Offer option value completions
     case "${prev}" in
     '--from')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion log -- --from "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     '--to')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion log -- --to "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     '-n'|'--limit')

@@ -270,7 +270,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: region {{ $labels.region }}: transactions lost"
           description: "prodha doctor has the finding. Expected: no record of a forced switch has a transaction that the chain lacks."
-          action: "prodha history --loss lists them; when their senders have been told, run the command that it names"
+          action: "tell their senders, and then run discard-loss; to list them: prodha history --loss"
       - alert: ProdhaReplicationLag
         expr: max by (job, region) (prodha_check_failed{check="replication_lag"} and on (job, region, peer) prodha_is_leader == 1) == 1 unless on (job, region) prodha_snapshot_pause == 1
         for: 30s

@@ -136,6 +136,13 @@ public struct Check: Hashable, Sendable {
         self.evaluate = evaluate
     }
 
+    /// The check's own evidence comes first. A mere note does not hide a fault that the peer publishes.
+    fileprivate func outcome(for facts: Facts) -> Outcome {
+        let own: Outcome = evaluate(facts)
+        if case .found(let symptoms) = own, symptoms.contains(where: { $0.severity != .note }) { return own }
+        return facts.symptomOfFault(for: self).map(Outcome.failed) ?? own
+    }
+
     /// What `status` and `doctor` check.
     public static var all: [Check] { ofGroup + ofPeer }
 
@@ -164,7 +171,7 @@ public struct CheckResult: Hashable, Sendable {
         let peer = isOfPeer ? facts.status.peer.id : nil
         self.check = check
         self.peer = peer
-        outcome = given ?? check.evaluate(facts)
+        outcome = given ?? check.outcome(for: facts)
         bearsOnLead =
             switch check.bearing {
             case .reported, .observed: isOfPeer

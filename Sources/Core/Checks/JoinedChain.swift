@@ -43,7 +43,7 @@ extension Facts {
             let remedy =
                 "on {host}: prodha reinit{config}; if that is the nodeos of another chain, correct nodeos.http in {file} instead, "
                 + "then: systemctl restart {service}"
-            return isRefused ? Symptom(.its, "nodeos is on another chain", remedy: remedy) : nil
+            return isRefused ? Symptom(.its, NodeosFault.wrongChain.text, remedy: remedy) : nil
         }
         let isOfActive = nodeos.chainID ?? active.chainID == active.chainID
         let isLogWrong = status.production.chainID ?? active.chainID != active.chainID

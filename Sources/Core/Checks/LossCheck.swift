@@ -9,7 +9,7 @@ extension Check {
         "lost_transactions", .warning, about: .group, label: "transactions lost",
         promise: "no record of a forced switch has a transaction that the chain lacks",
         remedy:
-            "prodha history --loss{region} lists them; when their senders have been told, run the command that it names",
+            "tell their senders, and then run discard-loss; to list them: prodha history --loss{region}",
         alert: Alert("ProdhaTransactionsLost")
     ) { facts in
         let reports: [LostTransactions] = facts.all.flatMap { $0.production.lostTransactions ?? [] }

@@ -140,7 +140,7 @@ extension Check {
         }
     }
 
-    private static let p2pGate = Check(
+    static let p2pGate: Check = Check(
         "p2p_gate", .fault, about: .production, label: "link past gate",
         promise: "nodeos has no p2p link past the gate",
         remedy:
@@ -162,7 +162,7 @@ extension Check {
             }
             // A peer of version 0.6.0 only reports such links.
             let result = chain.obstacle == .nodeosLinkPastGate ? ", and gets no signatures" : ""
-            return .its("nodeos has a link past the gate, to \(enumeration(links))\(result)")
+            return .its("\(NodeosFault.linkPastGate.text), to \(enumeration(links))\(result)")
         }
     }
 

@@ -7,7 +7,8 @@ import Vocabulary
 // `/health/ready` names only the first fault of a peer.
 
 extension Check {
-    public static let ofPeer: [Check] = membership + nodeos + p2p + keys + machine
+    public static let ofPeer: [Check] = (membership + nodeos + p2p + keys + machine + NodeosFault.allCases.map(\.check))
+        .uniqued()
 
     private static let membership: [Check] = [
         Check(
@@ -156,16 +157,7 @@ extension Check {
         alert: Alert("ProdhaNodeosDown"),
         explainedBy: [.own("snapshot_pause", "disk_space", "state_space")], bearing: .observed
     ) { facts in
-        guard let nodeos = facts.status.nodeos else { return .skipped("no nodeos is attached") }
-        guard !nodeos.reachable else { return .passed }
-        // A nodeos that cannot start with its state is a common reason why such a command has not finished.
-        let remedy = facts.remedyForUnfinishedCommand.map {
-            "\($0). If nodeos cannot start with its state, first run: prodha reinit{config}"
-        }
-        return .failed(
-            Symptom(
-                .its, "nodeos does not answer", remedy: remedy, isExpected: facts.isInMaintenance(facts.status.peer.id))
-        )
+        facts.status.nodeos == nil ? .skipped("no nodeos is attached") : .passed
     }
 
     public static let nodeosBranch = Check(
@@ -177,46 +169,43 @@ extension Check {
             .anywhere("safety"), .twoBranches,
         ], bearing: .observed
     ) { facts in
-        facts.withChain { nodeos, chain in
-            guard nodeos.condition == .diverged, !chain.steady else { return .passed }
-            // Its last block may only be waiting for a commit.
-            if !facts.status.evidence.inQuorum { return .skipped("the peer has no quorum") }
-            // It may only hold the group's next block, and its data may be the last copy of the chain.
-            let keep = "keep its data, because no other nodeos of the group works; repair another one first"
-            return .its(
-                "nodeos is on another branch",
-                remedy: facts.hasOtherWorkingNodeos ? facts.caution(before: "on {host}: prodha reinit{config}") : keep)
+        facts.withChain { nodeos, _ in
+            nodeos.condition == .diverged && !facts.status.evidence.inQuorum
+                ? .skipped("the peer has no quorum") : .passed
         }
+    }
+
+    static let nodeosFits: Check = Check(
+        "nodeos_fits", .fault, about: .chainHead, label: "wrong nodeos",
+        promise:
+            "nodeos is of a supported version, is on the chain of the group and of the active region, and accepts its blocks",
+        remedy:
+            "correct nodeos.http or nodeos.producers, or run Spring 1.x, Leap 4 or Leap 5",
+        alert: Alert("ProdhaNodeosWrong"), bearing: .observed
+    ) { facts in
+        facts.withNodeos { nodeos in
+            (facts.otherChain(of: nodeos) ?? facts.rejectedBlock).map(Outcome.failed) ?? .passed
+        }
+    }
+
+    static let nodeosHead: Check = Check(
+        "nodeos_head", .fault, about: .chainHead, label: "nodeos behind", promise: "nodeos is at the chain's head",
+        remedy:
+            "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if it has reached a pause_at_block, which is not supported (use prodha pause), call its /v1/producer/resume; if its head stands still for another reason, on {host} \(restartUnlessBusy), and if that does not help: prodha reinit{config}",
+        alert: Alert("ProdhaNodeosBehind"),
+        explainedBy: [
+            .split,
+            .own(
+                "snapshot_pause", "nodeos_fits", "clock", "p2p_node", "disk_writes", "in_quorum", "p2p_links",
+                "nodeos_branch", "log"),
+        ], bearing: .observed
+    ) { facts in
+        facts.withChain { _, chain in chain.lagBlocks.map { .failed(.nodeosIsBehind(by: Int($0))) } ?? .passed }
     }
 
     private static let nodeos: [Check] = [
         producerGuarded, snapshotPause, nodeosAnswers,
-        Check(
-            "nodeos_fits", .fault, about: .chainHead, label: "wrong nodeos",
-            promise:
-                "nodeos is of a supported version, is on the chain of the group and of the active region, and accepts its blocks",
-            remedy:
-                "correct nodeos.http or nodeos.producers, or run Spring 1.x, Leap 4 or Leap 5",
-            alert: Alert("ProdhaNodeosWrong"), bearing: .observed
-        ) { facts in
-            facts.withNodeos { nodeos in
-                if let symptom = facts.otherChain(of: nodeos) { return .failed(symptom) }
-                if nodeos.condition == .unsupported {
-                    return .its(
-                        "nodeos cannot be guarded",
-                        remedy:
-                            "on {host}, run Spring 1.x, Leap 4 or Leap 5, with chain_api_plugin and producer_api_plugin"
-                    )
-                }
-                if let symptom = facts.rejectedBlock { return .failed(symptom) }
-                return facts.status.liveChain?.obstacle == .nodeosOtherProducers
-                    ? .it(
-                        "expects to make all blocks, but the chain has other producers",
-                        remedy:
-                            "on {host}, write your producer into nodeos.producers in {file}, then: systemctl restart {service}"
-                    ).from(["the schedule"]) : .passed
-            }
-        },
+        nodeosFits,
         Check(
             "nodeos_tried", .note, about: .reserve, label: "untried nodeos",
             promise: "nodeos is not newer than the versions that prodha was tried with",
@@ -232,50 +221,50 @@ extension Check {
             }
         },
         nodeosBranch,
-        Check(
-            "nodeos_head", .fault, about: .chainHead, label: "nodeos behind", promise: "nodeos is at the chain's head",
-            remedy:
-                "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if it has reached a pause_at_block, which is not supported (use prodha pause), call its /v1/producer/resume; if its head stands still for another reason, on {host} \(restartUnlessBusy), and if that does not help: prodha reinit{config}",
-            alert: Alert("ProdhaNodeosBehind"),
-            explainedBy: [
-                .split,
-                .own(
-                    "snapshot_pause", "nodeos_fits", "clock", "p2p_node", "disk_writes", "in_quorum", "p2p_links",
-                    "nodeos_branch", "log"),
-            ], bearing: .observed
-        ) { facts in
-            facts.withChain { nodeos, chain in
-                if let lag = chain.lagBlocks { return .its("nodeos is \(counted(Int(lag), "block")) behind") }
-                let distance = nodeos.distance ?? 0
-                return nodeos.condition == .behind && (!chain.steady || distance > Margin.blocks)
-                    ? .its("nodeos is \(counted(Int(clamping: distance), "block")) behind") : .passed
-            }
-        },
+        nodeosHead,
 
     ]
 
     // MARK: - Keys and votes
 
-    private static let keys: [Check] = [
-        Check(
-            "signer", .fault, about: .signer, label: "cannot sign",
-            promise: "every key of the signer makes a test signature",
-            remedy:
-                "start keosd or unlock its wallet, as prodha doctor says; or on {host}, correct nodeos.signer in {file}, then: systemctl reload {service}",
-            alert: Alert("ProdhaSignerFails")
-        ) { facts in
-            guard facts.status.nodeos?.signer != nil else { return .skipped("there is no signature gate") }
-            if let empty = facts.status.evidence.chain?.emptySlots, empty.requests == .unknownKey {
-                return .failed(empty.symptom)
+    static let signer: Check = Check(
+        "signer", .fault, about: .signer, label: "cannot sign",
+        promise: "every key of the signer makes a test signature",
+        remedy:
+            "start keosd or unlock its wallet, as prodha doctor says; or on {host}, correct nodeos.signer in {file}, then: systemctl reload {service}",
+        alert: Alert("ProdhaSignerFails")
+    ) { facts in
+        guard facts.status.nodeos?.signer != nil else { return .skipped("there is no signature gate") }
+        if let empty = facts.status.evidence.chain?.emptySlots, empty.requests == .unknownKey {
+            return .failed(empty.symptom)
+        }
+        guard let test = facts.status.evidence.chain?.signerTest else { return .skipped("not tested yet") }
+        guard let problem = test.problem else { return .passed }
+        return .failed(
+            Symptom(
+                .its, "\(NodeosFault.signerFailing.text): \(problem)",
+                remedy: test.remedy(remoteKeosds: facts.status.remoteKeosds),
+                severity: facts.losesTurnsForLackOfSigner ? .critical : nil
+            ).from(facts.sourcesOfSigner(problem)))
+    }
+
+    static let finalizerVotes: Check = Check(
+        "finalizer_votes", .fault, about: .production, label: "no votes arrive",
+        promise: "the other finalizers' votes arrive",
+        remedy: "link nodeos to nodes that pass votes on, which need vote-threads",
+        alert: Alert("ProdhaNoFinalizerVotes"),
+        explainedBy: [.own("snapshot_pause", "clock", "p2p_links", "nodeos_head")]
+    ) { facts in
+        facts.withChain { _, chain in
+            if chain.blocksWithoutVotes ?? 0 > Margin.votes {
+                return .its(NodeosFault.lacksVotes.text).from(["the finalizers"])
             }
-            guard let test = facts.status.evidence.chain?.signerTest else { return .skipped("not tested yet") }
-            guard let problem = test.problem else { return .passed }
-            return .failed(
-                Symptom(
-                    .its, "signer fails: \(problem)", remedy: test.remedy(remoteKeosds: facts.status.remoteKeosds),
-                    severity: facts.losesTurnsForLackOfSigner ? .critical : nil
-                ).from(facts.sourcesOfSigner(problem)))
-        },
+            return chain.blocksWithoutVotes == nil ? .skipped("no other finalizers can be seen") : .passed
+        }
+    }
+
+    private static let keys: [Check] = [
+        signer,
         Check(
             "producer_key", .fault, about: .production, label: "wrong key",
             promise: "the signer's keys satisfy the producer's block signing authority, as scheduled and as registered",
@@ -326,57 +315,45 @@ extension Check {
             }
         },
         finalizerActivation,
-        Check(
-            "finalizer_votes", .fault, about: .production, label: "no votes arrive",
-            promise: "the other finalizers' votes arrive",
-            remedy: "link nodeos to nodes that pass votes on, which need vote-threads",
-            alert: Alert("ProdhaNoFinalizerVotes"),
-            explainedBy: [.own("snapshot_pause", "clock", "p2p_links", "nodeos_head")]
-        ) { facts in
-            facts.withChain { _, chain in
-                if chain.obstacle == .nodeosWithoutVotes || chain.blocksWithoutVotes ?? 0 > Margin.votes {
-                    return .its("nodeos gets no finalizer votes").from(["the finalizers"])
-                }
-                return chain.blocksWithoutVotes == nil ? .skipped("no other finalizers can be seen") : .passed
-            }
-        },
+        finalizerVotes,
     ]
 
     // MARK: - The machine
 
+    static let clock: Check = Check(
+        "clock", .fault, about: .clock, label: "clock off",
+        promise: "the clock is within 250 ms of most peers' clocks",
+        remedy: "on {host}: timedatectl set-ntp true", alert: Alert("ProdhaClockOff"), bearing: .observed
+    ) { facts in
+        let evidence: StatusDocument.Evidence = facts.status.evidence
+        func text(_ offset: Double) -> String { "\(span(abs(offset))) \(offset > 0 ? "ahead of" : "behind")" }
+        if let offset = evidence.clockOffsetMS?.value, abs(offset) > Margin.clock.value {
+            return .its("clock is \(text(offset)) the other peers'")
+        }
+        if let offset = facts.status.nodeos?.clockOffsetMS?.value, !Margin.nodeosClock.contains(offset) {
+            return .its("nodeos's clock is \(text(offset)) the machine's")
+        }
+        return .passed
+    }
+
+    static let nodeosObeys: Check = Check(
+        "nodeos_obeys", .fault, about: .production, label: "nodeos stuck",
+        promise: "nodeos pauses and produces on request",
+        remedy: "on {host}, read nodeos's log; if it hangs, \(restartUnlessBusy)",
+        alert: Alert("ProdhaNodeosUnwell"),
+        explainedBy: [
+            .own(
+                "snapshot_pause", "nodeos_fits", "clock", "signer", "producer_key", "disk_writes", "p2p_node",
+                "finalizer_votes",
+                "production_test")
+        ], bearing: .observed
+    ) { facts in
+        facts.withChain { _, chain in chain.emptySlots.map { .failed($0.symptom) } ?? .passed }
+    }
+
     private static let machine: [Check] = [
-        Check(
-            "clock", .fault, about: .clock, label: "clock off",
-            promise: "the clock is within 250 ms of most peers' clocks",
-            remedy: "on {host}: timedatectl set-ntp true", alert: Alert("ProdhaClockOff"), bearing: .observed
-        ) { facts in
-            let evidence: StatusDocument.Evidence = facts.status.evidence
-            func text(_ offset: Double) -> String { "\(span(abs(offset))) \(offset > 0 ? "ahead of" : "behind")" }
-            if let offset = evidence.clockOffsetMS?.value, abs(offset) > Margin.clock.value {
-                return .its("clock is \(text(offset)) the other peers'")
-            }
-            if let offset = facts.status.nodeos?.clockOffsetMS?.value, !Margin.nodeosClock.contains(offset) {
-                return .its("nodeos's clock is \(text(offset)) the machine's")
-            }
-            return evidence.chain?.obstacle == .nodeosClockOff ? .its("nodeos's clock is off") : .passed
-        },
-        Check(
-            "nodeos_obeys", .fault, about: .production, label: "nodeos stuck",
-            promise: "nodeos pauses and produces on request",
-            remedy: "on {host}, read nodeos's log; if it hangs, \(restartUnlessBusy)",
-            alert: Alert("ProdhaNodeosUnwell"),
-            explainedBy: [
-                .own(
-                    "snapshot_pause", "nodeos_fits", "clock", "signer", "producer_key", "disk_writes", "p2p_node",
-                    "finalizer_votes",
-                    "production_test")
-            ], bearing: .observed
-        ) { facts in
-            facts.withChain { nodeos, chain in
-                if let empty = chain.emptySlots { return .failed(empty.symptom) }
-                return nodeos.condition == .well && !chain.steady ? .its("nodeos hangs or makes no block") : .passed
-            }
-        },
+        clock,
+        nodeosObeys,
         productionTest, firstChecks, spareTested, diskSpeed, diskSpace, stateSpace, stopTimeout,
         Check(
             "certificates", .warning, about: .reserve, label: "certificate",
@@ -486,11 +463,6 @@ extension Facts {
                 + "has it, or enable it in the folder protocol_features, and restart nodeos",
             label: "rejects blocks"
         ).from(["block \(number)"])
-    }
-
-    fileprivate var hasOtherWorkingNodeos: Bool {
-        // A standby follows the active region, whose nodeos work.
-        !status.production.regionActive || others.contains { $0.nodeos?.condition == .well }
     }
 
     /// Leadership then goes round, so the lost turns follow from no single peer's finding for long.

@@ -2,35 +2,7 @@
 
 import Vocabulary
 
-/// Everything that the guard can find wrong with the local nodeos. `can_produce`, the hand-over and `nodeos.problem` derive
-/// from this list, and the status publishes it. Where one fault must stand for all, the first one does.
-package enum NodeosFault: String, CaseIterable, Sendable {
-    case otherProducers = "other_producers"
-    case unreachable
-    case wrongChain = "wrong_chain"
-    case unsupported
-    case behind
-    case diverged
-    /// A wrong clock, this machine's or nodeos's, would give blocks a wrong time.
-    case clockOff = "clock_off"
-    /// nodeos's answers show that its clock differs from this machine's.
-    case nodeosClockOff = "nodeos_clock_off"
-    case linkPastGate = "link_past_gate"
-    /// Such a link returns although the guard closes it.
-    case lastingLinkPastGate = "lasting_link_past_gate"
-    /// nodeos has paused itself for lack of votes.
-    case withoutVotes = "without_votes"
-    /// nodeos would do so if it produced.
-    case lacksVotes = "lacks_votes"
-    case orphaned
-    case signerFailing = "signer_failing"
-    /// Another peer's nodeos has blocks that this one lacks.
-    case lagging
-    /// nodeos has been unwell for longer than a block explains.
-    case unsteady
-    /// A new leader's nodeos has missed a call. It owes no block yet, and a hand-over interrupts nothing.
-    case cannotBeResumed = "cannot_be_resumed"
-
+extension NodeosFault {
     /// What a fault means for the choice of the leader.
     enum Impairment {
         /// The fault counts only once it has made nodeos unsteady, or a hand-over would not cure it.
@@ -39,22 +11,6 @@ package enum NodeosFault: String, CaseIterable, Sendable {
         case unhealthy
         /// Even a peer whose nodeos is only near the head leads instead.
         case broken
-    }
-
-    /// The reason of `can_produce`. Nil if the peer may produce all the same.
-    package var obstacle: CanProduceReason? {
-        switch self {
-        case .otherProducers: .nodeosOtherProducers
-        case .unreachable: .nodeosUnreachable
-        case .wrongChain: .nodeosWrongChain
-        case .unsupported: .nodeosUnsupported
-        case .behind: .nodeosBehind
-        case .diverged: .nodeosDiverged
-        case .clockOff, .nodeosClockOff: .nodeosClockOff
-        case .linkPastGate: .nodeosLinkPastGate
-        case .withoutVotes: .nodeosWithoutVotes
-        case .lastingLinkPastGate, .lacksVotes, .orphaned, .signerFailing, .lagging, .unsteady, .cannotBeResumed: nil
-        }
     }
 
     var impairment: Impairment {
@@ -107,7 +63,7 @@ extension NodeosGuard {
             case .unreachable(let why), .unsupported(let why): why
             case .wrongChain, .behind, .diverged, .well: nil
             }
-        case .clockOff, .nodeosClockOff, .withoutVotes: return fault.obstacle?.message
+        case .clockOff, .nodeosClockOff, .withoutVotes: return "its \(fault.text)"
         // The remedy depends on whether that switch was a mistake, which the check nodeos_branch allows for.
         case .orphaned:
             return orphaningRegion(facts).map {

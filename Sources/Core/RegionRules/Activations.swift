@@ -106,7 +106,7 @@ extension RegionRules {
             throw .objection(
                 .memberRefused,
                 "the nodeos of peer \(replica.raft.id) must run and have block \(head.blockNumber) first. If it stays on another "
-                    + "block of that height, run on that machine: prodha reinit; nothing was done")
+                    + "block of that height, run on that machine: prodha reinit; \(noEffectText)")
         case let objection? where objection.isOfOtherSigner:
             throw .objection(.blocksArrive, objection.text(ofChainEnd: head))
         // nodeos may only need a moment to catch up.

@@ -23,70 +23,72 @@ extension CommitBlockReason {
 extension ErrorKind {
     private init(_ name: String, _ status: Int, _ what: String) { self.init(name: name, status: status, what: what) }
 
+    /// An error after which the caller knows that the request has had no effect.
+    private static func refusal(_ name: String, _ status: Int, _ reason: String, remedy: String? = nil) -> Self {
+        Self(name, status, withoutEffect(reason, remedy: remedy) + ".")
+    }
+
     // The request is at fault.
-    public static let malformedRequest = Self("malformed_request", 400, "The request is invalid; nothing was done.")
-    public static let malformedBlock = Self(
-        "malformed_block", 400, "This is not a packed signed_block; nothing was done.")
-    public static let unauthorized = Self("unauthorized", 401, "The call needs a valid token; nothing was done.")
-    public static let forbidden = Self("forbidden", 403, "The call needs an operator; nothing was done.")
-    public static let misdirected = Self(
-        "misdirected_request", 421, "The host name is not this API's; nothing was done; use its address.")
+    public static let malformedRequest: Self = refusal("malformed_request", 400, "The request is invalid")
+    public static let malformedBlock: Self = refusal("malformed_block", 400, "This is not a packed signed_block")
+    public static let unauthorized: Self = refusal("unauthorized", 401, "The call needs a valid token")
+    public static let forbidden: Self = refusal("forbidden", 403, "The call needs an operator")
+    public static let misdirected: Self = refusal(
+        "misdirected_request", 421, "The host name is not this API's", remedy: "use its address")
     public static let notFound = Self("not_found", 404, "There is no such path.")
     public static let blockNotFound = Self(
         "block_not_found", 404, "The block is not yet, or no longer, in this peer's log.")
-    public static let methodNotAllowed = Self(
-        "method_not_allowed", 405, "The method is wrong; nothing was done; see Allow.")
-    public static let requestTimeout = Self(
-        "request_timeout", 408, "The request arrived too slowly; nothing was done; send it again.")
+    public static let methodNotAllowed: Self = refusal(
+        "method_not_allowed", 405, "The method is wrong", remedy: "see Allow")
+    public static let requestTimeout: Self = refusal(
+        "request_timeout", 408, "The request arrived too slowly", remedy: "send it again")
     public static let waitTimeout = Self("wait_timeout", 408, "The block was not committed in time; ask again.")
     public static let transactionUnknown = Self(
         "transaction_unknown", 408, "The outcome is unknown; ask /v1/prodha/transaction, or send the same one again.")
-    public static let bodyTooLarge = Self("body_too_large", 413, "The body is too large; nothing was done.")
-    public static let headersTooLarge = Self("headers_too_large", 431, "The headers are too large; nothing was done.")
+    public static let bodyTooLarge: Self = refusal("body_too_large", 413, "The body is too large")
+    public static let headersTooLarge: Self = refusal("headers_too_large", 431, "The headers are too large")
 
     // The group's state does not allow the request.
-    public static let notLeader = Self("not_leader", 409, "This peer does not lead; nothing was done; ask the leader.")
-    public static let noQuorum = Self(
-        "no_quorum", 409, "There is no quorum; nothing was done; start the missing peers.")
-    public static let epochChanged = Self(
-        "epoch_changed", 409, "The region has changed meanwhile; nothing was done; check it and decide again.")
-    public static let busy = Self("busy", 409, "Another change is in progress; nothing was done; try again.")
-    public static let switchRunning = Self(
-        "switch_running", 409, "Another switch is open; nothing was done; use failover --resume or --rollback.")
-    public static let noSuchSwitch = Self("no_such_switch", 409, "That switch is not open here; nothing was done.")
-    public static let otherRegionActive = Self(
-        "other_region_active", 409, "Another region is active; nothing was done; use failover.")
-    public static let otherRegionSilent = Self(
-        "other_region_silent", 409, "Another region does not answer; nothing was done; reach it, or force the switch.")
-    public static let blocksArrive = Self(
-        "blocks_arrive", 409, "The producer's blocks arrive from elsewhere; nothing was done; stop their signer.")
-    public static let baseRefused = Self(
-        "base_refused", 409, "The region cannot continue from that block; nothing was done.")
-    public static let transferRefused = Self("transfer_refused", 409, "That peer cannot take over; nothing was done.")
-    public static let memberRefused = Self(
-        "member_refused", 409, "The members cannot change in this way; nothing was done.")
-    public static let maintenanceRefused = Self(
-        "maintenance_refused", 409, "No other peer could lead; nothing was done; make one available first.")
-    public static let snapshotRefused = Self(
-        "snapshot_refused", 409, "This peer's nodeos must not make a snapshot now; nothing was done.")
+    public static let notLeader: Self = refusal("not_leader", 409, "This peer does not lead", remedy: "ask the leader")
+    public static let noQuorum: Self = refusal(
+        "no_quorum", 409, "There is no quorum", remedy: "start the missing peers")
+    public static let epochChanged: Self = refusal(
+        "epoch_changed", 409, "The region has changed meanwhile", remedy: "check it and decide again")
+    public static let busy: Self = refusal("busy", 409, "Another change is in progress", remedy: "try again")
+    public static let switchRunning: Self = refusal(
+        "switch_running", 409, "Another switch is open", remedy: "use failover --resume or --rollback")
+    public static let noSuchSwitch: Self = refusal("no_such_switch", 409, "That switch is not open here")
+    public static let otherRegionActive: Self = refusal(
+        "other_region_active", 409, "Another region is active", remedy: "use failover")
+    public static let otherRegionSilent: Self = refusal(
+        "other_region_silent", 409, "Another region does not answer", remedy: "reach it, or force the switch")
+    public static let blocksArrive: Self = refusal(
+        "blocks_arrive", 409, "The producer's blocks arrive from elsewhere", remedy: "stop their signer")
+    public static let baseRefused: Self = refusal("base_refused", 409, "The region cannot continue from that block")
+    public static let transferRefused: Self = refusal("transfer_refused", 409, "That peer cannot take over")
+    public static let memberRefused: Self = refusal("member_refused", 409, "The members cannot change in this way")
+    public static let maintenanceRefused: Self = refusal(
+        "maintenance_refused", 409, "No other peer could lead", remedy: "make one available first")
+    public static let snapshotRefused: Self = refusal(
+        "snapshot_refused", 409, "This peer's nodeos must not make a snapshot now")
     public static let transferFailed = Self(
         "transfer_failed", 409, "That peer did not take over in time; check prodha status.")
-    public static let unknownPeer = Self("unknown_peer", 409, "The group has no such peer; nothing was done.")
+    public static let unknownPeer: Self = refusal("unknown_peer", 409, "The group has no such peer")
     public static let outcomeUnknown = Self(
         "outcome_unknown", 409, "Leadership was lost, so the outcome is unknown; ask the new leader.")
 
     // This peer is at fault.
     public static let internalError = Self("internal_error", 500, "The outcome is unknown; see this peer's log.")
-    public static let overloaded = Self("overloaded", 503, "This peer is overloaded; nothing was done; try again.")
-    public static let tooManyConnections = Self(
-        "too_many_connections", 503, "All connections are taken; nothing was done; close some.")
+    public static let overloaded: Self = refusal("overloaded", 503, "This peer is overloaded", remedy: "try again")
+    public static let tooManyConnections: Self = refusal(
+        "too_many_connections", 503, "All connections are taken", remedy: "close some")
     public static let noActiveRegion = Self(
         "no_active_region", 503, "No active region takes the transaction; nothing was sent; try again, or elsewhere.")
     public static let unhealthy = Self("unhealthy", 503, "The health check failed.")
 
     // The peer to which the request was forwarded is at fault.
-    public static let peerUnreachable = Self(
-        "peer_unreachable", 502, "The call could not be forwarded; nothing was done; ask another peer.")
+    public static let peerUnreachable: Self = refusal(
+        "peer_unreachable", 502, "The call could not be forwarded", remedy: "ask another peer")
     public static let peerSilent = Self(
         "peer_silent", 504, "The forwarded call got no answer, so the outcome is unknown; check prodha status.")
 

@@ -88,14 +88,14 @@ public struct CanProduceReason: Word {
         "A survivor has continued the group without this peer; run prodha rejoin on this machine.",
         remedy: "See [Let the other machines return](../guides/survivor.md#let-the-other-machines-return).")
     public static let nodeosUnreachable = Self(
-        "nodeos_unreachable", .trouble, clause: "but its nodeos does not answer",
+        "nodeos_unreachable", .trouble, clause: "but its \(NodeosFault.unreachable.text)",
         "The local nodeos does not answer; check its process and its address.",
         remedy: """
             At the leader, it means that no peer has a running nodeos. [Start \
             them](../guides/incidents.md#a-nodeos-is-down).
             """)
     public static let nodeosBehind = Self(
-        "nodeos_behind", .passing, clause: "and its nodeos is behind",
+        "nodeos_behind", .passing, clause: "and its \(NodeosFault.behind.text)",
         "The local nodeos is catching up; for many blocks it needs p2p links.",
         remedy: """
             Wait while its head rises. Otherwise check its p2p links, or restart it: Spring 1.2.2 can stop \
@@ -103,21 +103,21 @@ public struct CanProduceReason: Word {
             nodeos have.
             """)
     public static let nodeosDiverged = Self(
-        "nodeos_diverged", .trouble, clause: "but its nodeos is on another branch",
+        "nodeos_diverged", .trouble, clause: "but its \(NodeosFault.diverged.text)",
         "The local nodeos is on another branch; if this lasts and another nodeos works, restore it with prodha reinit.",
         remedy: """
             Among other producers, wait for the chain's next blocks. Otherwise run [`prodha \
             reinit`](../guides/restore.md) on its machine.
             """)
     public static let nodeosWrongChain = Self(
-        "nodeos_wrong_chain", .trouble, clause: "but its nodeos is on another chain",
+        "nodeos_wrong_chain", .trouble, clause: "but its \(NodeosFault.wrongChain.text)",
         "The local nodeos is on another chain; check nodeos.http.",
         remedy: """
             If `nodeos.http` is right, see [A test network was \
             reset](../guides/operations.md#a-test-network-was-reset).
             """)
     public static let nodeosClockOff = Self(
-        "nodeos_clock_off", .trouble, clause: "but its clock is off",
+        "nodeos_clock_off", .trouble, clause: "but its \(NodeosFault.clockOff.text)",
         "The clock of this machine or its nodeos is off by seconds; set it.",
         remedy: "Run `timedatectl set-ntp true`.")
     public static let nodeosPaused = Self(
@@ -130,10 +130,10 @@ public struct CanProduceReason: Word {
             "`prodha status` has keosd's answer and the command for it. For an unknown key, run `prodha validate --nodeos-config /etc/nodeos/config.ini`."
     )
     public static let nodeosUnsupported = Self(
-        "nodeos_unsupported", .trouble, clause: "but its nodeos cannot be guarded",
+        "nodeos_unsupported", .trouble, clause: "but its \(NodeosFault.unsupported.text)",
         "This version of nodeos is not supported; use Spring 1.x, or Leap 4 or 5.")
     public static let nodeosWithoutVotes = Self(
-        "nodeos_without_votes", .trouble, clause: "but its nodeos gets no finalizers' votes",
+        "nodeos_without_votes", .trouble, clause: "but its \(NodeosFault.withoutVotes.text)",
         "The local nodeos gets no finalizer votes; check its p2p links, and that enough finalizers run.")
     public static let nodeosOtherProducers = Self(
         "nodeos_other_producers", .trouble, clause: "but the chain has other producers",
@@ -143,7 +143,7 @@ public struct CanProduceReason: Word {
             `nodeos.producers`](../guides/other-producers.md#a-group-without-nodeosproducers).
             """)
     public static let nodeosLinkPastGate = Self(
-        "nodeos_link_past_gate", .trouble, clause: "but its nodeos has a p2p link past the gate",
+        "nodeos_link_past_gate", .trouble, clause: "but its \(NodeosFault.linkPastGate.text)",
         "The local nodeos has a p2p link past the gate; stop the node that connects to nodeos's own port.",
         remedy: "See [Links past the gate](nodeos.md#links-past-the-gate).")
     public static let witness = Self(

@@ -1,5 +1,6 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import NIOHTTP1
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import Vocabulary
 
 /// A response that this module gives instead of the server's handler.
 public enum HTTPRefusal: Error, Hashable, Sendable, CustomStringConvertible {
@@ -43,25 +44,27 @@ public enum HTTPRefusal: Error, Hashable, Sendable, CustomStringConvertible {
         case .methodNotAllowed(let method, let path, let allowed):
             "\(path) does not take \(method), only \(allowed.joined(separator: ", "))."
         case .malformedRequest(let what):
-            "This is not a request that HTTP/1.1 allows: \(what). Nothing was done."
+            withoutEffect("This is not a request that HTTP/1.1 allows: \(what)") + "."
         case .requestTimeout(let seconds):
-            "The request had not arrived whole after \(seconds) s. Nothing was done; send it again."
+            withoutEffect("The request had not arrived whole after \(seconds) s", remedy: "send it again") + "."
         case .bodyTooLarge(let limit):
-            "The body is over the \(limit) bytes that this call takes. Nothing was done."
+            withoutEffect("The body is over the \(limit) bytes that this call takes") + "."
         case .headersTooLarge(let limit):
-            "The request's head is over \(limit) bytes or has too many fields or parameters. Nothing was done."
+            withoutEffect("The request's head is over \(limit) bytes or has too many fields or parameters") + "."
         case .tooManyConnections(let limit):
-            "All \(limit) connections are taken. Nothing was done; try again, and close connections that are not "
-                + "needed."
+            withoutEffect(
+                "All \(limit) connections are taken", remedy: "try again, and close connections that are not needed")
+                + "."
         case .tooManyOfOneAddress(let limit):
-            "This address has \(limit) connections already, and no more are served. Nothing was done; close those that "
-                + "are not needed."
+            withoutEffect(
+                "This address has \(limit) connections already, and no more are served",
+                remedy: "close those that are not needed") + "."
         case .tooManyBodies(let limit):
-            "Requests of more than \(limit) bytes together are under way. Nothing was done; try again."
+            withoutEffect("Requests of more than \(limit) bytes together are under way", remedy: "try again") + "."
         case .tooManyAnswers(let limit):
             "Answers of more than \(limit) bytes together wait for their readers. Try again."
         case .tooManyRequests:
-            "Too many requests are waiting. Nothing was done; try again."
+            withoutEffect("Too many requests are waiting", remedy: "try again") + "."
         case .handlerFailed:
             "The request could not be served because of an error on this side; its log says which."
         }

@@ -44,7 +44,7 @@ struct CommandTable: Sendable {
         } catch {
             let code = root.exitCode(for: error)
             if code == .success { return .help(root.fullMessage(for: error)) }
-            throw CommandError(root.message(for: error), name: "usage", exitCode: code.rawValue)
+            throw CommandError(root.message(for: error), cause: .reported("usage"), exitCode: code.rawValue)
         }
         throw .usage("\(words.first ?? "") cannot be used in a session")
     }
@@ -73,20 +73,7 @@ struct CommandTable: Sendable {
             var allValues: [String]?
             var completionKind: [String: JSONValue]?
 
-            var value: Grammar.Value {
-                if let words = allValues { return .words(words) }
-                if completionKind?["file"] != nil || completionKind?["directory"] != nil { return .file }
-                // The dump does not say which list a custom completion has, so the value's name tells them apart.
-                let isListed: Bool = completionKind?["custom"] != nil
-                switch valueName {
-                case "peer" where isListed: return .peer
-                case "region" where isListed: return .region
-                case "site" where isListed: return .site
-                case "host:port" where isListed: return .api
-                case "index": return .index
-                default: return .text
-                }
-            }
+            var optionNames: [String] { (names ?? []).map { ($0.kind == "long" ? "--" : "-") + $0.name } }
         }
 
         var command: Command
@@ -95,25 +82,41 @@ struct CommandTable: Sendable {
     /// The commands with their options and arguments. This takes about 50 ms.
     func described() -> [Grammar.Command] {
         guard let dump = try? JSONDecoder().decode(Dump.self, from: Data(root._dumpHelp().utf8)) else { return names }
-        let described = (dump.command.subcommands ?? []).map(Self.command)
+        let described = (dump.command.subcommands ?? []).map { command($0, below: []) }
         return names.map { named in described.first { $0.name == named.name } ?? named }
     }
 
-    private static func command(_ dumped: Dump.Command) -> Grammar.Command {
+    private func value(of argument: Dump.Argument, named name: String, in path: [String]) -> Grammar.Value {
+        if let words = argument.allValues { return .words(words) }
+        let completion: [String: JSONValue] = argument.completionKind ?? [:]
+        if completion["file"] != nil || completion["directory"] != nil { return .file }
+        return switch completion["custom"] == nil ? nil : ListedValue.kind(of: name, in: path, of: root) {
+        case .peer: .peer
+        case .region: .region
+        case .site: .site
+        case .api: .api
+        case .index: .index
+        case nil: .text
+        }
+    }
+
+    private func command(_ dumped: Dump.Command, below parents: [String]) -> Grammar.Command {
+        let path: [String] = parents + [dumped.commandName]
         let shown = (dumped.arguments ?? []).filter { $0.shouldDisplay != false && $0.valueName != "version" }
         let options = shown.filter { $0.kind != "positional" }.map { argument in
             Grammar.Option(
-                names: (argument.names ?? []).map { ($0.kind == "long" ? "--" : "-") + $0.name },
-                help: argument.abstract ?? "", value: argument.kind == "flag" ? nil : argument.value)
+                names: argument.optionNames, help: argument.abstract ?? "",
+                value: argument.kind == "flag" ? nil : value(of: argument, named: argument.optionNames[0], in: path))
         }
-        let arguments = shown.filter { $0.kind == "positional" }.map { argument in
+        let arguments = shown.filter { $0.kind == "positional" }.enumerated().map { place, argument in
             Grammar.Argument(
                 name: (argument.valueName ?? "value").uppercased(), help: argument.abstract ?? "",
-                value: argument.value, isRepeating: argument.isRepeating ?? false)
+                value: value(of: argument, named: "positional@\(place)", in: path),
+                isRepeating: argument.isRepeating ?? false)
         }
         var command = Grammar.Command(
             name: dumped.commandName, help: dumped.abstract ?? "", options: options, arguments: arguments)
-        let inner = (dumped.subcommands ?? []).filter { $0.commandName != "help" }.map(Self.command)
+        let inner = (dumped.subcommands ?? []).filter { $0.commandName != "help" }.map { self.command($0, below: path) }
         if inner.isEmpty { return command }
         // Abbreviated options are expanded with those of all subcommands together.
         command.options = inner.flatMap(\.options).uniqued(by: \.names)

@@ -35,7 +35,7 @@ extension Session {
             return display(isPaged: command.canBeWatched && !command.printsAsItGoes, command.runInSession)
         }
         guard isEnabled else {
-            throw CommandError(.refused, name: "read_only", "read-only: enable first, then \(words[0]) again")
+            throw CommandError(.refused, cause: .readOnly, "read-only: enable first, then \(words[0]) again")
         }
         // A script is not asked; it behaves like the command line.
         guard isInteractive, let ask else { return command.runInSession() }
@@ -75,8 +75,7 @@ extension Session {
     private func pin(_ words: [String], to region: String) throws(CommandError) -> any SessionCommand {
         guard !region.isEmpty else {
             throw CommandError(
-                .usage, name: "unknown_region",
-                "the region is not known, since no peer has answered yet; give --region")
+                .usage, cause: .unknownRegion, "the region is not known, since no peer has answered yet; give --region")
         }
         guard case .command(let pinned, _) = try? options.table.parse(words + ["--region", region]) else {
             throw .usage("\(words[0]) takes no region")
@@ -104,7 +103,7 @@ extension Session {
     /// The permission may have expired while a question was open.
     func requirePermission() throws(CommandError) {
         guard isEnabled else {
-            throw .refused("read-only again, since the answer came late; enable first", name: "read_only")
+            throw .refused(.readOnly, "read-only again, since the answer came late; enable first")
         }
     }
 }

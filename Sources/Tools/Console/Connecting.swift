@@ -72,13 +72,13 @@ extension Session {
         let place = printable(target.label)
         guard !seen.isEmpty else {
             throw CommandError(
-                .unreachable, name: "unknown_group",
+                .unreachable, cause: .unknownGroup,
                 "whether \(place) belongs to this group is not known, since no peer of it answers; start a session of "
                     + "its own with --peer")
         }
         guard status.belongs(with: seen) else {
             throw CommandError(
-                .usage, name: "another_group",
+                .usage, cause: .anotherGroup,
                 "\(place) is peer \(status.peer.id) of another group, which is called \(printable(status.peer.region, limit: 64)); start a "
                     + "session of its own with --peer")
         }

@@ -62,9 +62,7 @@ struct Grammar: Sendable {
         let words = Array(Self.withoutProgram(words))
         if words.count > 2, words[0] == "on", words[1].hasSuffix(":") || words[1].hasSuffix(",") {
             let host = printable(String(words[1].dropLast()), limit: 80)
-            throw CommandError(
-                .usage, name: "needs_shell",
-                "this is for the machine \(host): do it in a shell there")
+            throw CommandError(.usage, cause: .needsShell, "this is for the machine \(host): do it in a shell there")
         }
         let first = words.first.flatMap { ["?", "-h", "--help"].contains($0) ? nil : $0 } ?? "help"
         return (try command(first), Array(words.dropFirst()))
@@ -111,7 +109,7 @@ extension Grammar.Command {
 extension CommandError {
     static func needsShell(_ program: String) -> Self {
         Self(
-            .usage, name: "needs_shell",
+            .usage, cause: .needsShell,
             "\(program) needs a shell on the machine that it is meant for; \(Grammar.wayToShell)")
     }
 

@@ -20,7 +20,7 @@ enum LastSwitch: Equatable {
         var message: String
         var exitCode: Int32
 
-        init(_ outcome: FailoverOutcome) {
+        init(_ outcome: FailoverReport) {
             document = outcome.document.json(.oneLine)
             (message, exitCode) = (outcome.message, outcome.kind.exitCode)
         }
@@ -47,7 +47,7 @@ enum LastSwitch: Equatable {
 
         deinit { close(descriptor) }
 
-        func end(with outcome: FailoverOutcome) {
+        func end(with outcome: FailoverReport) {
             append(Line(outcome: Outcome(outcome)))
             flock(descriptor, LOCK_UN)
         }

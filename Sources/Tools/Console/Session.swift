@@ -238,7 +238,7 @@ final class Session: Sendable {
         }
         if let character = ShellWords(partOf: line).shellOperator {
             throw CommandError(
-                .usage, name: "needs_shell",
+                .usage, cause: .needsShell,
                 "\(character) needs a shell; \(Grammar.wayToShell). Long output goes to a pager by itself")
         }
         // Users of psql end a command with a semicolon, and so do the clauses of a remedy.

@@ -34,8 +34,10 @@ extension SessionCommand {
         } catch let code as ExitCode {
             return code.rawValue
         } catch {
-            return CommandError(Self.message(for: error), name: "failed", exitCode: Self.exitCode(for: error).rawValue)
-                .report(isJSON: Invocation.current.defaultFormat == .json)
+            return CommandError(
+                Self.message(for: error), cause: .reported("failed"), exitCode: Self.exitCode(for: error).rawValue
+            )
+            .report(isJSON: Invocation.current.defaultFormat == .json)
         }
     }
 }

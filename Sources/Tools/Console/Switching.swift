@@ -65,7 +65,8 @@ extension Session {
         }
         guard let only = open.first, open.allSatisfy({ $0.id == only.id }) else {
             throw .refused(
-                open.isEmpty ? "no switch is open" : "several switches are open; give --region", name: "no_such_switch")
+                .peerError(.noSuchSwitch),
+                open.isEmpty ? "no switch is open" : "several switches are open; give --region")
         }
         return only
     }
@@ -106,19 +107,20 @@ extension Session {
         let outcome: LastSwitch.Outcome
         switch lastSwitch {
         case nil:
-            throw CommandError(.failed, name: "no_such_switch", "no switch is running; history shows earlier ones")
+            throw CommandError(
+                .failed, cause: .peerError(.noSuchSwitch), "no switch is running; history shows earlier ones")
         case .running?: return try attach()
         case .ended(let recorded)?: outcome = recorded
         case .abandoned(let id)?:
             guard let id, let entry = ending(of: id, inspector) else {
                 throw CommandError(
-                    .unknown, name: "outcome_unknown",
+                    .unknown, cause: .outcomeUnknown,
                     "the session of the last switch ended without a result; history shows what was done")
             }
-            outcome = .init(FailoverOutcome(ofSwitch: id, endedAs: entry))
+            outcome = .init(FailoverReport(ofSwitch: id, endedAs: entry))
         }
         guard isJSON || outcome.exitCode == 0 else {
-            throw CommandError(outcome.message, name: "failed", exitCode: outcome.exitCode)
+            throw CommandError(outcome.message, cause: .reported("failed"), exitCode: outcome.exitCode)
         }
         try print(isJSON ? outcome.document + "\n" : folded(outcome.message, width: Invocation.current.terminal.width))
         return outcome.exitCode

@@ -124,7 +124,7 @@ public struct KeptSnapshots {
             }
             return .waiting("another snapshot is being made on this machine")
         }
-        guard let claim = outcome.value else { throw .refused("the command was interrupted") }
+        guard let claim = outcome.value else { throw .refused(.interrupted, "the command was interrupted") }
         return claim
     }
 
@@ -139,11 +139,11 @@ public struct KeptSnapshots {
             close(try awaitClaim(on: store, as: account))
             // This peer may have become the leader meanwhile.
             let sight = try RestorePeers.settled(inspector, configuration) { $0.own.nodeosFault }
-            guard let maker = sight.own.maker else { throw .refused(sight.own.obstacleToSnapshot ?? "") }
+            guard let maker = sight.own.maker else { throw .refused(.noSnapshot, sight.own.obstacleToSnapshot ?? "") }
             let cost = isForced ? nil : RestorePlan.cost(of: maker)
             // A spare may be needed only because another one is writing.
             if let cost, maker.isProducer || sight.snapshotWriter(inspector) == nil {
-                throw .refused("\(cost). Run this on another machine, or give --force")
+                throw .refused(.neededByGroup, "\(cost). Run this on another machine, or give --force")
             }
             let claim = try awaitClaim(on: store, as: account)
             let writer = isForced ? nil : sight.snapshotWriter(inspector)
@@ -154,7 +154,7 @@ public struct KeptSnapshots {
         switch outcome {
         case .done(let claim): return claim
         case .timedOut(let obstacle), .interrupted(let obstacle):
-            throw .refused("\(obstacle). Repeat this after its end, or give --force")
+            throw .refused(.otherWork, "\(obstacle). Repeat this after its end, or give --force")
         }
     }
 

@@ -151,8 +151,7 @@ public struct Reinit {
             (facts.obstacles, facts.isSourceNamed) = (stock.obstacles, options.from != nil)
             let plan: RestorePlan
             do { plan = try decide(facts, sight, site) } catch {
-                failure?.reason += "; without that source, \(error.reason)"
-                throw failure ?? error
+                throw failure?.followed(by: "Without that source, \(error.reason)") ?? error
             }
             var lines = plan.lines(
                 facts, dataFolder: site.launch.dataFolder, stop: commands.stop, start: commands.start)
@@ -181,7 +180,7 @@ public struct Reinit {
                 ["Restored nodeos with \(fetched.text)."] + done.fateLines
             return try finish(site, commands, ReinitReport(outcome: .done, plan: done, lines: summary))
         }
-        throw failure ?? .refused("no source has delivered a snapshot")
+        throw failure ?? .refused(.noSnapshot, "no source has delivered a snapshot")
     }
 
     // MARK: - Planning
@@ -191,10 +190,10 @@ public struct Reinit {
         try commands.requireSafety(keepsState: false)
         let user = site.launch.account.name
         if let obstacle = try site.launch.account.perform({ site.data.obstacle(for: user) }) {
-            throw .refused(obstacle)
+            throw .refused(.cannotRestartNodeos, obstacle)
         }
         for folder in site.data.layout.watched {
-            do { _ = try DiskRoom(of: folder) } catch { throw .refused("\(error); is its volume mounted?") }
+            do { _ = try DiskRoom(of: folder) } catch { throw .refused(.noRoom, "\(error); is its volume mounted?") }
         }
         // A nodeos that cannot start has nothing to lose, so the trial must not be able to close the last way.
         guard !options.isForced || !processes.isEmpty || answers || site.state == .clean else { return }
@@ -264,7 +263,7 @@ public struct Reinit {
         let decision: RestorePlan?
         do { decision = try RestorePlan.decide(facts, consent) } catch { throw error.error }
         guard var plan = decision else {
-            throw .refused("nodeos has become healthy meanwhile")
+            throw .refused(.planOutdated, "nodeos has become healthy meanwhile")
         }
         let layout = site.data.layout
         let old = layout.measuredStateFile?.bytes ?? 0
@@ -326,7 +325,7 @@ public struct Reinit {
             return offer
         } catch {
             site.folder.remove()
-            throw .refused((error as? CommandError)?.reason ?? "\(error)")
+            throw .refused(.noSnapshot, (error as? CommandError)?.reason ?? "\(error)")
         }
     }
 

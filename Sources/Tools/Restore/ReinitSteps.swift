@@ -53,7 +53,8 @@ extension Reinit {
             guard fates.allSatisfy({ $0 == .kept || $1 != .kept }),
                 plan.state != .deleted || confirmed.state == .deleted
             else {
-                throw .refused("nodeos's files have changed since the plan was made, so repeat this command")
+                throw .refused(
+                    .planOutdated, "nodeos's files have changed since the plan was made, so repeat this command")
             }
             return plan
         }
@@ -61,7 +62,7 @@ extension Reinit {
             try nodeos.waitUntilStoppable()
             try sequence.waitForFinalizerKey()
         } catch {
-            throw .refused("\(error); repeat this command later")
+            throw .refused(.neededByGroup, "\(error); repeat this command later")
         }
         // The copy has taken minutes, in which this peer may have become the leader.
         _ = try decide()

@@ -11,8 +11,6 @@ import Vocabulary
 
 /// The peers that `prodha reinit` and `prodha snapshot` can ask for snapshots and block ids, by their distance from this machine.
 struct RestorePeers {
-    /// A nodeos with an older head is behind, or its chain has stopped. Its snapshot would not become irreversible.
-    static let liveHead = Milliseconds(30_000)
     /// A busy nodeos falls behind for a moment, which is no reason to restore it, nor to do without it.
     static let settleTime = Duration.seconds(10)
 
@@ -28,7 +26,7 @@ struct RestorePeers {
         /// As `prodha status` says.
         var isReady: Bool { region.peers.contains { $0.id == id && region.isReady($0) == true } }
         var isOffTheChain: Bool { [.diverged, .wrongChain].contains(status.nodeos?.condition) }
-        var isLive: Bool { status.liveChain?.headAgeMS.map { $0 < RestorePeers.liveHead } ?? false }
+        var isLive: Bool { status.hasLiveHead }
         var head: UInt32? { status.reachableHead }
 
         /// Why its nodeos could not make a snapshot of the chain. nodeos finishes one when its block is irreversible.

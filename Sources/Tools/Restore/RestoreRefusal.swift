@@ -33,7 +33,16 @@ enum RestoreRefusal: Error, Equatable {
     case noSnapshot([UInt32: SnapshotObjection], LackOfMaker)
     case onlyCopy(of: Blocks, replacedBecause: String)
 
-    var error: CommandError { .refused(text) }
+    var error: CommandError { .refused(cause, text) }
+
+    private var cause: FailureCause {
+        switch self {
+        case .producing, .neededByGroup: .neededByGroup
+        case .writingSnapshot: .otherWork
+        case .branchUndecided, .finalBranch, .hasLastBlocks, .onlyCopy: .blocksNeeded
+        case .noSnapshot: .noSnapshot
+        }
+    }
 
     private var text: String {
         switch self {

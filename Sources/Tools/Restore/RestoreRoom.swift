@@ -31,18 +31,20 @@ struct RestoreRoom {
         let snapshot = DiskNeed("the snapshot", bytes: snapshotBytes, in: work.folder, on: work.disk, limit: limit)
         var new = DiskNeed("the new state", bytes: newStateBytes, in: state.folder, on: state.disk, limit: limit)
         // The old state goes only when the snapshot is on the disk.
-        if let shortage = [snapshot].shortage { throw .refused("\(shortage); free some space") }
+        if let shortage = [snapshot].shortage { throw .refused(.noRoom, "\(shortage); free some space") }
         guard let shortage = [snapshot, new].shortage else { return .movedAside }
         var beside = snapshot
         new.disk.freeBytes += oldStateBytes
         if work.disk.device == state.disk.device { beside.disk = new.disk }
         if let shortage = [beside, new].shortage {
-            throw .refused("\(oldStateBytes > 0 ? "even without the old state, " : "")\(shortage); free some space")
+            throw .refused(
+                .noRoom, "\(oldStateBytes > 0 ? "even without the old state, " : "")\(shortage); free some space")
         }
         if isOldStateWorthless { return .deleted }
         let old = DiskNeed("the old state", bytes: oldStateBytes, in: work.folder, on: work.disk, limit: limit)
         if work.disk.device != state.disk.device, [snapshot, old].shortage == nil { return .moved(to: work.folder) }
         throw .refused(
+            .noRoom,
             "\(shortage). The old state is not dirty, and no other disk of nodeos has room for it; free some space, or stop "
                 + "nodeos and delete it yourself: \(shell("rm \(state.folder + "/shared_memory.bin")"))")
     }

@@ -106,9 +106,10 @@ struct SnapshotLoader {
         // Its data are of no use, and so neither is the wait for its orderly end.
         kill(-process.id, SIGKILL)
         Child(id: process.id).wait()
-        guard !Invocation.current.isStopped else { throw .refused("the command was interrupted") }
+        guard !Invocation.current.isStopped else { throw .refused(.interrupted, "the command was interrupted") }
         guard info != nil else {
             throw .refused(
+                .cannotRestartNodeos,
                 "nodeos does not start with the options with which it would load the snapshot: \(Self.complaint(in: log))"
             )
         }

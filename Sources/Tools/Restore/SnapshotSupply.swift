@@ -37,6 +37,7 @@ struct SnapshotSupply {
         let active = sight.otherActiveRegion
         if let active, own.chainID ?? active.chainID != active.chainID {
             throw .refused(
+                .chainUnproved,
                 "this region is on another chain than \(active.name), so its peers would refuse the restored nodeos; "
                     + "prodha status says how it gets that chain")
         }
@@ -45,7 +46,7 @@ struct SnapshotSupply {
             + sight.members.filter { $0.peer.distance > 0 && $0.nodeosFault == nil }.map(\.status.nodeos?.chainID)
         let ofOutside = try outside.map { url throws(CommandError) in try RunningNodeos.info(at: url).chainID }
         guard let chain = named.compactMap({ $0.flatMap { Checksum256(hex: $0) } }).first ?? ofOutside else {
-            throw .refused("no peer knows the chain yet; give --nodeos-url a node of it")
+            throw .refused(.chainUnproved, "no peer knows the chain yet; give --nodeos-url a node of it")
         }
         guard ofOutside ?? chain == chain else { throw .usage("the node of --nodeos-url is on another chain") }
         var sources = lists
@@ -86,8 +87,10 @@ struct SnapshotSupply {
         -> RestoreFacts.Offer
     {
         let content: SnapshotFile
-        do { content = try SnapshotFile(file, named: name) } catch { throw .refused("\(error)") }
-        guard content.isOf(chain: chain) else { throw .refused("\(name ?? file.path) is a snapshot of another chain") }
+        do { content = try SnapshotFile(file, named: name) } catch { throw .refused(.noSnapshot, "\(error)") }
+        guard content.isOf(chain: chain) else {
+            throw .refused(.chainUnproved, "\(name ?? file.path) is a snapshot of another chain")
+        }
         return .init(
             place: .file(file.path), block: content.block, time: content.blockTime, bytes: file.size,
             format: content.format, sha256: SnapshotStore.record(of: file.path)?.sha256)
@@ -114,7 +117,7 @@ struct SnapshotSupply {
             let offer = Self.offer(of: kept, at: peer, isFinal: false)
         else {
             throw .refused(
-                "\(peer.name) has made no snapshot: \(list.creation?.problem ?? "it has restarted")")
+                .noSnapshot, "\(peer.name) has made no snapshot: \(list.creation?.problem ?? "it has restarted")")
         }
         return offer
     }
@@ -137,7 +140,7 @@ struct SnapshotSupply {
             try appendRest(of: offer, to: &writer)
             try Self.verify(OpenFile(reading: file.path), checksum: writer.finish(), is: offer, of: chain)
         } catch {
-            throw error as? CommandError ?? .refused("\(error)")
+            throw error as? CommandError ?? .refused(.noSnapshot, "\(error)")
         }
     }
 
@@ -158,11 +161,11 @@ struct SnapshotSupply {
 
     static func verify(_ file: OpenFile, checksum: String, is offer: RestoreFacts.Offer, of chain: Checksum256) throws {
         guard offer.sha256 ?? checksum == checksum else {
-            throw CommandError.refused("\(offer.text) is damaged: its checksum is not the recorded one")
+            throw CommandError.refused(.noSnapshot, "\(offer.text) is damaged: its checksum is not the recorded one")
         }
         let content = try SnapshotFile(file)
         guard content.block == offer.block, content.isOf(chain: chain) else {
-            throw CommandError.refused("\(offer.text) has another block or chain than its record says")
+            throw CommandError.refused(.noSnapshot, "\(offer.text) has another block or chain than its record says")
         }
     }
 }

@@ -45,6 +45,12 @@ public struct GroupSetup: Sendable {
     private(set) var finalizers = FinalizerKeys()
     let request: SetupRequest
     public private(set) var findings: [Diagnostic] = []
+    /// Those of `findings` that are about the peers' files. They follow from the arguments, and the files are never written.
+    private var errorsOfArguments: [Diagnostic] = []
+
+    public var linesOfFindings: [String] {
+        findings.map { errorsOfArguments.contains($0) ? $0.textWithoutPlace : $0.description }
+    }
     public private(set) var notes: [SetupNote] = []
     /// False if a file is refused, or a peer would not run with its files.
     public private(set) var isUsable = true
@@ -145,7 +151,7 @@ public struct GroupSetup: Sendable {
                 name: $0.name, group: plan.configuration(of: $0, beside: nodeos[$0]), nodeos: nodeos[$0]?.text)
         }
         let validation = GroupValidation(files, reportsExposure: reportsExposure)
-        findings = validation.errorsOfPeers
+        (findings, errorsOfArguments) = (validation.errorsOfPeers, validation.errorsOfPeers)
         if !findings.isEmpty { isUsable = false }
         for (machine, found) in zip(plan.machines, validation.findingsOfNodeos) {
             guard let ini = nodeos[machine]?.ini else { continue }

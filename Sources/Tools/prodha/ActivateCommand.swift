@@ -106,10 +106,14 @@ struct SurviveCommand: OperationCommand {
             Example:
               prodha survive --confirm east --reason "bp2 and bp3 have no power"
 
-            Exit codes: 0 done; 3 refused, nothing was done; 5 unknown, `prodha status` shows whether it was done; 6 the \
-            peer continues, but the region is standby; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; \
-            78 the configuration file cannot be used.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.refused, .usage, .unreachable, .denied, .badConfiguration],
+                    own: [
+                        .done: "done", .unknown: "unknown, `prodha status` shows whether it was done",
+                        .halfway: "the peer continues, but the region is standby",
+                    ]))
 
     @Option(help: ArgumentHelp("The region's name, in place of typing it.", valueName: "region"), completion: .regions)
     var confirm: String?
@@ -147,10 +151,11 @@ struct RejoinCommand: OperationCommand {
             Example:
               prodha rejoin
 
-            Exit codes: 0 done, or nothing to do; 3 refused, nothing was done; 5 unknown, `prodha status` shows whether \
-            it was done; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; 78 the configuration file \
-            cannot be used.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.done, .refused, .usage, .unreachable, .denied, .badConfiguration],
+                    own: [.unknown: "unknown, `prodha status` shows whether it was done"]))
 
     @Argument(
         help: ArgumentHelp(

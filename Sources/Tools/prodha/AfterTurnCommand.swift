@@ -17,9 +17,12 @@ struct AfterTurnCommand: Command {
             Example:
               prodha after-turn http://127.0.0.1:8888 yourbp systemctl restart nodeos
 
-            Exit codes: 0 or any other, as the command ends; 64 usage; 69 nodeos does not answer; 127 the command \
-            cannot be run.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage],
+                    own: [.done: "or any other, as the command ends", .unreachable: "nodeos does not answer"],
+                    further: [127: "the command cannot be run"]))
 
     @Argument(help: ArgumentHelp("The HTTP API of a nodeos on the chain.", valueName: "url"))
     var url: String
@@ -39,6 +42,6 @@ struct AfterTurnCommand: Command {
         var end = TurnEnd(of: Set(producers.split(separator: ",").map(String.init)))
         try end.wait(asking: url)
         execvp(command[0], command.map { strdup($0) } + [nil])
-        throw CommandError("cannot run \(command[0]): \(errorText())", name: "cannot_run", exitCode: 127)
+        throw CommandError("cannot run \(command[0]): \(errorText())", cause: .cannotRun, exitCode: 127)
     }
 }

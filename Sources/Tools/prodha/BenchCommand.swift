@@ -19,8 +19,13 @@ struct BenchCommand: ParsableCommand {
             Example:
               prodha bench --only floor,commits --directory /var/lib
 
-            Exit codes: 0 measured; 1 something failed, and the message says what; 64 usage; 130 ^C.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage],
+                    own: [
+                        .done: "measured", .failed: "something failed, and the message says what", .interrupted: "^C",
+                    ]))
 
     enum Format: String, CaseIterable, ExpressibleByArgument {
         case table, json, svg
@@ -44,7 +49,7 @@ struct BenchCommand: ParsableCommand {
                 }
             }
         } catch {
-            throw ExitCode(CommandError(.failed, name: "bench_failed", "\(error)").report(isJSON: output == .json))
+            throw ExitCode(CommandError(.failed, cause: .benchFailed, "\(error)").report(isJSON: output == .json))
         }
         guard let text else { throw ExitCode(OutcomeKind.interrupted.exitCode) }
         try invocation.print(text, isJSON: output == .json)

@@ -19,10 +19,14 @@ struct BundleCommand: ClientCommand, SessionCommand {
             Example:
               prodha bundle
 
-            Exit codes: 0 all peers are in it; 2 something is missing; 64 usage; 69 no peer reachable, nothing was \
-            written; 74 the file cannot be written; 77 the peers refuse the token; 78 the configuration file cannot be \
-            used.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage, .unreachable, .denied, .badConfiguration],
+                    own: [
+                        .done: "all peers are in it", .degraded: "something is missing",
+                        .cannotWrite: "the file cannot be written",
+                    ]))
 
     @Option(
         help: ArgumentHelp(

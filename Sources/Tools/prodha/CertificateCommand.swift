@@ -17,8 +17,8 @@ struct CertificateCommand: Command {
               prodha certificate east-2
               prodha certificate --authority
 
-            Exit codes: 0 made; 64 usage; 74 it cannot be made.
-            """)
+
+            """ + OutcomeKind.help([.usage], own: [.done: "made", .cannotWrite: "it cannot be made"]))
 
     @Argument(help: ArgumentHelp("The peer: its region and id, like east-2.", valueName: "peer"))
     var peer: String?

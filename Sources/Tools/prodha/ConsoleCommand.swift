@@ -23,9 +23,15 @@ struct ConsoleCommand: ClientCommand {
               prodha console
               prodha console -c status -c "log -n 3"
 
-            Exit codes: 0 the session was ended, or all commands succeeded; 64 usage; 69 no peer could be asked for \
-            the named one, or that of a script does not answer; 74 the transcript cannot be written; 77 the peers refuse the token; 78 the configuration file cannot be used.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage, .denied, .badConfiguration],
+                    own: [
+                        .done: "the session was ended, or all commands succeeded",
+                        .unreachable: "no peer could be asked for the named one, or that of a script does not answer",
+                        .cannotWrite: "the transcript cannot be written",
+                    ]))
 
     @Argument(
         help: ArgumentHelp(

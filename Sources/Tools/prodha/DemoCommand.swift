@@ -30,9 +30,15 @@ struct DemoCommand: ParsableCommand {
               prodha demo --sites
               prodha demo --nodeos /usr/bin/nodeos --duration 60
 
-            Exit codes: 0 no height has two blocks and no acknowledged block is missing, except those that were reported as \
-            lost; 1 otherwise, or if it could not run; 64 usage.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage],
+                    own: [
+                        .done:
+                            "no height has two blocks and no acknowledged block is missing, except those that were reported as lost",
+                        .failed: "otherwise, or if it could not run",
+                    ]))
 
     @OptionGroup var options: DemoOptions
 

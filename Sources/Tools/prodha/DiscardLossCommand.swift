@@ -19,11 +19,15 @@ struct DiscardLossCommand: OperationCommand {
             Example:
               prodha discard-loss 1798546113000000 --region east
 
-            Exit codes: 0 done, or nothing to do; 3 refused, nothing was done; 5 unknown, `prodha history --loss` shows \
-            whether it was done; 6 some peers may still have the record, repeat the command when they answer; 64 usage; \
-            69 a peer could not be asked, and nothing was done; 77 the peers refuse the token; 78 the configuration file \
-            cannot be used.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.done, .refused, .usage, .denied, .badConfiguration],
+                    own: [
+                        .unknown: "unknown, `prodha history --loss` shows whether it was done",
+                        .halfway: "some peers may still have the record, repeat the command when they answer",
+                        .unreachable: "a peer could not be asked, and \(noEffectText)",
+                    ]))
 
     @Argument(help: ArgumentHelp("The epoch of the loss, as `prodha history --loss` shows it.", valueName: "epoch"))
     var epoch: UInt64

@@ -18,9 +18,14 @@ struct DoctorCommand: ClientCommand, SessionCommand {
               prodha doctor
               prodha doctor -o json | jq '.regions[].losses'
 
-            Exit codes: 0 no finding but notes; 1 the result could not be written; 2 a finding; 64 usage; 69 no peer \
-            gave a status; 77 the peers refuse the token; 78 the configuration file cannot be used.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage, .denied, .badConfiguration],
+                    own: [
+                        .done: "no finding but notes", .failed: "the result could not be written",
+                        .degraded: "a finding", .unreachable: "no peer gave a status",
+                    ]))
 
     @OptionGroup var target: TargetOptions
 

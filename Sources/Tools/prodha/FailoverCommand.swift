@@ -36,12 +36,17 @@ struct FailoverCommand: ClientCommand, SessionCommand {
               prodha failover --region west --force --accept-loss
               prodha failover --region east --own-branch --accept-loss
 
-            Exit codes: 0 done, nothing to do, or a --dry-run that would begin; 1 other failure, such as a drill that \
-            did not switch back or made no block, or a concurrent change of the regions; 3 refused, nothing was done; 4 rolled back: \
-            the old region continues or, with --force, nothing was activated; 5 the outcome is unknown; 6 partly done, \
-            use --resume or --rollback; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; 78 the \
-            configuration file cannot be used.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.refused, .usage, .unreachable, .denied, .badConfiguration],
+                    own: [
+                        .done: "done, nothing to do, or a --dry-run that would begin",
+                        .failed:
+                            "other failure, such as a drill that did not switch back or made no block, or a concurrent change of the regions",
+                        .rolledBack: "rolled back: the old region continues or, with --force, nothing was activated",
+                        .unknown: "the outcome is unknown", .halfway: "partly done, use --resume or --rollback",
+                    ]))
 
     @Option(
         help: ArgumentHelp("The region to activate, or the site to lead.", valueName: "region"), completion: .regions)
@@ -120,7 +125,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
     func confirmation(region _: String) -> Confirmation? { dryRun ? nil : .switch(request) }
 
     func execute() throws {
-        let report = target.report(of: FailoverOutcome.self)
+        let report = target.report(of: FailoverReport.self)
         let showsProgress = target.output == .table || Invocation.current.errorTerminal.kind != .none
         let (sink, terminal) = (Invocation.current.sink, Invocation.current.errorTerminal)
         var countsSignals = false

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import CommandKit
 import Console
 import Operations
 
@@ -17,10 +18,14 @@ struct FindCommand: ClientCommand, SessionCommand {
               prodha find 8df5b0ac59b198b418b43826572e51d2409acd90a43ec49accf8ff02d4234367
               prodha find 1034
 
-            Exit codes: 0 it is committed, or in the chain; 1 the result could not be written; 2 it is not, or that is \
-            unknown; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; 78 the configuration file cannot \
-            be used.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage, .unreachable, .denied, .badConfiguration],
+                    own: [
+                        .done: "it is committed, or in the chain", .failed: "the result could not be written",
+                        .degraded: "it is not, or that is unknown",
+                    ]))
 
     @Argument(
         help: ArgumentHelp("The id of a transaction or of a block, or a block's number.", valueName: "id"),

@@ -23,11 +23,12 @@ struct KeyCommand: ParsableCommand {
             """,
         subcommands: [KeyAddCommand.self, KeyPruneCommand.self])
 
-    static let exitCodes = """
-        Exit codes: 0 done, or nothing to do; 3 refused, nothing was changed; 6 begun and not finished, repeat the \
-        command; 64 usage; 69 this machine's peer or nodeos does not answer; 74 a file cannot be written; 77 the peers \
-        refuse the token; 78 a file cannot be used.
-        """
+    static let exitCodes = OutcomeKind.help(
+        [.done, .refused, .usage, .cannotWrite, .denied],
+        own: [
+            .halfway: "begun and not finished, repeat the command",
+            .unreachable: "this machine's peer or nodeos does not answer", .badConfiguration: "a file cannot be used",
+        ])
 }
 
 struct KeyOptions: ParsableArguments {

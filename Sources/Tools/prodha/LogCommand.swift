@@ -32,15 +32,20 @@ struct LogCommand: ClientCommand, SessionCommand {
               prodha log --follow
               prodha log --incident --since 10m
 
-            Exit codes: 0 shown, also after ^C; 1 the data is damaged or cannot be read, or the result could not be \
-            written; 64 usage; 69 no peer returned its log; 75 the peer is running, so omit --data-dir; 77 the peers \
-            refuse the token; 78 the configuration file cannot be used.
-            """)
 
-    @Option(help: ArgumentHelp("The first entry.", valueName: "index"))
+            """
+                + OutcomeKind.help(
+                    [.usage, .denied, .badConfiguration],
+                    own: [
+                        .done: "shown, also after ^C",
+                        .failed: "the data is damaged or cannot be read, or the result could not be written",
+                        .unreachable: "no peer returned its log",
+                    ], further: [75: "the peer is running, so omit --data-dir"]))
+
+    @Option(help: ArgumentHelp("The first entry.", valueName: "index"), completion: .logIndices)
     var from: UInt64?
 
-    @Option(help: ArgumentHelp("The last entry.", valueName: "index"))
+    @Option(help: ArgumentHelp("The last entry.", valueName: "index"), completion: .logIndices)
     var to: UInt64?
 
     @Option(
@@ -128,8 +133,7 @@ struct LogCommand: ClientCommand, SessionCommand {
             log = try OfflineLog(dataDirectory: directory)
         } catch {
             throw CommandError(
-                DeniedRead.text(for: directory, otherwise: error.message), name: "cannot_read", exitCode: error.exitCode
-            )
+                DeniedRead.text(for: directory, otherwise: error.message), cause: .cannotRead, exitCode: error.exitCode)
         }
         var last: UInt64?
         do {
@@ -148,7 +152,7 @@ struct LogCommand: ClientCommand, SessionCommand {
             }
         } catch let error as OfflineLog.Failure {
             let place = last.map { "; the last sound entry shown is \($0)" } ?? ""
-            throw CommandError(.failed, name: "damaged", error.message + place)
+            throw CommandError(.failed, cause: .damaged, error.message + place)
         }
     }
 }

@@ -35,12 +35,12 @@ struct MemberCommand: SessionCommand {
         ],
         defaultSubcommand: MemberListCommand.self)
 
-    static let exitCodes = """
-        Exit codes: 0 done, or nothing to do; 1 `replace` has added the new peer and not removed the old one, or the \
-        command failed and nothing changed; 3 refused, nothing was done; 5 unknown, `prodha history` shows whether it \
-        was done; 64 usage; 69 no peer could be asked; 77 the peers refuse the token; 78 the configuration file cannot \
-        be used; 130 after ^C, if nothing was done.
-        """
+    static let exitCodes = OutcomeKind.help(
+        [.done, .refused, .unknown, .usage, .unreachable, .denied, .badConfiguration, .interrupted],
+        own: [
+            .failed:
+                "`replace` has added the new peer and not removed the old one, or the command failed and nothing changed"
+        ])
 }
 
 struct MemberListCommand: ClientCommand, SessionCommand {

@@ -283,9 +283,14 @@ struct HistoryCommand: ClientCommand, SessionCommand {
               prodha history --since 2d
               prodha history --loss
 
-            Exit codes: 0 shown; 1 the result could not be written; 64 usage; 69 no peer of a region returned its \
-            history; 77 the peers refuse the token; 78 the configuration file cannot be used.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage, .denied, .badConfiguration],
+                    own: [
+                        .done: "shown", .failed: "the result could not be written",
+                        .unreachable: "no peer of a region returned its history",
+                    ]))
 
     @OptionGroup var target: TargetOptions
 

@@ -24,10 +24,15 @@ struct ReinitCommand: ClientCommand {
               prodha reinit --from snapshot.bin.zst --nodeos-url https://api.example.org
               curl -fL https://example.org/latest.tar.gz | prodha reinit --from - --yes
 
-            Exit codes: 0 restored, nothing to do, or shown with --dry-run; 1 the start script is missing; 3 refused, \
-            nothing was changed; 6 begun and not finished, repeat the command; 64 usage; 69 a peer does not answer; 74 a \
-            file cannot be written; 77 the peers refuse the token; 78 a file cannot be used.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.refused, .usage, .cannotWrite, .denied],
+                    own: [
+                        .done: "restored, nothing to do, or shown with --dry-run",
+                        .failed: "the start script is missing", .halfway: "begun and not finished, repeat the command",
+                        .unreachable: "a peer does not answer", .badConfiguration: "a file cannot be used",
+                    ]))
 
     @Option(
         help: ArgumentHelp(

@@ -23,9 +23,14 @@ struct ReloadCommand: Command, SessionCommand {
               prodha reload
               prodha reload $(pidof prodha)
 
-            Exit codes: 0 the signal was sent; 64 usage; 69 there is no such peer that this user may signal; 78 wrong \
-            configuration, the peer keeps its present settings.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage],
+                    own: [
+                        .done: "the signal was sent", .unreachable: "there is no such peer that this user may signal",
+                        .badConfiguration: "wrong configuration, the peer keeps its present settings",
+                    ]))
 
     @Argument(help: ArgumentHelp("The peer's process id.", valueName: "pid"))
     var process: Int32?
@@ -78,7 +83,7 @@ struct ReloadCommand: Command, SessionCommand {
         _ = chdir("/proc/\(process)/cwd")
         guard let configuration = try Self.asPeer(command.load) else { throw ExitCode.badConfiguration }
         if let refusal = Daemon.refusalOfReload(of: configuration) {
-            throw CommandError(.badConfiguration, name: "bad_configuration", refusal)
+            throw CommandError(.badConfiguration, refusal)
         }
         guard kill(process, SIGHUP) == 0 else { throw refuse("takes no signal: \(errorText())") }
     }
@@ -110,6 +115,6 @@ struct ReloadCommand: Command, SessionCommand {
     }
 
     private static func noPeer(_ message: String) -> CommandError {
-        CommandError(.unreachable, name: "no_peer", message)
+        CommandError(.unreachable, cause: .noPeer, message)
     }
 }

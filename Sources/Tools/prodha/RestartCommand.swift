@@ -23,11 +23,16 @@ struct RestartCommand: ClientCommand {
               prodha restart nodeos --run "apt-get install -y ./spring.deb"
               for host in bp1 bp2 bp3; do ssh $host prodha restart --yes || break; done
 
-            Exit codes: 0 the peer is ready, or shown with --dry-run; 1 the start script is missing; 3 refused, nothing \
-            was changed; 6 begun and not finished, repeat the command and restart no other machine; 64 usage; 69 this \
-            machine's peer does not answer; 74 not run as root; 77 the peers refuse the token; 78 a file has an error, \
-            nothing was changed; 130 after ^C, if nothing was changed.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.refused, .usage, .denied, .interrupted],
+                    own: [
+                        .done: "the peer is ready, or shown with --dry-run", .failed: "the start script is missing",
+                        .halfway: "begun and not finished, repeat the command and restart no other machine",
+                        .unreachable: "this machine's peer does not answer", .cannotWrite: "not run as root",
+                        .badConfiguration: "a file has an error",
+                    ]))
 
     @Argument(help: ArgumentHelp("What to restart. A witness has only a peer.", valueName: "what"))
     var subject = MachineRestart.Subject.both

@@ -20,12 +20,21 @@ struct RunCommand: ParsableCommand {
             Example:
               prodha run --config group.yaml --self 1 --data-dir /var/lib/prodha/1
 
-            Exit codes: 0 after SIGTERM or SIGINT; 64 usage; 70 an internal error, please report it with the output; \
-            74 a disk that failed, data that is damaged, or a directory that cannot be opened; 75 data in use by \
-            another process, a nodeos that another prodha of this machine guards, or an address that cannot be \
-            listened on; 78 wrong configuration, data of another peer, of a group of another shape or of a newer \
-            version, settings that this version cannot honour, or a peer that was removed from its group.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage],
+                    own: [
+                        .done: "after SIGTERM or SIGINT",
+                        .cannotWrite: "a disk that failed, data that is damaged, or a directory that cannot be opened",
+                        .badConfiguration:
+                            "wrong configuration, data of another peer, of a group of another shape or of a newer version, settings that this version cannot honour, or a peer that was removed from its group",
+                    ],
+                    further: [
+                        70: "an internal error, please report it with the output",
+                        75:
+                            "data in use by another process, a nodeos that another prodha of this machine guards, or an address that cannot be listened on",
+                    ]))
 
     @Option(
         help: ArgumentHelp(

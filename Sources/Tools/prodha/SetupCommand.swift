@@ -34,11 +34,20 @@ struct SetupCommand: Command {
               prodha setup --add-region west=10.1.0.1,10.1.0.2,10.1.0.3 --p2p-peer api.example.net:9876
               prodha setup --remote-clients --queue amqps://bp@broker.example.net --queue-password pw.txt --queue-ca ca.pem
 
-            Exit codes: 0 written, there already, or shown with --dry-run; 1 nothing was written, or a command of --start has failed; 3 the \
-            chain may need a key that --keep-key would remove, or the region to remove is the active one; 64 usage; 69 the nodeos of \
-            --nodeos-url does not answer; 74 the files cannot be written, or others are in their place; 78 nodeos's configuration cannot be used, or \
-            needs an --accept, or the archive's finalizer key has lost its record of votes.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage],
+                    own: [
+                        .done: "written, there already, or shown with --dry-run",
+                        .failed: "it was not confirmed, or a command of --start has failed",
+                        .refused:
+                            "the chain may need a key that --keep-key would remove, or the region to remove is the active one",
+                        .unreachable: "the nodeos of --nodeos-url does not answer",
+                        .cannotWrite: "the files cannot be written, or others are in their place",
+                        .badConfiguration:
+                            "nodeos's configuration cannot be used, or needs an --accept, or the archive's finalizer key has lost its record of votes",
+                    ]))
 
     @Argument(
         help: ArgumentHelp(
@@ -367,7 +376,7 @@ struct SetupCommand: Command {
         guard !dryRun else { return setup.report(in: directory, isDryRun: true) }
         let question = ConfirmationPrompt(text: "Make the folder \(directory) with this?")
         if let ask, !question.isConfirmed(by: ask("\n" + question.prompt)) {
-            throw CommandError(.failed, name: "not_confirmed", "nothing was written")
+            throw CommandError.refused(.notConfirmed, "it was not confirmed", as: .failed)
         }
         try folder.create(setup)
         return setup.report(in: directory)
@@ -375,7 +384,7 @@ struct SetupCommand: Command {
 
     private func show(_ setup: GroupSetup) throws {
         let sink = Invocation.current.sink
-        for finding in setup.findings { sink.writeError(line: "\(finding)") }
+        for line in setup.linesOfFindings { sink.writeError(line: line) }
         guard setup.isUsable else {
             for note in setup.notes where note.finding != nil { sink.writeError(line: "\(note)") }
             return
@@ -386,8 +395,8 @@ struct SetupCommand: Command {
     }
 
     private func refusal(of notes: [SetupNote], _ findings: [Diagnostic], _ remedy: String) -> CommandError {
-        .badConfiguration(
-            "nothing was written; \(remedy)",
+        .refused(
+            .files, remedy, as: .badConfiguration,
             findings: output == .json ? findings + notes.compactMap(\.finding) : nil)
     }
 
@@ -401,7 +410,7 @@ struct SetupCommand: Command {
         for consent in missing {
             let question = ConfirmationPrompt(text: "Continue despite the warning above (\(consent.rawValue))?")
             guard question.isConfirmed(by: ask(question.prompt)) else {
-                throw CommandError(.failed, name: "not_confirmed", "nothing was written")
+                throw CommandError.refused(.notConfirmed, "it was not confirmed", as: .failed)
             }
         }
     }

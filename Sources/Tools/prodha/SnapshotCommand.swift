@@ -21,9 +21,15 @@ struct SnapshotCommand: ClientCommand, SessionCommand {
               prodha snapshot --keep 5
               prodha snapshot --list
 
-            Exit codes: 0 done; 3 refused, nothing was changed; 64 usage; 69 the peer or nodeos does not answer; 74 a file \
-            cannot be written, or a disk has no room; 77 the peers refuse the token; 78 a file cannot be used; 130 interrupted.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.refused, .usage, .denied],
+                    own: [
+                        .done: "done", .unreachable: "the peer or nodeos does not answer",
+                        .cannotWrite: "a file cannot be written, or a disk has no room",
+                        .badConfiguration: "a file cannot be used", .interrupted: "interrupted",
+                    ]))
 
     @Flag(help: "List the snapshots of all peers, and make none.")
     var list = false

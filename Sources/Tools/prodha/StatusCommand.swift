@@ -19,9 +19,15 @@ struct StatusCommand: ClientCommand, SessionCommand {
               prodha status -o json | jq .verdict
               prodha status --wait 5m
 
-            Exit codes: 0 every peer is ready, and no check has a finding; 1 the result could not be written; 2 degraded; 64 usage; 69 no peer \
-            gave a status; 77 the peers refuse the token; 78 the configuration file cannot be used.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage, .denied, .badConfiguration],
+                    own: [
+                        .done: "every peer is ready, and no check has a finding",
+                        .failed: "the result could not be written", .degraded: "degraded",
+                        .unreachable: "no peer gave a status",
+                    ]))
 
     @OptionGroup var target: TargetOptions
 

@@ -16,8 +16,14 @@ struct StopNodeosCommand: Command {
             Example:
               prodha stop-nodeos /opt/mainnet/config.ini
 
-            Exit codes: 0 it has ended, or none was found; 1 it has not ended; 64 usage, or no such file.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [],
+                    own: [
+                        .done: "it has ended, or none was found", .failed: "it has not ended",
+                        .usage: "usage, or no such file",
+                    ]))
 
     @Argument(
         help: ArgumentHelp("The config.ini of that nodeos.", valueName: "file"), completion: .file(extensions: ["ini"]))

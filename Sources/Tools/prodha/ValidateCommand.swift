@@ -33,10 +33,16 @@ struct ValidateCommand: Command, SessionCommand {
               prodha validate --self 1 group.yaml
               prodha validate bp1.json --nodeos-config /etc/nodeos/config.ini
 
-            Exit codes: 0 no errors, there may be warnings; 2 with --live, a running peer differs; 64 usage; 69 with \
-            --live, no peer of a region gave a status; 77 with --live, the peers refuse the token; 78 an error in at \
-            least one file.
-            """)
+
+            """
+                + OutcomeKind.help(
+                    [.usage],
+                    own: [
+                        .done: "no errors, there may be warnings", .degraded: "with --live, a running peer differs",
+                        .unreachable: "with --live, no peer of a region gave a status",
+                        .denied: "with --live, the peers refuse the token",
+                        .badConfiguration: "an error in at least one file",
+                    ]))
 
     @Argument(
         help: ArgumentHelp(

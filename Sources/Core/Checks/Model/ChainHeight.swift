@@ -22,19 +22,17 @@ extension ClusterView {
     /// The highest block of the continued chain that a peer's log or a nodeos without a fault has. 0 if none is known.
     /// - Parameter own: the peer whose nodeos is to be compared with the result, and so does not count.
     package func chainHeight(besides own: StatusDocument? = nil) -> UInt32 {
-        let inLogs: [UInt32] = continuingRegion?.answers.compactMap(\.status.production.head?.blockNum) ?? []
-        return (inLogs + soundNodeos(besides: own).compactMap(\.head?.blockNum)).max() ?? 0
+        guard let region = continuingRegion else { return 0 }
+        return region.answers.map(\.status).compactMap {
+            $0.chainHeight(countsNodeos: region.hasSoundNodeos($0, besides: own))
+        }.max() ?? 0
     }
 
     /// The highest irreversible block for which another nodeos of the continued chain vouches.
     package func irreversibleHeight(besides own: StatusDocument) -> UInt32 {
-        soundNodeos(besides: own).compactMap(\.lastIrreversibleBlockNum).max() ?? 0
-    }
-
-    private func soundNodeos(besides own: StatusDocument?) -> [StatusDocument.Nodeos] {
-        guard let region = continuingRegion else { return [] }
-        return region.answers.map(\.status).filter { !$0.isSamePeer(as: own) && region.nodeosFault(of: $0) == nil }
-            .compactMap(\.nodeos)
+        guard let region = continuingRegion else { return 0 }
+        return region.answers.map(\.status).filter { region.hasSoundNodeos($0, besides: own) }
+            .compactMap(\.nodeos?.lastIrreversibleBlockNum).max() ?? 0
     }
 
     /// That standby peer's nodeos has blocks that no log and no other nodeos has.
@@ -64,7 +62,27 @@ extension RegionView {
     }
 }
 
+extension RegionView {
+    fileprivate func hasSoundNodeos(_ status: StatusDocument, besides own: StatusDocument?) -> Bool {
+        !status.isSamePeer(as: own) && nodeosFault(of: status) == nil
+    }
+}
+
 extension StatusDocument {
+    /// In milliseconds. A nodeos with an older head is behind, or its chain has stopped.
+    private static let liveHeadMS: Double = 30_000
+
+    /// How far the chain has come, as this peer knows. The log is not enough: among other producers and on standby, its last
+    /// block can be minutes old. But the head of a sole producer's leading nodeos may be a block that is never committed.
+    package func chainHeight(countsNodeos: Bool = true) -> UInt32? {
+        let mayBeUncommitted: Bool = nodeos?.scheduled == nil && raft.role == .leader && production.regionActive
+        let ofNodeos: UInt32? = countsNodeos && !mayBeUncommitted ? nodeos?.usableHead?.blockNum : nil
+        return [production.head?.blockNum, ofNodeos].compactMap(\.self).max()
+    }
+
+    /// Its nodeos answers, and gets new blocks.
+    package var hasLiveHead: Bool { liveChain?.headAgeMS.map { $0.value < Self.liveHeadMS } ?? false }
+
     /// The height of nodeos's head. Nil unless nodeos answers.
     package var reachableHead: UInt32? { nodeos?.reachable == true ? nodeos?.head?.blockNum : nil }
 

@@ -86,6 +86,17 @@ extension RegionView {
         return results(of: peer).obstacle == nil
     }
 
+    /// Why the peer could not lead now, by the checks of `status`. The leader decides when it gets the request.
+    package func obstacleToLeading(_ peer: PeerView) -> String? {
+        if peer.isWitness == true { return "it is a witness" }
+        guard peer.status != nil else { return "it gives no status" }
+        // If no peer is ready, the leader also accepts one that only reports a failed check.
+        let isAnyReady = peers.contains {
+            $0.status != nil && $0.isWitness != true && results(of: $0).obstacleToLeading == nil
+        }
+        return results(of: peer).filter { isAnyReady || $0.check.bearing == .observed }.obstacleToLeading?.text
+    }
+
     package var groupResults: [CheckResult] { assessment?.results.filter { $0.peer == nil } ?? [] }
 
     /// Empty if the peer did not answer.

@@ -204,7 +204,7 @@ public struct Preflight: Sendable {
         let wasOvertaken =
             new.leaderStatus?.production.superseded != nil
             || old.activatedEpoch ?? .unset > new.activatedEpoch ?? .unset
-        let ofChain = wasOvertaken ? old.leaderStatus?.chainHeight : nil
+        let ofChain = wasOvertaken ? old.leaderStatus?.chainHeight() : nil
         if let theirs = new.head?.blockNum, let ours = ofChain ?? old.head?.blockNum, theirs > ours {
             add(
                 .headAhead, new, "\(new.label) holds block \(theirs) and \(old.label) has come to block \(ours) only",
@@ -412,8 +412,8 @@ public struct Preflight: Sendable {
     // MARK: - nodeos
 
     private mutating func checkNodeos(_ new: RegionView, _ old: RegionView?) {
-        let readiness = NodeosReadiness(of: new, following: old)
-        let attached = readiness.attached
+        let replication = StandbyReplication(of: new, following: old)
+        let attached = replication.attached
         let oldNodeos = (old?.peers ?? []).compactMap { peer in peer.status?.nodeos }
         guard !attached.isEmpty else {
             // `checkGroup` has refused already, and nothing is known about the nodeos.
@@ -433,13 +433,13 @@ public struct Preflight: Sendable {
             return
         }
         checkChains(new, attached.map(\.1), oldNodeos)
-        if !isOnOwnBranch { checkReadiness(readiness, of: new) }
+        if !isOnOwnBranch { checkReplication(replication, of: new) }
         checkKeys(new, attached, oldNodeos, acceptsFaults ? 1 : new.quorumOrMajority)
     }
 
     /// One nodeos can produce. With fewer than a quorum the region may have no spare, which the operator must accept.
-    private mutating func checkReadiness(_ readiness: NodeosReadiness, of new: RegionView) {
-        let (ready, troubles, quorum) = (readiness.ready, readiness.troubles, new.quorumOrMajority)
+    private mutating func checkReplication(_ replication: StandbyReplication, of new: RegionView) {
+        let (ready, troubles, quorum) = (replication.caughtUp, replication.troubles, new.quorumOrMajority)
         let inMaintenance = ready.filter { peer in !peer.isLeader && new.maintenance.contains { $0.peer == peer.id } }
         if inMaintenance.count == ready.count, let peer = inMaintenance.first?.id {
             add(
@@ -447,7 +447,7 @@ public struct Preflight: Sendable {
                 shell("prodha maintenance off \(String(peer)) --region \(target)"))
         }
         guard ready.count < quorum else {
-            for gap in readiness.distant {
+            for gap in replication.distant {
                 add(.nodeosNotReady, new, "\(new.label): \(gap)", "let it catch up", as: .warning)
             }
             return
@@ -461,7 +461,7 @@ public struct Preflight: Sendable {
         let orKeep = kind == .forced ? new.facts?.lastResort ?? "" : ""
         add(
             .nodeosNotReady, new,
-            troubles.count == 1 && readiness.attached.count >= quorum
+            troubles.count == 1 && replication.attached.count >= quorum
                 ? "\(new.label): \(troubles[0])"
                 : "\(counted(ready.count, "nodeos", "nodeos")) of \(new.label) stand ready, and the quorum is \(quorum)\(why)",
             (new.facts?.caution(before: repair) ?? repair + orKeep)

@@ -5,16 +5,16 @@ import Vocabulary
 
 /// Which nodeos of a standby region could continue the chain. The checks before a switch and the switch itself ask for the
 /// same, so a switch that has passed them does not wait for another nodeos.
-package struct NodeosReadiness {
+package struct StandbyReplication {
     /// How far a nodeos may lag on a chain that grows.
     static let reach = Int64(Margin.replication)
 
     let attached: [(peer: PeerView, nodeos: StatusDocument.Nodeos)]
     /// Those without a fault that are too far from the old region's head, as sentences.
     let distant: [String]
-    /// Why each of the others is not ready.
+    /// Why each of the others has not caught up.
     let troubles: [String]
-    package let ready: [PeerView]
+    package let caughtUp: [PeerView]
 
     /// - Parameter old: nil if it is lost.
     package init(of new: RegionView, following old: RegionView?) {
@@ -25,12 +25,12 @@ package struct NodeosReadiness {
         let sound = attached.filter { peer, _ in !faults.contains { $0.peer == peer.id } }
         let gaps = sound.map { peer, nodeos in
             let isOnOtherBranch = old.map { peer.status?.isOnOtherBranch(than: $0) == true } ?? false
-            let gap = nodeos.gap(to: old?.leaderStatus?.chainHeight, reach: reach)
-            return (peer: peer, gap: isOnOtherBranch ? "nodeos is on another branch" : gap)
+            let gap = nodeos.gap(to: old?.leaderStatus?.chainHeight(), reach: reach)
+            return (peer: peer, gap: isOnOtherBranch ? NodeosFault.diverged.text : gap)
         }
         distant = gaps.compactMap { peer, gap in gap.map { "\(peer.name)'s \($0)" } }
         troubles = distant + faults.map(\.sentence)
-        ready = gaps.filter { $0.gap == nil }.map(\.peer)
+        caughtUp = gaps.filter { $0.gap == nil }.map(\.peer)
     }
 }
 
@@ -57,20 +57,14 @@ extension StatusDocument {
         guard !old.isAmongOthers, let theirs = old.head, let own = nodeos?.usableHead, own != theirs else {
             return false
         }
-        return isAtOrphanedBlock || Int64(own.blockNum) - Int64(theirs.blockNum) > NodeosReadiness.reach
-    }
-
-    /// How far the chain has come. Among other producers, the log's last block can be minutes old.
-    package var chainHeight: UInt32? {
-        let ofChain = nodeos?.scheduled == nil ? nil : nodeos?.usableHead?.blockNum
-        return [production.head?.blockNum, ofChain].compactMap(\.self).max()
+        return isAtOrphanedBlock || Int64(own.blockNum) - Int64(theirs.blockNum) > StandbyReplication.reach
     }
 }
 
 extension StatusDocument.Nodeos {
     /// What lies between this nodeos and the other region's head; nil if it can continue from there.
     fileprivate func gap(to height: UInt32?, reach: Int64) -> String? {
-        if condition == .diverged { return "nodeos is on another branch" }
+        if condition == .diverged { return NodeosFault.diverged.text }
         guard let mine = head else { return "nodeos has not reported its head yet" }
         let distance = Int64(height ?? 0) - Int64(mine.blockNum)
         return distance > reach ? "chain is \(grouped(distance)) blocks behind" : nil

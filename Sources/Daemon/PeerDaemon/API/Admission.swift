@@ -25,12 +25,15 @@ struct Admission {
     let traffic: APITraffic
 
     private static let chainIsClosed: String =
-        "this peer serves the chain to other machines only with a token, or with api.remote_clients: true in its file; "
-        + "nothing was done"
+        withoutEffect(
+            "this peer serves the chain to other machines only with a token, or with api.remote_clients: true in its file"
+        )
     private static let wrongAccount: ErrorKind = ErrorKind(
         name: ErrorKind.unauthorized.name, status: ErrorKind.unauthorized.status,
         what:
-            "This peer has no api.token_file, so only \(LocalAccount.privilegedText) may make this call. Use sudo; nothing was done."
+            withoutEffect(
+                "This peer has no api.token_file, so only \(LocalAccount.privilegedText) may make this call",
+                remedy: "use sudo.")
     )
 
     private func answer(_ response: Response) -> EventLoopFuture<Response> {
@@ -49,12 +52,12 @@ struct Admission {
             do {
                 // Following a link must not change anything.
                 if need == .operating, request.isFromABrowser {
-                    throw Rejection(.forbidden, "browsers may not make this call; nothing was done")
+                    throw Rejection(.forbidden, withoutEffect("browsers may not make this call"))
                 }
                 switch live.access.verdict(need, request) {
                 // The router serves HEAD wherever it serves GET.
                 case .permitted where need == .operating && request.method == .HEAD:
-                    throw Rejection(.forbidden, "a HEAD request must not change anything; nothing was done")
+                    throw Rejection(.forbidden, withoutEffect("a HEAD request must not change anything"))
                 case .permitted(let caller): return try handler(request, caller)
                 case .tokenMissing where need == .chain: throw Rejection(.unauthorized, Self.chainIsClosed)
                 case .tokenMissing: throw Rejection(.unauthorized)
@@ -72,7 +75,7 @@ struct Admission {
     /// Rejects requests from web pages and requests with a foreign `Host` header. Returns nil for all others.
     static func rejectForeign(_ request: Request, _ names: HostNames) -> Response? {
         if request.isFromAPage {
-            return .error(.forbidden, message: "web pages may not call this API; nothing was done")
+            return .error(.forbidden, message: withoutEffect("web pages may not call this API"))
         }
         // Health checks are exempt, because load balancers send their own name or that of the service.
         guard !request.path.hasPrefix(Endpoints.healthPrefix),
@@ -80,12 +83,13 @@ struct Admission {
         else { return nil }
         return .error(
             .misdirected,
-            message: "this API is not called \(printable(name)); nothing was done; use its address, or add the name to "
-                + "api.host_names")
+            message: withoutEffect(
+                "this API is not called \(printable(name))",
+                remedy: "use its address, or add the name to api.host_names"))
     }
 
     private func refuseToken(_ request: Request) -> EventLoopFuture<Response> {
-        let response = Response.error(.unauthorized, message: "the token is none of this peer's; nothing was done")
+        let response = Response.error(.unauthorized, message: withoutEffect("the token is none of this peer's"))
         if let times = traffic.wrongTokens.add(at: .now) {
             group.logger.warning(
                 "a call of the API with a wrong token, \(printable(request.path)) from \(request.originText)\(times > 1 ? "; \(times) in all lately" : "")"

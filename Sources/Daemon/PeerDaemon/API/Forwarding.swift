@@ -99,7 +99,7 @@ struct Forwarding {
     }
 
     static func unreachable(_ why: String) -> Response {
-        .error(.peerUnreachable, message: "\(why); nothing was done")
+        .error(.peerUnreachable, message: withoutEffect(why))
     }
 
     // MARK: - In this region

@@ -83,7 +83,7 @@ extension APISection {
         }
     }
 
-    func memberRefused(_ why: String) -> Rejection { rejection(.memberRefused, "\(why); nothing was done") }
+    func memberRefused(_ why: String) -> Rejection { rejection(.memberRefused, withoutEffect(why)) }
 
     /// The response when leadership was lost before the change was known to be committed.
     func outcomeUnknown<Content>(_ act: OperatorAct) -> APIReply<Content> {

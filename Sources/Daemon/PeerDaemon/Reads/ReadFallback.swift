@@ -7,6 +7,7 @@ import NIOCore
 import NIOHTTP1
 import Raft
 import ReplicatedState
+import Vocabulary
 
 /// Serves a read that the local nodeos may not, as on a leader or a witness: another follower gets it, and at last the leader. Runs on
 /// the node's event loop.
@@ -85,7 +86,7 @@ final class ReadFallback {
     private func noNodeos(_ why: String) -> EventLoopFuture<Response> {
         let kind: ErrorKind = ErrorKind(
             name: ErrorKind.overloaded.name, status: ErrorKind.overloaded.status,
-            what: "No nodeos can serve this read now; nothing was done.")
+            what: withoutEffect("No nodeos can serve this read now") + ".")
         return answer(
             .error(kind, message: "no nodeos answers reading calls here: \(why); ask another peer, or again later"))
     }

@@ -76,11 +76,11 @@ struct SnapshotAPI: APISection {
 
     private func create(_ body: SnapshotRequest, _ act: OperatorAct) throws -> Answer<SnapshotsDocument> {
         guard let attachment, attachment.status.isReachable, attachment.nodeosGuard.isSteady(at: Clock.now()) else {
-            throw Rejection(.snapshotRefused, "this peer has no healthy nodeos; nothing was done")
+            throw Rejection(.snapshotRefused, withoutEffect("this peer has no healthy nodeos"))
         }
         // The caller has chosen a follower, but leadership may have moved since.
         guard !group.isLeader || group.replica.state.region.activity != .active || body.allowLeader == true else {
-            throw Rejection(.snapshotRefused, "this peer leads, so a snapshot would cost blocks; nothing was done")
+            throw Rejection(.snapshotRefused, withoutEffect("this peer leads, so a snapshot would cost blocks"))
         }
         return list { maker.begin(act, file: live.configuration.file, $0) }
     }

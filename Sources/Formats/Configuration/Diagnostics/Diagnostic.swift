@@ -41,10 +41,12 @@ public struct Diagnostic: Error, Hashable, Sendable, Codable, CustomStringConver
     }
 
     /// `file:line:column: error: message; suggestion`, one line. A message that does not name its key gets it in front.
-    public var description: String {
+    public var description: String { printable("\(file):\(line):\(column): ", limit: .max) + textWithoutPlace }
+
+    public var textWithoutPlace: String {
         let name = key.flatMap { $0.split(separator: ".").last }
         let subject = name.map { message.contains($0) } ?? true ? "" : "\(key ?? ""): "
-        let head = "\(file):\(line):\(column): \(severity.rawValue): \(subject)\(message)"
+        let head = "\(severity.rawValue): \(subject)\(message)"
         return printable(suggestion.map { "\(head); \($0)" } ?? head, limit: .max)
     }
 }

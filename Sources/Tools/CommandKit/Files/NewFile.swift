@@ -60,7 +60,7 @@ extension CommandError {
     }
 
     package static func outputFailed(_ error: SystemError) -> Self {
-        Self(.failed, name: "output_failed", "cannot write the result to standard output: \(error)")
+        Self(.failed, cause: .outputFailed, "cannot write the result to standard output: \(error)")
     }
 
     fileprivate static func exists(_ path: String) -> Self {

@@ -5,12 +5,13 @@ import Vocabulary
 
 /// An error that ends a command.
 public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The error's name in JSON output.
-    public var name: String
-    public var exitCode: Int32
+    /// Nil if the exit code says all.
+    public let cause: FailureCause?
+    public let exitCode: Int32
     /// The message, without the statement that the command had no effect. A command that fails later than the step that has thrown
     /// this error passes on only the reason.
-    public var reason: String
+    public var reason: String { sentences.joined(separator: ". ") }
+    private var sentences: [String]
     private var isRefusal: Bool = false
     /// The warnings and errors of the configuration file. Only errors of peer discovery have this list.
     public var findings: [Diagnostic]?
@@ -18,40 +19,50 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The message tells of a `DeniedRead`.
     public private(set) var namesDenial = false
 
-    /// - Parameter name: by default that of `kind`.
-    package init(_ kind: OutcomeKind, name: String? = nil, _ message: String, findings: [Diagnostic]? = nil) {
-        self.init(message, name: name ?? kind.rawValue, exitCode: kind.exitCode, findings: findings)
+    package init(_ kind: OutcomeKind, cause: FailureCause? = nil, _ message: String, findings: [Diagnostic]? = nil) {
+        self.init(message, cause: cause, exitCode: kind.exitCode, findings: findings)
     }
 
     /// Passes on the exit code of another command or of the daemon's code.
-    package init(_ message: String, name: String, exitCode: Int32, findings: [Diagnostic]? = nil) {
-        reason = message
-        self.name = name
+    package init(_ message: String, cause: FailureCause? = nil, exitCode: Int32, findings: [Diagnostic]? = nil) {
+        sentences = [message]
+        self.cause = cause
         self.exitCode = exitCode
         self.findings = findings
     }
 
+    /// The error's name in JSON output.
+    public var name: String { cause?.name ?? kind.rawValue }
     public var kind: OutcomeKind { OutcomeKind.allCases.first { $0.exitCode == exitCode } ?? .failed }
     public var description: String { isRefusal ? kind.withoutEffect(reason) : reason }
 
     /// The command ends before it has changed anything, and its message says so.
-    package static func refused(_ reason: String, name: String? = nil, as kind: OutcomeKind = .refused) -> Self {
-        var error: Self = Self(kind, name: name, reason)
+    package static func refused(
+        _ cause: FailureCause, _ reason: String, as kind: OutcomeKind = .refused, findings: [Diagnostic]? = nil
+    ) -> Self {
+        var error: Self = Self(kind, cause: cause, reason, findings: findings)
         error.isRefusal = true
         return error
     }
 
+    /// The same error, with a sentence about what only the caller knows.
+    package func followed(by sentence: String) -> Self {
+        var error: Self = self
+        error.sentences.append(sentence)
+        return error
+    }
+
     package static func notConfirmed(_ reason: String = "it was not confirmed") -> Self {
-        .refused(reason, name: "not_confirmed")
+        .refused(.notConfirmed, reason)
     }
 
     package static func usage(_ message: String) -> Self { Self(.usage, message) }
     package static func halfway(_ message: String) -> Self { Self(.halfway, message) }
     package static func unreachable(_ message: String) -> Self { Self(.unreachable, message) }
     package static func cannotWrite(_ message: String) -> Self { Self(.cannotWrite, message) }
-    package static func denied(_ message: String) -> Self { Self(.denied, name: "unauthorized", message) }
-    package static func credentials(_ message: String) -> Self { Self(.badConfiguration, name: "credentials", message) }
-    package static func commandFailed(_ message: String) -> Self { Self(.failed, name: "command_failed", message) }
+    package static func denied(_ message: String) -> Self { Self(.denied, cause: .unauthorized, message) }
+    package static func credentials(_ message: String) -> Self { Self(.badConfiguration, cause: .credentials, message) }
+    package static func commandFailed(_ message: String) -> Self { Self(.failed, cause: .commandFailed, message) }
 
     package static func denied(_ consequence: String, _ denial: DeniedRead) -> Self {
         var error = denied("\(consequence), and \(denial)")
@@ -70,7 +81,7 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     package static func unknownRegion(_ name: String, known: [String]) -> Self {
-        Self(.usage, name: "unknown_region", unknownRegionText(name, known: known))
+        Self(.usage, cause: .unknownRegion, unknownRegionText(name, known: known))
     }
 
     public var document: Tree {
@@ -80,7 +91,7 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Ends a command without a message, because it is already printed or cannot be.
-    package static func silent(exitCode: Int32) -> Self { Self("", name: "", exitCode: exitCode) }
+    package static func silent(exitCode: Int32) -> Self { Self("", exitCode: exitCode) }
 
     /// Writes the error to standard error, and returns the exit code.
     package func report(isJSON: Bool) -> Int32 {

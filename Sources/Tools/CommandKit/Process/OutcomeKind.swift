@@ -1,5 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Vocabulary
+
 /// How a command has ended. The exit code follows from it.
 public enum OutcomeKind: String, CaseIterable, Hashable, Sendable {
     case done
@@ -47,7 +49,7 @@ public enum OutcomeKind: String, CaseIterable, Hashable, Sendable {
         case .done, .unchanged, .wouldBegin: "done, or nothing to do"
         case .failed: "failed"
         case .degraded: "the command has found a problem, or its result is incomplete"
-        case .refused: "refused, \(Self.noEffect)"
+        case .refused: "refused, \(noEffectText)"
         case .rolledBack: "a switch was rolled back"
         case .unknown: "unknown, `prodha history` shows whether it was done"
         case .halfway: "begun and not finished"
@@ -56,19 +58,22 @@ public enum OutcomeKind: String, CaseIterable, Hashable, Sendable {
         case .cannotWrite: "a file cannot be written"
         case .denied: "the peers refuse the token"
         case .badConfiguration: "the configuration file cannot be used"
-        case .interrupted: "after ^C, if \(Self.noEffect)"
+        case .interrupted: "after ^C, if \(noEffectText)"
         }
     }
 
-    /// The paragraph of a command's help that lists these outcomes.
-    public static func help(_ kinds: [Self]) -> String {
-        "Exit codes: " + kinds.map { "\($0.exitCode) \($0.meaning)" }.joined(separator: "; ") + "."
+    /// The paragraph of a command's help that lists its outcomes.
+    /// - Parameters:
+    ///   - own: the outcomes that mean something more particular for this command.
+    ///   - further: exit codes that are no outcome of a command, such as those of the daemon.
+    public static func help(_ kinds: [Self], own: [Self: String] = [:], further: [Int32: String] = [:]) -> String {
+        let all: [(Int32, String)] =
+            kinds.map { ($0.exitCode, $0.meaning) } + own.map { ($0.exitCode, $1) } + further.map { ($0, $1) }
+        return "Exit codes: " + all.sorted { $0.0 < $1.0 }.map { "\($0) \($1)" }.joined(separator: "; ") + "."
     }
-
-    private static let noEffect: String = "nothing was done"
 
     /// The message of a command that has ended this way without any effect.
     package func withoutEffect(_ reason: String) -> String {
-        isSuccess ? "\(reason); \(Self.noEffect)" : "\(Self.noEffect): \(reason)"
+        isSuccess ? Vocabulary.withoutEffect(reason) : "\(noEffectText): \(reason)"
     }
 }

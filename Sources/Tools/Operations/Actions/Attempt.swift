@@ -45,7 +45,7 @@ struct Attempt {
             let evidence: String = "its answer was lost, and the history has it as entry \(entry.index)\(ending)"
             return switch entry.result {
             case .done: run.done("it was done: \(evidence)", facts)
-            case .failed: run.result(.failed, reason: "transfer_failed", "it failed: \(evidence)", facts)
+            case .failed: run.result(.failed, cause: .peerError(.transferFailed), "it failed: \(evidence)", facts)
             default: throw Retry()
             }
         }
@@ -59,7 +59,7 @@ struct Attempt {
         do { return try find() } catch {
             // This very request may have removed the peer. Without an answer, nobody knows the members.
             if run.mayBeApplied || region.up == 0 { throw Retry() }
-            throw CommandError(.usage, name: "unknown_peer", "\(error)")
+            throw CommandError(.usage, cause: .unknownPeer, "\(error)")
         }
     }
 
@@ -70,7 +70,7 @@ struct Attempt {
     func requireNo(_ risks: [String], waitsForThem: Bool = false) throws {
         guard !runner.skipsChecks, !run.mayBeApplied, region.leaderStatus != nil, !risks.isEmpty else { return }
         let refusal: CommandError = .refused(
-            "\(risks.joined(separator: "; ")). To continue all the same, give --force", name: "needs_force")
+            .needsForce, "\(risks.joined(separator: "; ")). To continue all the same, give --force")
         if waitsForThem { throw retry(after: refusal) }
         throw refusal
     }
@@ -89,7 +89,7 @@ struct Attempt {
     /// A request to a leader that did not answer just now would only time out.
     func leader() throws -> (id: Int, target: PeerTarget) {
         guard let leader = region.leader, leader.isSelfDeclared, let target = region.target(of: leader.id) else {
-            throw retry(after: .refused(region.synopsis, name: "no_leader"))
+            throw retry(after: .refused(.noLeader, region.synopsis))
         }
         return (leader.id, target)
     }
@@ -110,7 +110,7 @@ struct Attempt {
     func handOver() throws -> Never {
         guard run.handOvers < TurnWait.maxWaits else {
             throw CommandError(
-                .refused, name: ErrorKind.memberRefused.name,
+                .refused, cause: .peerError(.memberRefused),
                 "leadership returned to the peer that is to be removed: keep it from leading, with prodha maintenance on ID"
             )
         }
@@ -119,7 +119,7 @@ struct Attempt {
         guard result.kind.isSuccess else {
             run.remark = nil
             throw CommandError(
-                result.kind, name: result.reason,
+                result.kind, cause: result.cause,
                 "the peer leads, and stays as it is, because it could not hand over: \(result.message)")
         }
         run.restartTimeout()
@@ -157,21 +157,22 @@ struct Attempt {
         case .done:
             do { return try Answer(json: (reply.answer?.body ?? ByteBuffer()).readableBytesView) } catch {
                 throw CommandError(
-                    .unknown, name: "garbage", "\(name) says that it was done, and nothing that can be read: \(error)")
+                    .unknown, cause: .unreadableAnswer,
+                    "\(name) says that it was done, and nothing that can be read: \(error)")
             }
         case .unknown:
             run.mayBeApplied = true
             if Invocation.current.isStopped { throw run.interruption }
             throw Retry()
-        case .notSent: throw retry(after: .refused("\(name) leads, and \(reply.text)", name: "unreachable"))
+        case .notSent: throw retry(after: .refused(.leaderUnreachable, "\(name) leads, and \(reply.text)"))
         // The leader may be busy with an earlier attempt of this same request.
-        case .postponed: throw retry(after: .refused("\(name): \(reply.text)", name: reply.name))
+        case .postponed: throw retry(after: .refused(reply.cause, "\(name): \(reply.text)"))
         case .denied:
-            throw CommandError(.denied, name: reply.name, "\(name): \(clause(reply.text)); \(CredentialChoice.hint)")
+            throw CommandError(.denied, cause: reply.cause, "\(name): \(clause(reply.text)); \(CredentialChoice.hint)")
         case .failed:
             let text: String = reply.error == nil ? "\(name) answered \(reply.text) and no reason" : reply.text
-            throw CommandError(.failed, name: reply.name, text)
-        case .refused: throw CommandError(.refused, name: reply.name, reply.text)
+            throw CommandError(.failed, cause: reply.cause, text)
+        case .refused: throw CommandError(.refused, cause: reply.cause, reply.text)
         }
     }
 }

@@ -57,13 +57,16 @@ final class OperationRun {
 
     // MARK: - Results
 
-    func result(_ kind: OutcomeKind, reason: String? = nil, _ message: String, _ facts: Tree = [:]) -> CommandResult {
-        CommandResult(
-            kind: kind, reason: reason, message: [message, remark].compactMap(\.self).joined(separator: ". "),
-            operation: request.metadata.operation ?? "", region: region?.name, activeRegion: activeRegion, facts: facts)
+    func result(_ kind: OutcomeKind, cause: FailureCause? = nil, _ message: String, _ facts: Tree = [:])
+        -> CommandResult
+    {
+        var result: CommandResult = CommandResult(
+            kind, cause: cause, [message, remark].compactMap(\.self).joined(separator: ". "), region: region?.name)
+        (result.operation, result.activeRegion, result.facts) = (request.metadata.operation, activeRegion, facts)
+        return result
     }
 
-    func result(_ error: CommandError) -> CommandResult { result(error.kind, reason: error.name, "\(error)") }
+    func result(_ error: CommandError) -> CommandResult { result(error.kind, cause: error.cause, "\(error)") }
     func done(_ message: String, _ facts: Tree = [:]) -> CommandResult { result(.done, message, facts) }
 
     func unchanged(_ state: String, _ facts: Tree = [:]) -> CommandResult {
@@ -73,8 +76,8 @@ final class OperationRun {
     /// The end after ^C. A request that was sent may still take effect.
     var interruption: CommandError {
         mayBeApplied
-            ? CommandError(.unknown, name: "interrupted", "stopped waiting; \(unknownOutcomeText)")
-            : .refused("stopped waiting", as: .interrupted)
+            ? CommandError(.unknown, cause: .interrupted, "stopped waiting; \(unknownOutcomeText)")
+            : .refused(.interrupted, "stopped waiting", as: .interrupted)
     }
 
     private var unknownOutcomeText: String {
@@ -83,15 +86,17 @@ final class OperationRun {
 
     /// The end of a command that makes no further attempt.
     func lastObstacle(in view: ClusterView) -> CommandError {
-        if mayBeApplied { return CommandError(.unknown, name: "outcome_unknown", unknownOutcomeText) }
+        if mayBeApplied { return CommandError(.unknown, cause: .outcomeUnknown, unknownOutcomeText) }
         if view.isDenied { return .tokenRefused(view.synopsis) }
-        if region == nil || region?.verdict == .unreachable { return .refused(view.synopsis, as: .unreachable) }
-        return obstacle ?? .refused(view.synopsis, name: "no_leader")
+        if region == nil || region?.verdict == .unreachable {
+            return .refused(.noAnswer, view.synopsis, as: .unreachable)
+        }
+        return obstacle ?? .refused(.noLeader, view.synopsis)
     }
 }
 
 extension CommandError {
     static func tokenRefused(_ reason: String) -> Self {
-        .refused("\(reason); \(CredentialChoice.hint)", name: "unauthorized", as: .denied)
+        .refused(.unauthorized, "\(reason); \(CredentialChoice.hint)", as: .denied)
     }
 }

@@ -32,8 +32,7 @@ struct PeerReply: Sendable {
     /// The reason, without the peer's name.
     let text: String
 
-    /// The error's name in JSON output.
-    var name: String { error?.error.name ?? "http_error" }
+    var cause: FailureCause { error.map { .reported($0.error.name) } ?? .httpError }
 
     /// - Parameter receive: waits for the answer.
     init(_ receive: () throws -> HTTPAnswer) {

@@ -24,7 +24,7 @@ extension OperationRun {
         let name: String? = try view.regionName(of: peer, given: region?.name ?? request.region)
         guard let found = view.region(named: name) else { throw view.unknown(name ?? "") }
         region = found
-        guard found.up > 0 else { throw .refused(found.synopsis, as: .unreachable) }
+        guard found.up > 0 else { throw .refused(.noAnswer, found.synopsis, as: .unreachable) }
         return found
     }
 }
@@ -50,10 +50,10 @@ extension OperationRunner {
         case .notSent: throw .unreachable(text)
         case .unknown:
             throw CommandError(
-                .unknown, name: ErrorKind.outcomeUnknown.name,
+                .unknown, cause: .peerError(.outcomeUnknown),
                 "whether it was done is unknown, see prodha status: \(text)")
-        case .denied: throw CommandError(.denied, name: reply.name, "\(clause(text)); \(CredentialChoice.hint)")
-        case .postponed, .refused, .failed: throw CommandError(.refused, name: reply.name, text)
+        case .denied: throw CommandError(.denied, cause: reply.cause, "\(clause(text)); \(CredentialChoice.hint)")
+        case .postponed, .refused, .failed: throw CommandError(.refused, cause: reply.cause, text)
         }
     }
 

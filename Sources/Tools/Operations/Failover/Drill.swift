@@ -16,7 +16,7 @@ extension FailoverRunner {
     /// How long after the beginning of its turn the new region must have made a block: the turn, and a margin.
     static let turnMS: Int64 = 8_000
 
-    func switchBack(_ there: FailoverOutcome, isNow: Bool) -> FailoverOutcome {
+    func switchBack(_ there: FailoverReport, isNow: Bool) -> FailoverReport {
         guard let old = there.plan?.from, let new = there.region else { return there }
         let turn = there.isWitnessed ? .made : isNow ? .notSeen : firstTurn(of: new)
         let hasFailed = turn == .missed
@@ -30,7 +30,7 @@ extension FailoverRunner {
         while true {
             let view = inspector.clusterView()
             if interruptions() > 0 {
-                return incompleteDrill(there, to: old, view, "not_back", "interrupted before the way back began")
+                return incompleteDrill(there, to: old, view, .notBack, "interrupted before the way back began")
             }
             // The region has just produced with whatever faults it has.
             let preflight = Preflight(view.regions, to: old, kind: hasFailed ? .planned : .drill, acceptsFaults: true)
@@ -41,7 +41,7 @@ extension FailoverRunner {
                     SwitchJob(record: preflight.record(id: newID()), regions: view.regions, isNow: isNow))
                 var result = drillOutcome(there, back, to: old)
                 guard hasFailed, result.kind == .done else { return result }
-                (result.kind, result.reason) = (.failed, "no_block")
+                (result.kind, result.cause) = (.failed, .noBlock)
                 result.message =
                     "\(new) made no block when one was due: see "
                     + shell("prodha history --region \(new)") + " and prodha doctor. Back: \(back.message)"
@@ -51,7 +51,7 @@ extension FailoverRunner {
                 let why =
                     "\(old) was not ready within \(span(Double(Self.readyMS))): "
                     + preflight.refusals.map(\.text).joined(separator: "; ")
-                return incompleteDrill(there, to: old, view, "not_ready", why)
+                return incompleteDrill(there, to: old, view, .notReady, why)
             }
             timing.pause(500)
         }
@@ -86,32 +86,32 @@ extension FailoverRunner {
     }
 
     /// Combines both outcomes. A refused switch back must not read as "nothing was done", since the first switch was.
-    private func drillOutcome(_ there: FailoverOutcome, _ back: FailoverOutcome, to old: String) -> FailoverOutcome {
+    private func drillOutcome(_ there: FailoverReport, _ back: FailoverReport, to old: String) -> FailoverReport {
         var result = there
         result.steps += back.steps
         result.proofOfReturn = back.proof
-        result.id = back.id
+        result.operation = back.operation
         switch back.kind {
         case .refused, .denied, .rolledBack:
-            return incompleteDrill(result, to: old, inspector.clusterView(), "not_back", back.message)
+            return incompleteDrill(result, to: old, inspector.clusterView(), .notBack, back.message)
         default:
             result.kind = back.kind
-            result.reason = back.reason
+            result.cause = back.cause
             result.message = "there: \(there.message). Back: \(back.message)"
             return result
         }
     }
 
     private func incompleteDrill(
-        _ there: FailoverOutcome, to old: String, _ view: ClusterView, _ reason: String, _ why: String
-    ) -> FailoverOutcome {
+        _ there: FailoverReport, to old: String, _ view: ClusterView, _ cause: FailureCause, _ why: String
+    ) -> FailoverReport {
         var result = there
         let active = view.regions.filter { $0.isActive == true }.map(\.label)
         let now =
             active.isEmpty
             ? "no region says that it is active: see prodha status" : "active now: \(enumeration(active))"
         result.kind = .failed
-        result.reason = reason
+        result.cause = cause
         result.message =
             "there: \(there.message). Not back: \(clause(why)). \(now); "
             + shell("prodha failover --region \(old)") + " brings it back"
@@ -119,13 +119,13 @@ extension FailoverRunner {
     }
 }
 
-extension FailoverOutcome {
+extension FailoverReport {
     /// The verdict comes first, unless the drill was not tried. Only a block of the new region lets it pass.
-    var withVerdictOfDrill: FailoverOutcome {
+    var withVerdictOfDrill: FailoverReport {
         guard plan != nil else { return self }
         var outcome = self
-        let verdict = kind != .done ? "failed" : isWitnessed ? "passed" : "inconclusive"
-        outcome.message = "drill \(verdict); \(message)"
+        let verdict = result.kind != .done ? "failed" : isWitnessed ? "passed" : "inconclusive"
+        outcome.message = "drill \(verdict); \(result.message)"
         return outcome
     }
 }

@@ -4,8 +4,9 @@ import Checks
 import CommandKit
 import Vocabulary
 
-/// The result of `prodha failover`. This file also renders it, and the plan, as text, JSON and TSV.
-public struct FailoverOutcome: Hashable, Sendable {
+/// The result of `prodha failover`, with its plan and its evidence. This file also renders them as text, JSON and TSV.
+@dynamicMemberLookup
+public struct FailoverReport: Hashable, Sendable {
     public struct FinishedStep: Hashable, Sendable {
         public var step: String
         /// Empty for a step that only waits.
@@ -42,14 +43,7 @@ public struct FailoverOutcome: Hashable, Sendable {
         }
     }
 
-    public var kind: OutcomeKind
-    /// A name for scripts; nil when all is well.
-    public var reason: String?
-    /// One to three sentences.
-    public var message: String
-    public var region: String?
-    /// The id of the switch in the logs. Nil if none has begun.
-    public var id: String?
+    public var result: CommandResult
     public var findings: [Finding] = []
     public var plan: FailoverPlan?
     public var steps: [FinishedStep] = []
@@ -59,37 +53,38 @@ public struct FailoverOutcome: Hashable, Sendable {
     /// A follower of the new region has a block that the region made.
     var isWitnessed = false
 
-    init(_ kind: OutcomeKind, reason: String? = nil, _ message: String, region: String? = nil) {
-        self.kind = kind
-        self.reason = reason
-        self.message = message
-        self.region = region
+    public subscript<Value>(dynamicMember member: WritableKeyPath<CommandResult, Value>) -> Value {
+        get { result[keyPath: member] }
+        set { result[keyPath: member] = newValue }
+    }
+
+    init(_ kind: OutcomeKind, cause: FailureCause? = nil, _ message: String, region: String? = nil) {
+        result = CommandResult(kind, cause: cause, message, region: region)
     }
 
     init(_ error: CommandError, region: String? = nil) {
-        self.init(error.kind, reason: error.name, "\(error)", region: region)
+        self.init(error.kind, cause: error.cause, "\(error)", region: region)
     }
 
-    /// The outcome of a switch that has ended without its command.
+    /// The report of a switch that has ended without its command.
     public init(ofSwitch id: String, endedAs entry: HistoryEntry) {
-        let kind: OutcomeKind = entry.result == .done ? .done : .rolledBack
-        self.init(
-            kind, reason: kind == .done ? nil : kind.rawValue, "\(printable(entry.about ?? id)): \(entry.resultText)")
-        self.id = id
+        self.init(entry.result == .done ? .done : .rolledBack, "\(printable(entry.about ?? id)): \(entry.resultText)")
+        result.operation = id
     }
 
     public var document: Tree {
         let steps: [Tree] = steps.map { ["step": $0.step, "region": $0.region, "took_ms": $0.tookMS] }
         return [
-            "schema_version": 1, "outcome": kind.rawValue, "reason": reason, "message": message,
-            "exit_code": kind.exitCode, "region": region, "switch": id, "findings": findings.map(\.documentInSwitch),
+            "schema_version": 1, "outcome": result.kind.rawValue, "reason": result.reason, "message": result.message,
+            "exit_code": result.kind.exitCode, "region": result.region, "switch": result.operation,
+            "findings": findings.map(\.documentInSwitch),
             "plan": plan?.document, "steps": steps, "proof": proof?.document,
             "proof_of_return": proofOfReturn?.document,
         ]
     }
 
-    static func tokenRefused(_ why: String) -> FailoverOutcome {
-        FailoverOutcome(.tokenRefused("the token was refused: \(clause(why))"))
+    static func tokenRefused(_ why: String) -> FailoverReport {
+        FailoverReport(.tokenRefused("the token was refused: \(clause(why))"))
     }
 }
 
@@ -140,7 +135,7 @@ extension FailoverPlan {
     }
 }
 
-extension FailoverOutcome {
+extension FailoverReport {
     /// What the operator reads before a switch begins: the plan and the findings of the checks.
     func preview(isVerbose: Bool) -> [String] {
         (plan?.text(isVerbose: isVerbose) ?? [])
@@ -148,13 +143,13 @@ extension FailoverOutcome {
     }
 }
 
-extension Report<FailoverOutcome> {
+extension Report<FailoverReport> {
     /// The text for standard output. In table format, the caller prints failures to standard error instead.
-    public func text(_ outcome: FailoverOutcome, isVerbose: Bool = false) -> String {
+    public func text(_ outcome: FailoverReport, isVerbose: Bool = false) -> String {
         format.text(table: table(outcome, isVerbose: isVerbose), document: outcome.document, tsv: tsv(outcome))
     }
 
-    private func table(_ outcome: FailoverOutcome, isVerbose: Bool) -> String {
+    private func table(_ outcome: FailoverReport, isVerbose: Bool) -> String {
         switch outcome.kind {
         case .wouldBegin, .refused:
             let verdict = outcome.kind == .wouldBegin ? wrapped(outcome.message, width: width).map(style.bold) : []
@@ -165,11 +160,11 @@ extension Report<FailoverOutcome> {
         }
     }
 
-    private func tsv(_ outcome: FailoverOutcome) -> String {
+    private func tsv(_ outcome: FailoverReport) -> String {
         let proof = outcome.proof
         let fields: KeyValuePairs<String, TSVRow.Element> = [
-            "outcome": outcome.kind.rawValue, "exit_code": outcome.kind.exitCode, "reason": outcome.reason,
-            "region": outcome.region, "switch": outcome.id, "gap_ms": proof?.gapMS,
+            "outcome": outcome.kind.rawValue, "exit_code": outcome.kind.exitCode, "reason": outcome.result.reason,
+            "region": outcome.region, "switch": outcome.operation, "gap_ms": proof?.gapMS,
             "last_block_num": proof?.last.blockNum, "first_block_num": proof?.first.blockNum,
             "message": outcome.message,
         ]

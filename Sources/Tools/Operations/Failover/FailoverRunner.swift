@@ -8,6 +8,8 @@ import Vocabulary
 /// Runs `prodha failover`: checks the regions, shows the plan, asks for confirmation, and starts a `SwitchRun`. It
 /// blocks the calling thread.
 public final class FailoverRunner {
+    static let dryRunText: String = "Dry run: all checks passed. Nothing was changed."
+
     let inspector: Inspector
     let who: String
     let reason: String?
@@ -48,14 +50,14 @@ public final class FailoverRunner {
 
     // MARK: - Starting a switch
 
-    public func run(_ request: FailoverRequest) -> FailoverOutcome {
-        if let mistake = request.mistake { return FailoverOutcome(.usage, reason: "usage", mistake) }
+    public func run(_ request: FailoverRequest) -> FailoverReport {
+        if let mistake = request.mistake { return FailoverReport(.usage, mistake) }
         if !request.isDryRun, let refusal = inspector.refusalOfChanges() {
-            return FailoverOutcome(refusal)
+            return FailoverReport(refusal)
         }
         let view = viewOfDisaster(for: request) ?? inspector.clusterView()
-        if view.isDenied { return FailoverOutcome(.tokenRefused(view.synopsis)) }
-        if view.verdict == .unreachable { return FailoverOutcome(.refused(view.synopsis, as: .unreachable)) }
+        if view.isDenied { return FailoverReport(.tokenRefused(view.synopsis)) }
+        if view.verdict == .unreachable { return FailoverReport(.refused(.noAnswer, view.synopsis, as: .unreachable)) }
         var request = request
         if let name = request.region, let (group, site) = view.group(withSite: name) {
             request.confirmation = request.confirmation.map { group.site(named: $0)?.name ?? $0 }
@@ -78,15 +80,15 @@ public final class FailoverRunner {
         var to: RegionView
         var job: SwitchJob
         /// That of a dry run.
-        var outcome: FailoverOutcome
+        var outcome: FailoverReport
     }
 
     private enum Verdict {
         case passed(Checked)
-        case ended(FailoverOutcome)
+        case ended(FailoverReport)
     }
 
-    private func begin(_ asked: FailoverRequest, _ view: ClusterView) -> FailoverOutcome {
+    private func begin(_ asked: FailoverRequest, _ view: ClusterView) -> FailoverReport {
         let region = asked.region ?? ""
         var checked: Checked
         switch check(asked, view) {
@@ -98,7 +100,7 @@ public final class FailoverRunner {
         if request.isDryRun {
             var outcome = checked.outcome
             if request.purpose != .forced, let objection = SwitchRun(checked.job, by: self).objection() {
-                (outcome.kind, outcome.reason, outcome.message) = (objection.kind, objection.reason, objection.message)
+                (outcome.kind, outcome.cause, outcome.message) = (objection.kind, objection.cause, objection.message)
             }
             return outcome
         }
@@ -111,8 +113,9 @@ public final class FailoverRunner {
             case .ended(let outcome): return outcome
             case .passed(let again) where again.preflight.isSameSwitch(as: checked.preflight): checked = again
             case .passed:
-                return FailoverOutcome(
+                return FailoverReport(
                     .refused(
+                        .planOutdated,
                         "the regions have changed since the plan was shown; see prodha status, and repeat the "
                             + "command for a new plan"), region: region)
             }
@@ -139,7 +142,7 @@ public final class FailoverRunner {
         }
         askChain(&preflight, isDryRun: request.isDryRun)
         guard let to = preflight.to else {
-            return .ended(FailoverOutcome(.usage, reason: "unknown_region", preflight.refusals.map(\.text).joined()))
+            return .ended(FailoverReport(.usage, cause: .unknownRegion, preflight.refusals.map(\.text).joined()))
         }
         if preflight.isActiveAlready {
             var rest = to.openSwitch.map { "; \($0.text) has not ended: prodha failover --resume ends it" } ?? ""
@@ -149,9 +152,9 @@ public final class FailoverRunner {
             }
             let message: String =
                 OutcomeKind.unchanged.withoutEffect("\(region) is active already (epoch \(to.epoch ?? .unset))") + rest
-            return .ended(FailoverOutcome(.unchanged, message, region: region))
+            return .ended(FailoverReport(.unchanged, message, region: region))
         }
-        var outcome = FailoverOutcome(.wouldBegin, "Dry run: all checks passed. Nothing was changed.", region: region)
+        var outcome = FailoverReport(.wouldBegin, Self.dryRunText, region: region)
         outcome.findings = preflight.findings
         outcome.plan = FailoverPlan(preflight, view.regions)
         guard preflight.passes else { return .ended(outcome.refused(by: preflight)) }
@@ -162,19 +165,19 @@ public final class FailoverRunner {
     }
 
     /// Returns nil if the operator confirms, and otherwise the outcome to report.
-    func confirm(_ request: FailoverRequest, _ region: String) -> FailoverOutcome? {
+    func confirm(_ request: FailoverRequest, _ region: String) -> FailoverReport? {
         if request.confirmation == region { return nil }
         guard let ask else {
             let loss = request.purpose == .forced ? " --accept-loss" : ""
-            return FailoverOutcome(
+            return FailoverReport(
                 .refused(
-                    "there is nobody to ask here; confirm with " + shell("--confirm \(region)") + loss,
-                    name: "not_confirmed", as: .usage),
+                    .notConfirmed, "there is nobody to ask here; confirm with " + shell("--confirm \(region)") + loss,
+                    as: .usage),
                 region: region
             )
         }
         guard request.prompts(to: region).allSatisfy({ $0.isConfirmed(by: ask($0.prompt)) }) else {
-            return FailoverOutcome(.notConfirmed(), region: region)
+            return FailoverReport(.notConfirmed(), region: region)
         }
         return nil
     }
@@ -182,7 +185,7 @@ public final class FailoverRunner {
     // MARK: - Resuming or rolling back
 
     private func resume(_ request: FailoverRequest, _ view: ClusterView, _ goal: Goal)
-        -> FailoverOutcome
+        -> FailoverReport
     {
         let open = view.regions.compactMap(\.openSwitch).filter {
             request.region == nil || $0.to == request.region
@@ -190,15 +193,14 @@ public final class FailoverRunner {
         guard let document = open.first else { return nothingOpen(request, view, goal) }
         let record = document.record
         guard SwitchKind.known.contains(record.kind) else {
-            return FailoverOutcome(
-                .failed, reason: "later_version",
-                "\(document.text) was begun by a later version; use a tool of that one")
+            return FailoverReport(
+                .failed, cause: .laterVersion, "\(document.text) was begun by a later version; use a tool of that one")
         }
         if let unknown = [record.from, record.to].first(where: { name in
             !name.isEmpty && !view.regions.contains { $0.name == name }
         }) {
-            return FailoverOutcome(
-                .usage, reason: "unknown_region",
+            return FailoverReport(
+                .usage, cause: .unknownRegion,
                 "\(document.text) concerns \(printable(unknown)), which is not known here; give --config with a file "
                     + "that lists it")
         }
@@ -209,8 +211,8 @@ public final class FailoverRunner {
             job.fromIsLost = view.region(named: record.from)?.hasLiveLeader != true
         }
         if let why = job.objectionToResuming {
-            return FailoverOutcome(
-                .refused("\(why); close the open switch with " + shell("prodha failover --rollback")),
+            return FailoverReport(
+                .refused(.planOutdated, "\(why); close the open switch with " + shell("prodha failover --rollback")),
                 region: record.to)
         }
         willBegin(goal == .forward ? record.id : nil)
@@ -219,7 +221,7 @@ public final class FailoverRunner {
     }
 
     private func nothingOpen(_ request: FailoverRequest, _ view: ClusterView, _ goal: Goal)
-        -> FailoverOutcome
+        -> FailoverReport
     {
         let states = view.regions.map { region in
             guard region.isActive != nil else { return "how \(region.label) stands is not known" }
@@ -229,8 +231,8 @@ public final class FailoverRunner {
         let silent = view.regions.filter { $0.leaderStatus == nil }.map(\.label)
         let text = "no switch is open; \(states.joined(separator: ", "))"
         if !silent.isEmpty {
-            return FailoverOutcome(
-                .unknown, reason: "outcome_unknown",
+            return FailoverReport(
+                .unknown, cause: .outcomeUnknown,
                 "no switch is open in the logs that can be read, and the leader of \(enumeration(silent)) does not answer; "
                     + states.joined(separator: ", "), region: request.region)
         }
@@ -239,20 +241,20 @@ public final class FailoverRunner {
         }
         let isAsWanted = isActive.map { $0 == (goal == .forward) } ?? true
         return isAsWanted
-            ? FailoverOutcome(.unchanged, OutcomeKind.unchanged.withoutEffect(text), region: request.region)
-            : FailoverOutcome(.refused(text, name: "no_such_switch"), region: request.region)
+            ? FailoverReport(.unchanged, OutcomeKind.unchanged.withoutEffect(text), region: request.region)
+            : FailoverReport(.refused(.peerError(.noSuchSwitch), text), region: request.region)
     }
 
-    func carryOut(_ job: SwitchJob) -> FailoverOutcome { SwitchRun(job, by: self).run() }
+    func carryOut(_ job: SwitchJob) -> FailoverReport { SwitchRun(job, by: self).run() }
 }
 
-extension FailoverOutcome {
-    fileprivate func refused(by preflight: Preflight) -> FailoverOutcome {
+extension FailoverReport {
+    fileprivate func refused(by preflight: Preflight) -> FailoverReport {
         var outcome = self
         let refusals = preflight.refusals
         outcome.findings = preflight.findings
         outcome.kind = refusals.contains { $0.check == .denied } ? .denied : .refused
-        outcome.reason = refusals.first?.check.name
+        outcome.cause = refusals.first.map { .reported($0.check.name) }
         outcome.message = outcome.kind.withoutEffect(
             refusals.map { "\($0.text) (to make it pass: \($0.remedy))" }.joined(separator: "; "))
         if preflight.needsConsent { outcome.message += ". To switch all the same, give --accept-faults" }

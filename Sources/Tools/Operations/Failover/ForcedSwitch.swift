@@ -74,7 +74,7 @@ extension FailoverRunner {
     }
 
     /// Runs a forced switch. An open switch to `new` continues as a forced one, and one from `new` is closed first.
-    func force(_ job: SwitchJob, to new: RegionView, after preflight: Preflight) -> FailoverOutcome {
+    func force(_ job: SwitchJob, to new: RegionView, after preflight: Preflight) -> FailoverReport {
         if let request = preflight.soleRequest(above: job.highestEpoch, timeOfDay: timing.timeOfDay()) {
             return activate(new, by: request, job)
         }
@@ -98,7 +98,7 @@ extension FailoverRunner {
     }
 
     /// No switch is opened, because the one entry records everything. The peers close one that is open.
-    private func activate(_ region: RegionView, by request: RegionRequest, _ job: SwitchJob) -> FailoverOutcome {
+    private func activate(_ region: RegionView, by request: RegionRequest, _ job: SwitchJob) -> FailoverReport {
         let ended = retry(
             on: Endpoints.activate, as: "\(job.record.id)/activate", in: region,
             within: Step.activate.limitMS(fromIsLost: true),
@@ -111,27 +111,27 @@ extension FailoverRunner {
         switch ended {
         case .done(let production) where request.ownBranch == true:
             let other = job.record.from
-            return FailoverOutcome(
+            return FailoverReport(
                 .done,
                 "\(region.label) is active, and continues its own branch (epoch \(production.activatedEpoch)). When "
                     + "\(other) hears of that, it is standby, and prodha history --loss lists what it has lost",
                 region: region.label)
         case .done(let production):
-            return FailoverOutcome(
+            return FailoverReport(
                 .done,
                 "\(region.label) is right from now on (active since epoch \(production.activatedEpoch)); the other "
                     + "region stops when it hears of it: see prodha status", region: region.label)
         case .denied(let why): return .tokenRefused(why)
         case .timedOut(let last, let hasSent):
-            return FailoverOutcome(
-                hasSent ? .unknown : .failed, reason: "not_activated",
+            return FailoverReport(
+                hasSent ? .unknown : .failed, cause: .notActivated,
                 "\(region.label) does not say that it was activated again (\(last)); see prodha status and prodha "
                     + "history", region: region.label)
         }
     }
 
     /// Closes an open switch. Returns nil on success, and otherwise the outcome to report.
-    private func close(_ record: SwitchRecord, in region: RegionView) -> FailoverOutcome? {
+    private func close(_ record: SwitchRecord, in region: RegionView) -> FailoverReport? {
         let text = "given up for a forced switch to \(region.label)"
         let ended = retry(
             on: Endpoints.endSwitch, as: "\(record.id)/given up", in: region,
@@ -142,8 +142,8 @@ extension FailoverRunner {
         case .done: return nil
         case .denied(let why): return .tokenRefused(why)
         case .timedOut(let last, _):
-            return FailoverOutcome(
-                .failed, reason: "switch_running",
+            return FailoverReport(
+                .failed, cause: .peerError(.switchRunning),
                 "\(region.label) is as it was: the switch that is open there could not be closed (\(last)); try again",
                 region: region.label)
         }

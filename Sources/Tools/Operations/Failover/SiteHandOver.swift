@@ -15,19 +15,6 @@ extension ClusterView {
     }
 }
 
-extension RegionView {
-    /// Why the peer could not lead now, by the checks of `status`. The leader decides when it gets the request.
-    func obstacleToLeading(_ peer: PeerView) -> String? {
-        if peer.isWitness == true { return "it is a witness" }
-        guard peer.status != nil else { return "it gives no status" }
-        // If no peer is ready, the leader also accepts one that only reports a failed check.
-        let isAnyReady = peers.contains {
-            $0.status != nil && $0.isWitness != true && results(of: $0).obstacleToLeading == nil
-        }
-        return results(of: peer).filter { isAnyReady || $0.check.bearing == .observed }.obstacleToLeading?.text
-    }
-}
-
 extension FailoverRunner {
     /// Waits until the region's producer has finished its turn, or until ^C.
     private func waitForTurn(of region: String?) {
@@ -42,14 +29,14 @@ extension FailoverRunner {
         }
     }
 
-    func handOver(to site: SiteView, of group: RegionView, _ request: FailoverRequest) -> FailoverOutcome {
-        func ended(_ kind: OutcomeKind, reason: String? = nil, _ message: String) -> FailoverOutcome {
-            FailoverOutcome(kind, reason: reason, message, region: site.name)
+    func handOver(to site: SiteView, of group: RegionView, _ request: FailoverRequest) -> FailoverReport {
+        func ended(_ kind: OutcomeKind, cause: FailureCause? = nil, _ message: String) -> FailoverReport {
+            FailoverReport(kind, cause: cause, message, region: site.name)
         }
         let name = printable(site.name, limit: 64)
         guard request.purpose == .planned else {
             return ended(
-                .usage, reason: "is_site",
+                .usage, cause: .isSite,
                 "\(name) is a site of \(group.label), whose peers take over by themselves when another site is lost; only "
                     + shell("prodha failover --region \(name)") + " goes with it")
         }
@@ -60,10 +47,10 @@ extension FailoverRunner {
         let obstacles = peers.compactMap { peer in group.obstacleToLeading(peer).map { "\(peer.name): \($0)" } }
         guard obstacles.count < peers.count else {
             let reason: String = "no peer in \(name) could take over: \(obstacles.joined(separator: "; "))"
-            return FailoverOutcome(.refused(reason, name: "transfer_refused"), region: site.name)
+            return FailoverReport(.refused(.peerError(.transferRefused), reason), region: site.name)
         }
         let plan = "Leadership of \(group.label) goes to \(name), without a loss and without a gap."
-        if request.isDryRun { return ended(.wouldBegin, "\(plan) Dry run: all checks passed. Nothing was changed.") }
+        if request.isDryRun { return ended(.wouldBegin, "\(plan) \(Self.dryRunText)") }
         progress(plan)
         if let objection = confirm(request, site.name) { return objection }
         willBegin(nil)
@@ -71,6 +58,6 @@ extension FailoverRunner {
         if !request.isNow { waitForTurn(of: group.name) }
         let outcome: CommandResult = OperationRunner(inspector).transfer(
             site: site.name, OperationRequest(region: group.name, metadata, isNow: true))
-        return ended(outcome.kind == .interrupted ? .refused : outcome.kind, reason: outcome.reason, outcome.message)
+        return ended(outcome.kind == .interrupted ? .refused : outcome.kind, cause: outcome.cause, outcome.message)
     }
 }

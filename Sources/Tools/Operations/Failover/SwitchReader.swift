@@ -50,7 +50,7 @@ struct SwitchReader {
         let last: BlockReference? =
             if case .facts(let old) = from, old.activity != .active { old.head } else { engine.lastBlock }
         facts.chain = Chain(
-            current, needed: neededNodeos, last: last, height: latest[.from]?.leaseHolder?.status.chainHeight)
+            current, needed: neededNodeos, last: last, height: latest[.from]?.leaseHolder?.status.chainHeight())
         let isActivated = facts.activity == .active && facts.activatedEpoch > record.toExpects
         // The status shows neither a provisional block, which matters before the switch begins, nor the base.
         let needsReport = facts.openSwitch == nil || isActivated
@@ -80,7 +80,7 @@ struct SwitchReader {
             name: status.peer.region, epoch: production.epoch, activity: activity, isPaused: production.paused,
             activatedEpoch: production.activatedEpoch, head: production.head?.reference,
             openSwitch: production.switch)
-        facts.chainHeight = status.chainHeight
+        facts.chainHeight = status.chainHeight()
         facts.looksForSurvivor = production.looksForSurvivor
         facts.isInTurn = waitsForTurn && TurnWait(status) != nil
         let isTurnFar = status.liveChain?.nextTurnInMS.map { $0.value > Self.longestWaitForTurnMS } ?? false
@@ -119,11 +119,11 @@ struct SwitchReader {
         return heads.filter { $0.blockNum > number }.min { $0.blockNum < $1.blockNum }?.reference
     }
 
-    var proof: FailoverOutcome.Proof? {
+    var proof: FailoverReport.Proof? {
         guard let base, let last = blocks[base], let first, first.block.reference.blockNum == base.blockNum &+ 1 else {
             return nil
         }
-        return FailoverOutcome.Proof(
+        return FailoverReport.Proof(
             last: base, first: first.block.reference, gapMS: first.block.time - last.time,
             source: "\(first.source.name) of \(record.to)", isIndependent: first.isIndependent)
     }

@@ -46,8 +46,8 @@ struct SwitchJob {
     /// A quorum, or as many as were ready when the operator accepted fewer.
     var neededNodeos: Int {
         guard let new = regions.first(where: { $0.name == record.to }) else { return 1 }
-        let readiness = NodeosReadiness(of: new, following: regions.first { $0.name == record.from })
-        return max(1, min(new.quorumOrMajority, readiness.ready.count))
+        let replication = StandbyReplication(of: new, following: regions.first { $0.name == record.from })
+        return max(1, min(new.quorumOrMajority, replication.caughtUp.count))
     }
 
     /// Why a forced switch that has not activated its region yet must not be resumed. Its operator has accepted a loss only
@@ -74,7 +74,7 @@ final class SwitchRun {
     private var engine: RegionSwitch
     private var reader: SwitchReader
 
-    private var finishedSteps: [FailoverOutcome.FinishedStep] = []
+    private var finishedSteps: [FailoverReport.FinishedStep] = []
     private var current: (step: Step, region: String, since: Int64)?
     private var stage: SwitchStage?
     /// The last note about the current step, which is not repeated.
@@ -104,10 +104,10 @@ final class SwitchRun {
         if let base = job.base { reader.blocks[base.reference] = base }
     }
 
-    func run() -> FailoverOutcome {
+    func run() -> FailoverReport {
         var outcome = drive()
         finishStep()
-        outcome.id = record.id
+        outcome.operation = record.id
         outcome.region = record.to
         outcome.steps = finishedSteps
         outcome.proof = reader.proof
@@ -116,7 +116,7 @@ final class SwitchRun {
 
     /// Why the engine would not even begin; nil if it would. This sends nothing. The regions' reports show more than their
     /// statuses, from which `Preflight` judges.
-    func objection() -> FailoverOutcome? {
+    func objection() -> FailoverReport? {
         while true {
             let (from, to) = reader.read(for: engine)
             switch engine.next(from: from, to: to, at: now) {
@@ -127,7 +127,7 @@ final class SwitchRun {
         }
     }
 
-    private func drive() -> FailoverOutcome {
+    private func drive() -> FailoverReport {
         while true {
             // The first ^C rolls back. After the second, the regions are read once more, and nothing is sent.
             let interruptions = runner.interruptions()
@@ -184,7 +184,7 @@ final class SwitchRun {
             engine.refused(request, because: why)
         case .postponed, .refused, .failed:
             note(why)
-            engine.refused(request, with: reply.name, because: why)
+            engine.refused(request, with: reply.cause.name ?? "", because: why)
         }
     }
 
@@ -231,36 +231,35 @@ final class SwitchRun {
 
     // MARK: - Outcome
 
-    private func outcome(of ending: SwitchEnding) -> FailoverOutcome {
+    private func outcome(of ending: SwitchEnding) -> FailoverReport {
         switch ending {
         case .done(let isWitnessed, let gapMS, let text):
             let gap = gapMS.map { "; the gap is \(tenths(Double($0)))" } ?? ""
             let evidence = reader.proof?.text ?? text + (isWitnessed ? gap : ": see prodha status")
             let late = runner.interruptions() > 0 ? "it was too late to roll back: " : ""
-            var outcome = FailoverOutcome(.done, "\(late)\(record.to) is active now; \(evidence)")
+            var outcome = FailoverReport(.done, "\(late)\(record.to) is active now; \(evidence)")
             outcome.isWitnessed = isWitnessed
             return outcome
         case .rolledBack(let why):
-            return FailoverOutcome(.rolledBack, reason: "rolled_back", "rolled back: \(clause(why)). \(afterRollback)")
+            return FailoverReport(.rolledBack, "rolled back: \(clause(why)). \(afterRollback)")
         case .refused(let why) where denial != nil:
-            return FailoverOutcome(.refused(why, name: "unauthorized", as: .denied))
-        case .refused(let why): return FailoverOutcome(.refused(why))
+            return FailoverReport(.refused(.unauthorized, why, as: .denied))
+        case .refused(let why): return FailoverReport(.refused(.regionsObject, why))
         case .halfway(let why, let states, let remedy) where job.isSeen:
-            return FailoverOutcome(
-                .halfway, reason: "halfway", "halfway: \(clause(why)). \(states). \(remedy)\(lostRegionAdvice)")
+            return FailoverReport(.halfway, "halfway: \(clause(why)). \(states). \(remedy)\(lostRegionAdvice)")
         case .halfway(let why, _, let remedy):
-            return FailoverOutcome(
-                .unknown, reason: "outcome_unknown",
+            return FailoverReport(
+                .unknown, cause: .outcomeUnknown,
                 "unknown whether it has begun: \(clause(why)). \(remedy)\(lostRegionAdvice)")
         case .overtaken(let states, let remedy):
-            return FailoverOutcome(
-                .failed, reason: "overtaken",
+            return FailoverReport(
+                .failed, cause: .overtaken,
                 "somebody else changed the regions, so this switch cannot continue: \(states); \(remedy)")
         }
     }
 
-    private func denied(_ why: String) -> FailoverOutcome {
-        var outcome = FailoverOutcome.tokenRefused(why)
+    private func denied(_ why: String) -> FailoverReport {
+        var outcome = FailoverReport.tokenRefused(why)
         if job.isSeen {
             outcome.message +=
                 "; the switch is open as before: continue with it, or undo it, with a token that they take"
@@ -268,16 +267,16 @@ final class SwitchRun {
         return outcome
     }
 
-    private var interrupted: FailoverOutcome {
+    private var interrupted: FailoverReport {
         let remedy = SwitchEnding.waysOn
         if job.isSeen {
-            return FailoverOutcome(
-                .halfway, reason: "interrupted",
+            return FailoverReport(
+                .halfway, cause: .interrupted,
                 "left halfway, as you asked: \(states); \(remedy). \(SwitchEnding.endsByItself)")
         }
         return mayHaveChanged
-            ? FailoverOutcome(.unknown, reason: "interrupted", "interrupted; unknown whether it has begun: \(remedy)")
-            : FailoverOutcome(.refused("it was interrupted", name: "interrupted"))
+            ? FailoverReport(.unknown, cause: .interrupted, "interrupted; unknown whether it has begun: \(remedy)")
+            : FailoverReport(.refused(.interrupted, "it was interrupted"))
     }
 
     /// Advice for a region that seems lost. Empty while any of its peers answers, or the other region hears it.

@@ -97,7 +97,7 @@ extension Inspector {
         {
             return nil
         }
-        return .refused("a change needs the operator's token", name: "unauthorized", as: .denied)
+        return .refused(.unauthorized, "a change needs the operator's token", as: .denied)
     }
 
     /// For a command that has no outcome to print.

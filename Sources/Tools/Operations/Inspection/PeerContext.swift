@@ -8,7 +8,7 @@ public struct PeerContext: Sendable {
     /// The peers to call if neither `--config` nor `--peer` is given.
     public var defaultSource: PeerSource?
     /// Takes the outcome of a switch, which the console's `attach` repeats if the switch was detached.
-    public var keepOutcome: (@Sendable (FailoverOutcome) -> Void)?
+    public var keepOutcome: (@Sendable (FailoverReport) -> Void)?
     /// Supplies the console's API clients, whose connections stay open between commands.
     public var cachedInspector: (@Sendable (PeerSource, Duration, CredentialChoice) throws(CommandError) -> Inspector)?
 }

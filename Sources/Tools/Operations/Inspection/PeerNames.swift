@@ -56,7 +56,7 @@ extension RegionView {
                 peer.id.map { "\($0)" + (peer.host.map { " (\(printable($0, limit: 80)))" } ?? "") }
             })
         throw CommandError(
-            .usage, name: "unknown_peer",
+            .usage, cause: .unknownPeer,
             matches.isEmpty
                 ? "there is no peer \(shown) in \(label); there is \(ids)"
                 : "\(shown) can be \(peerNames(matches)) of \(label); give the id")

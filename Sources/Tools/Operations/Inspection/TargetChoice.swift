@@ -1,8 +1,9 @@
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import Checks
 import CommandKit
 import Configuration
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+import FoundationEssentials
 import Glibc
 import HTTP
 import NIOCore
@@ -33,10 +34,10 @@ public struct TargetChoice: Hashable, Sendable {
         case (.some, .some):
             throw Self.usage(
                 "--config and --peer are both given; give --config to ask every peer, or --peer to begin with one")
-        case (let file?, nil): return try Self.read(file, environment)
+        case (let file?, nil): return try Self.read(file, environment, on: machine)
         case (nil, let peer?): return try Self.seeds(peer.text, from: "--peer")
         case (nil, nil):
-            if let file = variable("PRODHA_CONFIG") { return try Self.read(file, environment) }
+            if let file = variable("PRODHA_CONFIG") { return try Self.read(file, environment, on: machine) }
             if let peer = variable("PRODHA_PEER") { return try Self.seeds(peer, from: "PRODHA_PEER") }
             let file: String?
             do throws(UsualFile.Ambiguous) {
@@ -44,7 +45,7 @@ public struct TargetChoice: Hashable, Sendable {
             } catch {
                 throw Self.usage("\(error)")
             }
-            if let file { return try Self.read(file, environment, otherwise: machine) }
+            if let file { return try Self.read(file, environment, on: machine) }
             let denial = UsualFile.denial(in: machine.folder)
             guard machine.hasAPI() else {
                 if let peerName, peerName.looksLikeHost {
@@ -75,6 +76,11 @@ public struct TargetChoice: Hashable, Sendable {
 
         var api: ServiceURL { ServiceURL(scheme: .http, endpoint: HostPort(host: "127.0.0.1", port: port)) }
 
+        func isOwn(_ file: String) -> Bool {
+            func resolved(_ path: String) -> URL { URL(filePath: path).resolvingSymlinksInPath() }
+            return (try? UsualFile.find(in: folder)).map(resolved) == resolved(file)
+        }
+
         /// An API with TLS closes the connection at once. Blocks.
         func rejectsPlainHTTP() -> Bool {
             let call = HTTPCall(.GET, api.appending(Endpoints.live.path), timeout: .seconds(2), repetition: .harmful)
@@ -101,8 +107,8 @@ public struct TargetChoice: Hashable, Sendable {
     }
 
     /// The peers go on with their old settings after a typo in their files, and must stay within the operator's reach.
-    /// - Parameter machine: its peer names the others, if the file cannot.
-    private static func read(_ file: String, _ environment: [String: String], otherwise machine: Machine? = nil)
+    /// - Parameter machine: its peer names the others, if its own file cannot. Another file may be of another group.
+    private static func read(_ file: String, _ environment: [String: String], on machine: Machine)
         throws(CommandError) -> PeerSource
     {
         let result = ConfigurationLoader.load(file: file, environment: environment, purpose: .tool)
@@ -113,12 +119,12 @@ public struct TargetChoice: Hashable, Sendable {
         var source: PeerSource
         if let directory = result.directoryDespiteErrors {
             source = .directory(directory)
-        } else if let machine, machine.hasAPI() {
+        } else if machine.isOwn(file), machine.hasAPI() {
             source = .api(machine.api)
             source.file = file
         } else {
             throw .badConfiguration(
-                "\(file) cannot be used: \(counted(errors.count, "error")); see prodha validate",
+                "\(file) cannot be used: \(counted(errors.count, "error")); see prodha validate, or give --peer HOST:PORT in its place",
                 findings: result.diagnostics)
         }
         source.errorOfFile = errors.first

@@ -83,7 +83,7 @@ extension Inspector {
             if Invocation.current.isStopped { throw unavailable("stopped waiting") }
             do {
                 return try choose(region, peer, LogRange(limit: 1)).0
-            } catch let error as CommandError where error.name == "unreachable" {
+            } catch let error as CommandError where error.kind == .unreachable {
                 Pause.until(.now + Self.logPollInterval)
             }
         }

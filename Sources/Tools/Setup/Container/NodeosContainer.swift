@@ -56,6 +56,7 @@ struct NodeosContainer: Hashable, Codable {
             let substitute = name == "snapshots-dir" ? "snapshots" : dataOnMachine.map { "\($0)/protocol_features" }
             guard let path = mounts.pathOnMachine(folder) ?? (Self.dispensable.contains(name) ? substitute : nil) else {
                 throw .refused(
+                    .cannotRestartNodeos,
                     "nodeos runs in a container, and where its \(name), \(folder), is on this machine is not known; add "
                         + "--\(name) with that path to --nodeos-command")
             }

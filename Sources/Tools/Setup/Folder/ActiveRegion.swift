@@ -27,6 +27,7 @@ struct ActiveRegion {
     func requireOther(than leaving: [String]) throws(CommandError) {
         guard let name, leaving.contains(name) else { return }
         throw .refused(
+            .neededByGroup,
             "\(name) is the active region. Switch to another one first, with prodha failover, and with --force if \(name) is lost"
         )
     }

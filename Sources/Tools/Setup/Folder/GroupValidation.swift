@@ -57,7 +57,7 @@ struct GroupValidation {
         let accepted = Set(old.errorsOfNodeos.map(\.key))
         let errors = new.errorsOfPeers + new.errorsOfNodeos.filter { !accepted.contains($0.key) }
         guard errors.isEmpty else {
-            throw .badConfiguration("the files would not be valid, so nothing was written", findings: errors)
+            throw .refused(.files, "the files would not be valid", as: .badConfiguration, findings: errors)
         }
     }
 

@@ -45,14 +45,18 @@ public enum ArchiveInstallation {
             !$0.name.hasSuffix("/") && access($0.name, F_OK) == 0 && !NewFile.holds($0.name, $0.bytes)
         }
         guard others.isEmpty else {
-            throw .cannotWrite(
-                "nothing was installed, because \(path) differs from \(enumeration(others.map(\.name))); take a change of "
-                    + "members with --update, one of keys with prodha key, or remove the files if no group uses them")
+            throw .refused(
+                .files,
+                "\(path) differs from \(enumeration(others.map(\.name))); take a change of "
+                    + "members with --update, one of keys with prodha key, or remove the files if no group uses them",
+                as: .cannotWrite)
         }
         if precedesCopy, let file = editedConfigFile(of: archive) {
-            throw .cannotWrite(
-                "nothing was installed, because \(file) was edited after its installation from this archive, and is the copy that "
-                    + "counts; do not copy nodeos.ini over it, or remove it if you want the archive's")
+            throw .refused(
+                .files,
+                "\(file) was edited after its installation from this archive, and is the copy that "
+                    + "counts; do not copy nodeos.ini over it, or remove it if you want the archive's", as: .cannotWrite
+            )
         }
         let service: NodeosService = try service(of: archive, user: choices.user, in: folder)
         if precedesCopy { try requireVisibleSocket(of: archive, service) }
@@ -144,9 +148,11 @@ public enum ArchiveInstallation {
             let container = service.configFile.flatMap({ try? NodeosProcess.all(reading: $0) })?.first?.container,
             container.mounts.pathOnMachine(socket) != socket
         else { return }
-        throw .badConfiguration(
-            "nothing was installed, because nodeos runs in a container, and the peer could not reach its socket, \(socket); "
-                + "mount \(NodeosFolders.sockets) at the same path, restart the container, and repeat this")
+        throw .refused(
+            .files,
+            "nodeos runs in a container, and the peer could not reach its socket, \(socket); "
+                + "mount \(NodeosFolders.sockets) at the same path, restart the container, and repeat this",
+            as: .badConfiguration)
     }
 
     /// What precedes the machine's other paths. Nil unless `root` is its usual folder, and this user may write beside it.

@@ -81,12 +81,12 @@ extension NodeosService {
     /// Refuses if systemd may kill the running nodeos while it writes its state, which would leave its database dirty.
     func requireTimeToStop() throws(CommandError) {
         let limit: StopLimit?
-        do { limit = try StopLimit(of: self) } catch { throw .refused("\(error)") }
+        do { limit = try StopLimit(of: self) } catch { throw .refused(.cannotRestartNodeos, "\(error)") }
         guard let limit, let file = configFile,
             let nodeos = (try? NodeosProcess.all(reading: file))?.lazy.compactMap(MachineNodeos.init).first,
             let shortage = limit.shortage(
                 forWriting: nodeos.layout.measuredStateFile?.inMemory == true ? 0 : nodeos.stateBytes)
         else { return }
-        throw .refused("\(shortage). Lift that limit first: \(limit.remedy)")
+        throw .refused(.cannotRestartNodeos, "\(shortage). Lift that limit first: \(limit.remedy)")
     }
 }

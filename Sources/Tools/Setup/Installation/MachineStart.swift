@@ -142,6 +142,7 @@ public struct MachineStart {
         var status = stat()
         guard stat(file, &status) == 0, status.st_mode & 0o044 == 0 else {
             throw .refused(
+                .cannotRestartNodeos,
                 "no nodeos runs that could show which user must read \(file) in its container. Start nodeos first; or give "
                     + "that file to the user with chown, and set its mode to 600")
         }

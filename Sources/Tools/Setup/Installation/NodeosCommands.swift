@@ -68,6 +68,7 @@ package struct NodeosCommands {
                 return
             }
             throw .refused(
+                .cannotRestartNodeos,
                 "a new container would lose \(folder), because that is not mounted; move it to a mounted folder, or, if the "
                     + "container is kept, \(remedy)")
         }
@@ -79,6 +80,7 @@ package struct NodeosCommands {
         let once = ["--rm"] + NodeosCommandLine.singleStartNames.map { "--\($0)" }
         guard let option = options.first(where: once.contains) else { return }
         throw .refused(
+            .cannotRestartNodeos,
             "the container \(name) has \(option), so it must not be started again, and setup has not recorded its script; \(remedy)"
         )
     }

@@ -92,6 +92,7 @@ package struct NodeosLaunch: Hashable, Codable {
         if named == container.dataFolder {
             guard let data = container.dataOnMachine, let file = files.nodeos.path else {
                 throw .refused(
+                    .cannotRestartNodeos,
                     "nodeos runs in a container, and where its data directory is on this machine is not known; give "
                         + "--nodeos-command the program, with --config-dir and --data-dir as paths of this machine")
             }
@@ -112,6 +113,7 @@ package struct NodeosLaunch: Hashable, Codable {
             fileNames(in: layout.blocks).isEmpty
         {
             throw .refused(
+                .cannotRestartNodeos,
                 "nodeos runs in a container, and has a state, but \(layout.blocks) is empty; add --blocks-dir with the path of "
                     + "its blocks on this machine to --nodeos-command")
         }
@@ -130,6 +132,7 @@ package struct NodeosLaunch: Hashable, Codable {
         }
         guard let missing else { return }
         throw .refused(
+            .cannotRestartNodeos,
             "nodeos has run, but its folder \(missing) is not on this machine. If that is a path of a container, add its option "
                 + "with the path on this machine to --nodeos-command, as in --blocks-dir /srv/blocks; otherwise make the folder"
         )

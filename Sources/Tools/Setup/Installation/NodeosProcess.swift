@@ -56,8 +56,7 @@ public struct NodeosProcess {
     public func stop() throws(CommandError) {
         guard kill(id, SIGTERM) == 0 || errno == ESRCH else {
             throw CommandError(
-                .failed, name: "not_stopped",
-                "cannot stop process \(id): \(errorText()); run this as root (sudo)")
+                .failed, cause: .notStopped, "cannot stop process \(id): \(errorText()); run this as root (sudo)")
         }
         try wait { $0.isRunning ? "ends and writes its state" : nil }
     }
@@ -93,8 +92,7 @@ public struct NodeosProcess {
         }
         guard outcome.value != nil else {
             throw CommandError(
-                .failed, name: "not_stopped",
-                "process \(id) has not ended yet; see nodeos's log, and repeat this")
+                .failed, cause: .notStopped, "process \(id) has not ended yet; see nodeos's log, and repeat this")
         }
     }
 

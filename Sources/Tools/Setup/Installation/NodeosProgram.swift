@@ -81,6 +81,7 @@ extension NodeosService {
             let account = script.isForRoot ? Account(user: 0) : account, program.isMissing(for: account)
         else { return }
         throw .refused(
+            .cannotRestartNodeos,
             "\(script.path) calls \(program.name), which is not in the PATH of a login as \(account.name). Write its whole path "
                 + "into the script, or set PATH in that user's .profile, or give --restart the command that starts nodeos"
         )

@@ -129,7 +129,7 @@ extension PeerFiles {
         }
         guard lockFile(descriptor) else {
             close(descriptor)
-            throw .refused("another prodha key, reinit or restart runs on this machine; wait for its end")
+            throw .refused(.otherWork, "another prodha key, reinit or restart runs on this machine; wait for its end")
         }
         return descriptor
     }

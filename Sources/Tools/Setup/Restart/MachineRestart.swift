@@ -66,10 +66,8 @@ public struct MachineRestart {
             try sequence.begin(.restart, stopsNodeos: plan.nodeos != nil)
         } catch {
             guard before.maintenancePurpose == .restart else { throw error }
-            var error = error
             let start = plan.restartPeer != nil && !peer.nodeos.runs ? "; prodha restart nodeos starts its nodeos" : ""
-            error.reason += ". An earlier restart has left \(name) in maintenance\(start)"
-            throw error
+            throw error.followed(by: "An earlier restart has left \(name) in maintenance\(start)")
         }
         do throws(CommandError) {
             try restart(before, sequence)

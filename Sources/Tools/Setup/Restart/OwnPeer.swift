@@ -63,7 +63,7 @@ struct RunningOwnPeer: OwnPeer {
         defer { line.clear() }
         let result: CommandResult = OperationRunner(inspector, progress: { line.show($0) })
             .setMaintenance(of: PeerName(id: id), isOn: isOn, OperationRequest(metadata))
-        guard result.kind.isSuccess else { throw CommandError(result.kind, name: result.reason, result.message) }
+        guard result.kind.isSuccess else { throw CommandError(result.kind, cause: result.cause, result.message) }
     }
 
     func run(_ commands: [ShellCommand]) throws(CommandError) { try MachineShell.run(commands) }

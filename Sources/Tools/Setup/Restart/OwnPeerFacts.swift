@@ -89,33 +89,8 @@ extension OwnPeerFacts {
     }
 }
 
-extension Finding {
-    /// No wait on one machine ends what follows from another peer's fault.
-    fileprivate var isOwn: Bool { (cause?.peer ?? peer) == peer }
-}
-
 extension StatusDocument {
-    /// In blocks. A nodeos votes for each block while the chain counts its key.
-    private static let voteLag: UInt32 = 12
-
     fileprivate var signingKeys: [PublicKey] {
         (nodeos?.signer?.publicKeys ?? []).compactMap { try? PublicKey(text: $0) }
-    }
-
-    /// Nil without a p2p gate, which alone sees the votes.
-    private var isVoting: Bool? {
-        guard let nodeos, nodeos.p2p != nil else { return nil }
-        let head = nodeos.head?.blockNum ?? 0
-        return nodeos.finalizers.contains { head - min(head, $0.lastVoteBlockNum) <= Self.voteLag }
-    }
-
-    /// Peer 1 hands over to peer 2, which activates its own key a minute later. If peer 1's nodeos stopped at once, the
-    /// producer would not vote until peer 2 had noticed that, and the chain had taken the new key.
-    func votes(untilReplacedBy leader: StatusDocument) -> Bool {
-        // Only a leader that may produce activates its key.
-        guard let activation = leader.nodeos?.finalizerActivation, leader.production.regionActive,
-            !leader.production.paused, isVoting ?? (nodeos?.finalizerActivation != nil)
-        else { return false }
-        return activation.state != .active || leader.isVoting == false
     }
 }

@@ -104,7 +104,8 @@ package struct RestartSequence {
     static func refusal(_ error: CommandError) -> CommandError {
         if Invocation.current.isStopped { return interruption }
         if [.denied, .unreachable].contains(error.kind) { return error }
-        return .refused("a restart could cost blocks or votes: \(error). To continue all the same, give --force")
+        return .refused(
+            .neededByGroup, "a restart could cost blocks or votes: \(error). To continue all the same, give --force")
     }
 
     /// For a command that has ended halfway.

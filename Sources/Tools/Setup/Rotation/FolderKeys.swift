@@ -65,6 +65,7 @@ public struct FolderKeys {
                 .wait(atMost: MachineKeys.usualWait, ask: askChain)
         } else if !removed.isEmpty, !isUnchecked {
             throw .refused(
+                .keyNeeded,
                 "the chain may still need \(removed.listed); give --nodeos-url, or --accept unchecked-keys if prodha key prune "
                     + "has succeeded on the machines")
         }

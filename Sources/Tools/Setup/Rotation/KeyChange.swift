@@ -78,6 +78,7 @@ enum KeyChange {
             let left = keys.filter { kept.contains($0.publicKey) }
             guard !left.isEmpty else {
                 throw .refused(
+                    .keyNeeded,
                     "\(owner) has only \(keys.map(\.publicKey).listed), and would have no key left; add the new one first"
                 )
             }

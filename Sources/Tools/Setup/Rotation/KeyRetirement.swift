@@ -62,13 +62,13 @@ struct KeyRetirement {
         let outcome = try Poll(every: Self.interval, timeout: limit).run { () throws(CommandError) -> Poll.Step<Void> in
             switch state.judge(try ask(producers)) {
             case .safe: return .done(())
-            case .refuse(let reason): throw .refused(reason)
+            case .refuse(let reason): throw .refused(.keyNeeded, reason)
             case .wait(let reason): return .waiting(reason)
             }
         }
         switch outcome {
         case .done: return
-        case .timedOut(let reason), .interrupted(let reason): throw .refused("\(reason); repeat this later")
+        case .timedOut(let reason), .interrupted(let reason): throw .refused(.keyNeeded, "\(reason); repeat this later")
         }
     }
 }

@@ -63,6 +63,7 @@ public struct MachineKeys {
             try commands.requireSafety(keepsState: !options.isForced)
             guard hasP2PGate || before.nodeID != nil || before.fault != nil || options.isForced else {
                 throw .refused(
+                    .cannotRestartNodeos,
                     "a restart could not be verified, because there is no p2p gate, and not exactly one nodeos here reads \(files.nodeos.name). "
                         + "To trust the restart command, give --force")
             }
@@ -120,7 +121,7 @@ public struct MachineKeys {
         let kept = try files.keys(after: change).map(\.publicKey)
         let running = try peer.facts().keys
         if let key = kept.first(where: { !running.contains($0) || !files.providers.keys.contains($0) }) {
-            throw .refused("\(name) or its nodeos does not have \(key) yet; run prodha key add first")
+            throw .refused(.keyNeeded, "\(name) or its nodeos does not have \(key) yet; run prodha key add first")
         }
         let removed = (files.signer.keys.map(\.publicKey) + running + files.providers.keys).uniqued().filter {
             !kept.contains($0)

@@ -276,13 +276,13 @@ import Vocabulary
     @Test func aLonePeerIsNotToldToGoOnBesideASecondGroup() {
         var group = Group { for id in [2, 3] { $0.kill(id) } }
         group.loseLeader(1)
-        func refusal() -> String? {
+        func refusal() -> FailureCause? {
             guard case .failure(let error) = group.view.regions[0].survivor(isForced: false) else { return nil }
-            return error.name
+            return error.cause
         }
         #expect(group.status.contains("survive") && refusal() == nil, "\(group.status)")
         group.peers[0].evidence.peersOfOtherGroups = [2, 3]
-        #expect(!group.status.contains("survive") && refusal() == "two_groups", "\(group.status)")
+        #expect(!group.status.contains("survive") && refusal() == .twoGroups, "\(group.status)")
     }
 
     @Test(arguments: (ofPeers + ofNodeos).indices) func aPeerReportsEachFaultThatItsGuardCannotSee(_ index: Int) throws

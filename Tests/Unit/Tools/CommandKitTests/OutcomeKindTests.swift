@@ -16,8 +16,10 @@ import Testing
 
     @Test(arguments: OutcomeKind.allCases.filter { !$0.isSuccess })
     func aRefusalKeepsItsKindAndItsReason(_ kind: OutcomeKind) {
-        let error = CommandError.refused("the disk is full", as: kind)
-        #expect(error.kind == kind && error.reason == "the disk is full")
+        let error = CommandError.refused(.noRoom, "the disk is full", as: kind)
+        #expect(
+            error.kind == kind && error.cause == .noRoom && error.name == kind.rawValue
+                && error.reason == "the disk is full")
         #expect("\(error)" == "nothing was done: the disk is full")
         #expect("\(CommandError(kind, "the disk is full"))" == "the disk is full")
     }

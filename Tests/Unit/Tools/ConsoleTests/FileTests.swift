@@ -19,7 +19,7 @@ private func folder() throws -> String {
         #expect(LastSwitch(folder: folder) == nil)
         let writer = try #require(LastSwitch.Writer(folder: folder, id: "s"))
         #expect(LastSwitch(folder: folder) == .running)
-        let outcome = FailoverOutcome(.rolledBack, "rolled back:\nwest refused")
+        let outcome = FailoverReport(.rolledBack, "rolled back:\nwest refused")
         writer.end(with: outcome)
         #expect(LastSwitch(folder: folder) == .ended(.init(outcome)) && LastSwitch.Outcome(outcome).exitCode == 4)
     }
@@ -27,7 +27,7 @@ private func folder() throws -> String {
     @Test func aSwitchWhoseSessionHasEndedDoesNotShowAnEarlierOutcome() throws {
         let folder = try folder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        LastSwitch.Writer(folder: folder, id: "first")?.end(with: FailoverOutcome(.done, "done"))
+        LastSwitch.Writer(folder: folder, id: "first")?.end(with: FailoverReport(.done, "done"))
         _ = LastSwitch.Writer(folder: folder, id: "second")
         #expect(LastSwitch(folder: folder) == .abandoned(id: "second"))
     }

@@ -26,7 +26,7 @@ struct Operator: Sendable {
 
     init(_ fakes: FakeRegions) { self.fakes = fakes }
 
-    func callAsFunction(_ request: FailoverRequest) async throws -> FailoverOutcome {
+    func callAsFunction(_ request: FailoverRequest) async throws -> FailoverReport {
         let source = try fakes.source()
         return await withCheckedContinuation { continuation in
             Thread.detachNewThread {
@@ -51,7 +51,7 @@ struct Operator: Sendable {
 
 /// Checks that at most one region is active, no switch is open, and no block is lost.
 func expectSettled(
-    _ fakes: FakeRegions, _ outcome: FailoverOutcome, _ comment: String,
+    _ fakes: FakeRegions, _ outcome: FailoverReport, _ comment: String,
     _ location: SourceLocation = #_sourceLocation
 ) {
     fakes.deliverTheRest()

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Checks
 import CommandKit
 import NIOConcurrencyHelpers
 import Testing
@@ -60,7 +61,8 @@ import Testing
         fakes.change { $0.regions["west"]?.isSilent = true }
         let refused = try await Operator(fakes)(dry)
         #expect(
-            refused.kind == .refused && refused.kind.exitCode == 3 && refused.reason == "unreachable")
+            refused.kind == .refused && refused.kind.exitCode == 3 && refused.cause == .reported(Check.unreachable.name)
+        )
         #expect(fakes.world.requests == 0)
     }
 

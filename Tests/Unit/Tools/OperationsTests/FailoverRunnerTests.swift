@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
 import CommandKit
 import Foundation
 import LongProofs
@@ -64,7 +65,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         // Both logs say how it ended, and by whom it was begun.
         for region in ["east", "west"] {
             let end = try #require(fakes[region].ended.first)
-            #expect(end.result == .done && end.id == outcome.id)
+            #expect(end.result == .done && end.id == outcome.operation)
             #expect(fakes[region].enders.first == "alice@ops-1")
             #expect(end.gapMS == proof.gapMS, "\(region)")
         }
@@ -113,7 +114,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         var request = drill
         request.acceptsFaults = true
         let outcome = try await Operator(fakes)(request)
-        #expect(outcome.kind == .failed && outcome.reason == "no_block", "\(outcome.message)")
+        #expect(outcome.kind == .failed && outcome.cause == .noBlock, "\(outcome.message)")
         #expect(fakes["east"].standing == .active && fakes["west"].doneKinds == [.planned, .planned])
     }
 
@@ -131,7 +132,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         let fakes = try await FakeRegions()
         fakes.change { $0.refuseActivation = { $0 == "east" } }
         let outcome = try await Operator(fakes)(drill)
-        #expect(outcome.kind == .failed && outcome.kind.exitCode == 1 && outcome.reason == "not_back")
+        #expect(outcome.kind == .failed && outcome.kind.exitCode == 1 && outcome.cause == .notBack)
         // The fake region makes blocks as it is asked, and a slow machine asks more often.
         let last = fakes["east"].head.number
         #expect(outcome.message.hasPrefix("drill failed; there: block \(last) was the last"), "\(outcome.message)")
@@ -182,7 +183,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
             }
         }
         let outcome = try await alice(drill)
-        #expect(outcome.kind == .failed && outcome.reason == "not_back", "\(outcome.kind) \(outcome.message)")
+        #expect(outcome.kind == .failed && outcome.cause == .notBack, "\(outcome.kind) \(outcome.message)")
         #expect(outcome.message.contains("Not back: interrupted before the way back began. active now: west"))
         #expect(fakes["west"].standing == .active && fakes.world.requests == 8)
     }
@@ -334,7 +335,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         bob.who = "bob@ops-2"
         let refused = try await bob(planned)
         #expect(refused.kind == .refused && refused.kind.exitCode == 3)
-        #expect(refused.reason == "switch_running")
+        #expect(refused.cause == .reported(Check.switchRunning.name))
         #expect(
             refused.message.contains("a planned switch from east to west by alice@ops-1"),
             "\(refused.message)")
@@ -443,7 +444,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
             world.regions["east"]?.standing = .standby
         }
         let stuck = try await Operator(fakes)(resume)
-        #expect(stuck.kind == .failed && stuck.reason == "overtaken", "\(stuck.message)")
+        #expect(stuck.kind == .failed && stuck.cause == .overtaken, "\(stuck.message)")
         #expect(stuck.message.contains("failover --region R --accept-loss"), "\(stuck.message)")
         #expect(stuck.message.contains("still open: prodha failover --rollback"), "\(stuck.message)")
         #expect(!stuck.message.contains("--force"), "both answer: \(stuck.message)")

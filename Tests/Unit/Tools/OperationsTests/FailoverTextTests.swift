@@ -28,7 +28,7 @@ import Vocabulary
         let fakes = try await FakeRegions()
         fakes.change { $0.regions["east"]?.isSilent = true }
         let outcome = try await Operator(fakes)(FailoverRequest(.forced, region: "west", isDryRun: true))
-        let text = Report<FailoverOutcome>(format: .table, width: width).text(outcome, isVerbose: isVerbose)
+        let text = Report<FailoverReport>(format: .table, width: width).text(outcome, isVerbose: isVerbose)
         #expect(text.split(separator: "\n").allSatisfy { $0.count <= width }, "\(text)")
         let words = text.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         #expect(words.contains("Unreachable is not stopped") && words.contains("heard it 7.0 s ago"), "\(text)")

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
 import CommandKit
 import Foundation
 import LongProofs
@@ -44,7 +45,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         alice.typed = ["west", "accept loss"]
         alice.onProgress = { fakes.change { $0.regions["east"]?.isSilent = false } }
         let outcome = try await alice(FailoverRequest(.forced, region: "west", acceptsLoss: true))
-        #expect(outcome.reason == "reachable" && fakes.world.changes.isEmpty, "\(outcome.message)")
+        #expect(outcome.cause == .reported(Check.reachable.name) && fakes.world.changes.isEmpty, "\(outcome.message)")
     }
 
     /// The new region's head may be older than its activation.
@@ -136,7 +137,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         // Its peers still answer the checks that follow the question.
         alice.onProgress = { fakes.change { $0.regions["west"]?.answersLeft = 3 } }
         let outcome = try await alice(FailoverRequest(.forced, region: "west", acceptsLoss: true))
-        #expect(outcome.kind == .refused && outcome.message.contains("blocks still arrive"), "\(outcome.message)")
+        #expect(outcome.kind == .refused && outcome.cause == .reported(Check.blocksArrive.name), "\(outcome.message)")
     }
 
     @Test func aPlannedSwitchThatWasForcedOnIsResumedWithoutTheOldRegion() async throws {

@@ -423,7 +423,9 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         }
         for broken in [peers.replacing("address", with: "adress"), peers + " ]["] {
             #expect(try source(broken).targets.map(\.api?.endpoint.port) == [port], "this machine's peer")
-            #expect(throws: CommandError.self) { try source(broken, config: path) }
+            #expect(try source(broken, config: path).targets.map(\.api?.endpoint.port) == [port])
+            try broken.write(toFile: path + ".other.yaml", atomically: true, encoding: .utf8)
+            #expect(throws: CommandError.self, "of another group") { try source(broken, config: path + ".other.yaml") }
         }
     }
 

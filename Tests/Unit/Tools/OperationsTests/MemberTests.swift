@@ -145,7 +145,8 @@ private final class FakeGroup: Sendable {
             runner.add(MemberAddRequest(id: 4, address: "10.0.0.9:8988"), request)
         }
         #expect(
-            elsewhere.kind == .refused && elsewhere.message.contains("with the address 10.0.0.4:8988"), "\(elsewhere)")
+            elsewhere.kind == .refused && elsewhere.cause == .peerError(.memberRefused)
+                && elsewhere.message.contains("with the address 10.0.0.4:8988"), "\(elsewhere)")
     }
 
     @Test func aNewPeerStaysAMemberWhenTheWaitForItTimesOut() async throws {
@@ -189,7 +190,7 @@ private final class FakeGroup: Sendable {
     @Test func theLeaderOfThreePeersIsNotRemoved() async throws {
         let group = try await FakeGroup()
         let refused = try await group.run { $0.remove("1", $1) }
-        #expect(refused.kind == .refused && refused.reason == ErrorKind.memberRefused.name, "\(refused)")
+        #expect(refused.kind == .refused && refused.cause == .peerError(.memberRefused), "\(refused)")
         #expect(group.requests == [])
         let unknown = try await group.run { [four] in
             $0.replace("9", with: four, $1)

@@ -333,7 +333,7 @@ private func look(_ reports: [StatusReply]) -> RegionStatus { RegionStatus(name:
     @Test func confirmIsRefusedWhileAnotherRegionIsActive() async throws {
         let fakes = try await FakeRegions()
         let refused = try await confirm(fakes, region: "west")
-        #expect(refused.kind == .refused && refused.reason == "other_region_active", "\(refused.message)")
+        #expect(refused.kind == .refused && refused.cause == .peerError(.otherRegionActive), "\(refused.message)")
         #expect(refused.message.contains("east says that it is active"))
         #expect(fakes.world.requests == 0)
     }

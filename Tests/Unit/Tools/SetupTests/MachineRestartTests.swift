@@ -74,7 +74,7 @@ private final class Machine: OwnPeer {
         try step("start") { (nodeosRuns, state.nodeID) = (true, "\(steps.count)") }
     }
 
-    func restart(isDryRun: Bool = false) -> (code: Int32, text: String) {
+    func restart(isDryRun: Bool = false) -> (code: Int32, text: String, cause: FailureCause?) {
         isStopped.withLockedValue { $0 = false }
         var invocation = Invocation.current
         invocation.shouldStop = { [isStopped] in isStopped.withLockedValue { $0 } }
@@ -86,9 +86,9 @@ private final class Machine: OwnPeer {
                     nodeos: isWitness || options.subject == .peer ? nil : commands, options)
                 let restart = MachineRestart(plan: plan, peer: self, options: options, validate: { self.findings })
                 let report = try isDryRun ? restart.run(confirm: nil) : restart.run { _ in }
-                return (0, report.lines.joined(separator: "\n"))
+                return (0, report.lines.joined(separator: "\n"), nil)
             } catch {
-                return (error.exitCode, error.description)
+                return (error.exitCode, error.description, error.cause)
             }
         }
     }
@@ -134,7 +134,7 @@ private final class Machine: OwnPeer {
     @Test func aStatusWithoutTheOwnMaintenanceAllowsNoRestart() throws {
         let machine = try Machine()
         machine.afterStep = { [unowned machine] _ in machine.state.isInMaintenance = false }
-        #expect(machine.restart().code == 3 && machine.steps == ["on"])
+        #expect(machine.restart().cause == .neededByGroup && machine.steps == ["on"])
     }
 
     /// No time at all is allowed without progress.
@@ -153,7 +153,9 @@ private final class Machine: OwnPeer {
         let machine = try Machine(.nodeos)
         machine.state.awaitsFinalizerKey = true
         let result = machine.restart()
-        #expect(result.code == 3 && result.text.contains("finalizer key") && machine.steps == ["on", "off"])
+        #expect(
+            result.code == 3 && result.cause == .neededByGroup && result.text.contains("finalizer key")
+                && machine.steps == ["on", "off"])
         var looks = 0
         machine.options.wait = .seconds(60)
         machine.beforeLook = { [unowned machine] in
@@ -201,7 +203,9 @@ private final class Machine: OwnPeer {
         } else {
             machine.state.indispensability = "no"
         }
-        #expect(machine.restart(isDryRun: true).code == 3 && machine.restart().code == 3 && machine.steps.isEmpty)
+        #expect(
+            machine.restart(isDryRun: true).cause == .neededByGroup && machine.restart().cause == .neededByGroup
+                && machine.steps.isEmpty)
         machine.options.isForced = true
         #expect(machine.restart().code == 0 && machine.steps == Self.allSteps)
     }
@@ -210,14 +214,14 @@ private final class Machine: OwnPeer {
         let machine = try Machine()
         machine.handsOver = isRace
         machine.afterStep = { [unowned machine] _ in machine.state.othersInMaintenance = isRace ? [1] : [] }
-        #expect(machine.restart().code == 3 && machine.steps == ["on", "off"])
+        #expect(machine.restart().cause == .neededByGroup && machine.steps == ["on", "off"])
     }
 
     @Test func aStoppedNodeosIsStartedAlthoughTheGroupIsDegraded() throws {
         let machine = try Machine()
         (machine.nodeosRuns, machine.state.indispensability) = (false, "peer 1 is down")
         machine.state.indispensabilityOfPeer = "peer 1 is down"
-        #expect(machine.restart().code == 3)
+        #expect(machine.restart().cause == .neededByGroup)
         machine.options.subject = .nodeos
         #expect(machine.restart().code == 0 && machine.nodeosRuns)
     }
@@ -254,7 +258,9 @@ private final class Machine: OwnPeer {
         _ = machine.restart()
         (machine.state.indispensability, machine.state.indispensabilityOfPeer) = ("peer 1 is down", "peer 1 is down")
         let result = machine.restart()
-        #expect(result.code == 3 && result.text.contains("prodha restart nodeos") && machine.state.isInMaintenance)
+        #expect(
+            result.code == 3 && result.cause == .neededByGroup && result.text.contains("prodha restart nodeos")
+                && machine.state.isInMaintenance)
     }
 
     @Test func anOperatorsMaintenanceStays() throws {

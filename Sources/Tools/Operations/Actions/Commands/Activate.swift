@@ -36,7 +36,7 @@ extension OperationRunner {
             // The request names the epoch from before the wait for the old producer, so epoch 0 would be refused afterwards.
             guard region.epoch != .unset else {
                 throw attempt.retry(
-                    after: .refused("the group has not begun yet: \(region.synopsis)", name: ErrorKind.busy.name))
+                    after: .refused(.peerError(.busy), "the group has not begun yet: \(region.synopsis)"))
             }
             if let old, takeOver == nil { takeOver = try TakeOver(afterEndOf: old, attempt) }
 
@@ -47,9 +47,8 @@ extension OperationRunner {
             let reply: PeerReply = try attempt.post(Endpoints.activate, change, extraMS: Self.searchMS)
             try takeOver?.waitOut(reply, attempt)
             // After its whole search, the leader answers `busy` with the obstacle that it has met.
-            if reply.name == ErrorKind.busy.name, sentAt.duration(to: .now) >= .milliseconds(Self.searchMS) {
-                throw CommandError.refused(
-                    "the leader found no block to start at: \(reply.text)", name: "no_start_block")
+            if reply.cause == .peerError(.busy), sentAt.duration(to: .now) >= .milliseconds(Self.searchMS) {
+                throw CommandError.refused(.noStartBlock, "the leader found no block to start at: \(reply.text)")
             }
             return attempt.resultOfActivity(try attempt.answer(in: reply))
         }
@@ -78,7 +77,7 @@ private struct TakeOver {
         do { watch = try ListenerWatch(old, attempt.run.runner.inspector) } catch {
             if Invocation.current.isStopped { throw attempt.run.interruption }
             throw CommandError.refused(
-                "\(old) \(error). If that nodeos has ended already, leave out --take-over", name: "no_producer")
+                .noProducer, "\(old) \(error). If that nodeos has ended already, leave out --take-over")
         }
         if let warning = attempt.region.waitForOldNodeos(at: old) { Invocation.current.announce(warning) }
         Invocation.current.announce("Ready. Now restart the nodeos at \(old) with its new configuration.")
@@ -95,14 +94,14 @@ private struct TakeOver {
 
     /// The other region's report and the epoch change by themselves once the old producer has ended.
     mutating func waitOut(_ reply: PeerReply, _ attempt: Attempt) throws {
-        let passing: [String] = [ErrorKind.otherRegionSilent.name, ErrorKind.epochChanged.name]
-        guard reply.kind == .postponed || passing.contains(reply.name) else { return }
+        let passing: [FailureCause] = [.peerError(.otherRegionSilent), .peerError(.epochChanged)]
+        guard reply.kind == .postponed || passing.contains(reply.cause) else { return }
         let obstacle: String = "\(try attempt.leader().target.name): \(reply.text)"
         // A take-over can wait for minutes, and a script's log has no progress line.
         if toldObstacles.insert(obstacle.filter { !$0.isNumber }).inserted {
             Invocation.current.announce("Still waiting: \(obstacle)")
         }
-        throw attempt.retry(after: .refused(obstacle, name: reply.name))
+        throw attempt.retry(after: .refused(reply.cause, obstacle))
     }
 }
 

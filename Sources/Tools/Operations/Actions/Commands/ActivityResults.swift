@@ -13,8 +13,8 @@ extension Attempt {
         guard let production = region.leaderStatus?.production, production.epoch.isSet else { return nil }
         guard region.openSwitch == nil else {
             throw .refused(
-                "a switch has begun and not ended; finish it with prodha failover --resume or --rollback",
-                name: ErrorKind.switchRunning.name)
+                .peerError(.switchRunning),
+                "a switch has begun and not ended; finish it with prodha failover --resume or --rollback")
         }
         guard region.standing == (active ? .active : .standby) else { return nil }
         let state: String = production.regionActive ? "active" : "standby"

@@ -34,8 +34,9 @@ extension OperationRunner {
             if let members = attempt.members, let member = members.members.first(where: { $0.id == new.id }) {
                 guard member.address == new.address else {
                     throw CommandError.refused(
-                        "peer \(new.id) is a member of \(region.label) already, with the address \(printable(member.address))",
-                        name: ErrorKind.memberRefused.name)
+                        .peerError(.memberRefused),
+                        "peer \(new.id) is a member of \(region.label) already, with the address \(printable(member.address))"
+                    )
                 }
                 return attempt.run.added(new.id, members, .unchanged)
             }
@@ -86,7 +87,7 @@ extension OperationRunner {
                 case nil where unknown < Self.maxMissingPolls: unknown += 1
                 case nil:
                     outcome.kind = .failed
-                    outcome.reason = "member_removed"
+                    outcome.cause = .memberRemoved
                     outcome.message = "peer \(member.id) was removed from the group meanwhile"
                     return .done(())
                 }
@@ -123,7 +124,7 @@ extension OperationRunner {
         guard added.kind.isSuccess else { return added }
         guard added.hasVote else {
             added.kind = .failed
-            added.reason = "no_vote_yet"
+            added.cause = .noVoteYet
             added.message += ". Peer \(printable(old.text)) stays until then: give the same command again to continue"
             return added
         }

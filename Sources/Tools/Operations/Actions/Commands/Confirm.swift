@@ -21,7 +21,7 @@ extension OperationRunner {
             if let other = region.signOfOtherActiveRegion {
                 attempt.run.remark = nil
                 throw CommandError.refused(
-                    "\(other); stop it first, or switch with prodha failover", name: ErrorKind.otherRegionActive.name)
+                    .peerError(.otherRegionActive), "\(other); stop it first, or switch with prodha failover")
             }
             try attempt.confirm(.confirming(region.label))
             var change: RegionRequest = RegionRequest(expects: region.epoch)

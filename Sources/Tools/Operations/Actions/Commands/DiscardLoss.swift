@@ -31,7 +31,7 @@ extension OperationRunner {
                 let absence: String = "no record of a loss at epoch \(epoch) was found in \(region.label)"
                 let text: String = ([absence] + others + remaining).joined(separator: "; ")
                 if silent.isEmpty { return run.unchanged(text) }
-                throw .refused(text, as: .unreachable)
+                throw .refused(.noAnswer, text, as: .unreachable)
             }
             let question: ConfirmationPrompt = .discardingLoss(atEpoch: epoch, in: region.label)
             guard ask.map({ question.isConfirmed(by: $0(question.prompt)) }) ?? true else { throw .notConfirmed() }
@@ -48,7 +48,7 @@ extension OperationRunner {
             let text = "the record of the loss at epoch \(epoch) is deleted at \(peerNames(done)) of \(region.label)"
             guard remaining.isEmpty else {
                 let rest = remaining.joined(separator: "; ")
-                return run.result(.halfway, reason: "peers_remain", "\(text); \(rest); repeat the command later")
+                return run.result(.halfway, cause: .peersRemain, "\(text); \(rest); repeat the command later")
             }
             return run.done(text)
         } catch {

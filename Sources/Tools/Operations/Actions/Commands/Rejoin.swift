@@ -35,10 +35,10 @@ extension OperationRunner {
             guard !peers.isEmpty else {
                 if let peer {
                     let id = try region.id(ofPeer: peer)
-                    throw .refused("peer \(id) of \(region.label) does not answer", as: .unreachable)
+                    throw .refused(.noAnswer, "peer \(id) of \(region.label) does not answer", as: .unreachable)
                 }
                 if region.leader != nil { return run.unchanged("no peer that answers is superseded") }
-                throw .refused("no peer that answers has heard of a survivor", name: "no_survivor")
+                throw .refused(.noSurvivor, "no peer that answers has heard of a survivor")
             }
             let question: ConfirmationPrompt = .rejoining(region.label)
             guard ask.map({ question.isConfirmed(by: $0(question.prompt)) }) ?? true else { throw .notConfirmed() }

@@ -43,8 +43,8 @@ extension OperationRunner {
                 // The group would refuse the removal only after the hand-over.
                 guard attempt.members?.members.count(where: \.voter) ?? 0 > Self.fewestVoters else {
                     throw CommandError.refused(
-                        "a group has at least \(Self.fewestVoters) peers with a vote: add another one first",
-                        name: ErrorKind.memberRefused.name)
+                        .peerError(.memberRefused),
+                        "a group has at least \(Self.fewestVoters) peers with a vote: add another one first")
                 }
                 try attempt.handOver()
             }

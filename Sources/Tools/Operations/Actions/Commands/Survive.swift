@@ -21,21 +21,21 @@ extension ConfirmationPrompt {
 extension RegionView {
     /// The peer with a nodeos and the longest log, or why none may go on alone.
     func survivor(isForced: Bool) -> Result<PeerView, CommandError> {
-        func refuse(_ name: String, _ text: String) -> Result<PeerView, CommandError> {
-            .failure(.refused(text, name: name))
+        func refuse(_ cause: FailureCause, _ text: String) -> Result<PeerView, CommandError> {
+            .failure(.refused(cause, text))
         }
         if let leader, !obsoletePeers.contains(where: { $0.id == leader.id }) {
-            return refuse("has_quorum", "\(label) has a quorum, and peer \(leader.id) leads")
+            return refuse(.hasQuorum, "\(label) has a quorum, and peer \(leader.id) leads")
         }
         if !obsoletePeers.isEmpty, !isForced {
             return refuse(
-                CanProduceReason.groupSuperseded.rawValue,
+                .reported(CanProduceReason.groupSuperseded.rawValue),
                 "another peer has continued alone already: run prodha rejoin. Only if that one is lost, too, give --force"
             )
         }
         if !peersOfOtherGroups.isEmpty, !isForced {
             return refuse(
-                "two_groups",
+                .twoGroups,
                 "a second group runs on the machines of \(peerNames(peersOfOtherGroups)), and may produce: stop its peers first"
             )
         }
@@ -46,7 +46,7 @@ extension RegionView {
             let best = respondents.filter({ $0.isWitness != true && !$0.isJoining }).max(by: { length($0) < length($1) }
             )
         else {
-            return refuse("witness", "only witnesses and peers that are still joining answer")
+            return refuse(.onlyWitnesses, "only witnesses and peers that are still joining answer")
         }
         return .success(best)
     }
@@ -81,7 +81,7 @@ extension OperationRunner {
             }
             guard leads else {
                 return run.result(
-                    .unknown, reason: "outcome_unknown", "\(survivor.name) does not lead yet; see prodha status")
+                    .unknown, cause: .outcomeUnknown, "\(survivor.name) does not lead yet; see prodha status")
             }
             let done =
                 "\(survivor.name) continues \(region.label) alone. On each machine that returns, run prodha rejoin"
