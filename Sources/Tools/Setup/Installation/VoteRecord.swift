@@ -48,7 +48,9 @@ struct VoteRecord {
     var isMissing: Bool {
         let texts: [String] = NodeosProcess.all.compactMap(\.allOptions).flatMap { $0.all.map(\.value) }
         return !keys.allSatisfy { key in texts.contains { $0.hasPrefix(key) } }
-            && ![folder, system + ownFolder].contains { $0.map { access("\($0)/\(Self.file)", F_OK) == 0 } ?? false }
+            && ![folder, system + ownFolder].contains {
+                $0.flatMap { contents(ofFile: "\($0)/\(Self.file)") }?.isEmpty == false
+            }
     }
 
     /// Why the keys may have voted.

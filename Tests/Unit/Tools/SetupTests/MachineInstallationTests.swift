@@ -157,6 +157,8 @@ import Vocabulary
         ] {
             _ = try ArchiveInstallation.run(archive, allowed, in: root, isDryRun: true)
         }
+        try scratch.write("n/data/finalizers/safety.dat", "")
+        #expect(throws: CommandError.self) { try ArchiveInstallation.run(archive, counted, in: root) }
         try scratch.write("n/data/finalizers/safety.dat", "vote\n")
         #expect(try ArchiveInstallation.run(archive, counted, in: root).isChanged)
     }
