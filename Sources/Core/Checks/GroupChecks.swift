@@ -286,7 +286,7 @@ extension Check {
                 return .passed
             }
             let text = "peer \(leader.peer.id) \(printable(stay.text, limit: 600))"
-            let relation: Symptom.Relation = stay.reason == .noSuccessor ? .usual : .unrelated
+            let relation: Symptom.Relation = [.noSuccessor, .noneIsBetter].contains(stay.reason) ? .usual : .unrelated
             return .failed(Symptom(text, remedy: printable(stay.remedy, limit: 300), relation: relation))
         },
         Check(

@@ -20,7 +20,7 @@ extension Check {
                 Symptom(
                     "the chain lacks \(counted(count, "transaction")) of blocks that a forced switch has orphaned",
                     remedy:
-                        "tell their senders, and then run discard-loss \(epoch); to list them: prodha history --loss{region}",
+                        "tell their senders, and then run discard-loss \(epoch){region}; to list them: prodha history --loss{region}",
                     relation: .unrelated)
             })
     }

@@ -41,7 +41,7 @@ extension StatusDocument {
 }
 
 extension Facts {
-    /// Of the first published fault that belongs to that check and needs an operator.
+    /// The symptom of the first published fault that belongs to that check and needs an operator.
     func symptomOfFault(for check: Check) -> Symptom? {
         guard let nodeos = status.nodeos else { return nil }
         // While nodeos is down, the other faults are those from before.

@@ -40,8 +40,8 @@ public enum SuccessionObstacle: Hashable, Sendable, CustomStringConvertible {
         case .unreachable: "it cannot be reached"
         case .noVote: "its vote does not count yet, since it came without data"
         case .behind(let entries): "it is \(entries) entries behind"
-        case .unhealthyNodeos: "its nodeos is unhealthy"
-        case .silentNodeos: "its nodeos does not answer"
+        case .unhealthyNodeos: "its nodeos has a fault, and prodha status says which"
+        case .silentNodeos: "its \(NodeosFault.unreachable.text)"
         case .failedCheck: "it is not ready, and prodha status says why"
         }
     }

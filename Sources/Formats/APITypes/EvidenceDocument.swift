@@ -72,13 +72,14 @@ extension StatusDocument {
 
     /// Why a leader does not hand over.
     public struct Stay: Codable, Hashable, Sendable {
-        /// Besides `noSuccessor`: `none_is_better`, `all_are_slow`, `awaits_results`, `awaits_own_nodeos`, `others_were_tried`,
+        /// Besides the two below: `all_are_slow`, `awaits_results`, `awaits_own_nodeos`, `others_were_tried`,
         /// `no_peer_gets_votes` or `backs_off`.
         public struct Reason: Word {
             public let rawValue: String
             public init(rawValue: String) { self.rawValue = rawValue }
 
             public static let noSuccessor: Self = "no_successor"
+            public static let noneIsBetter: Self = "none_is_better"
         }
 
         public var reason: Reason

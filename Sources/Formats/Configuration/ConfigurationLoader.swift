@@ -18,7 +18,7 @@ public struct LoadResult: Sendable {
     /// Errors and warnings, by position.
     public var diagnostics: [Diagnostic]
     /// What a tool can use of a file with errors. Nil unless they all concern other keys than those that lead to the peers.
-    public var directoryDespiteErrors: PeerDirectory?
+    public var despiteErrors: (configuration: Configuration, isSelfGiven: Bool)?
     /// The positions of the top-level keys.
     var positions: [String: Position] = [:]
 
@@ -95,8 +95,7 @@ public enum ConfigurationLoader {
         if findings.hasErrors {
             let leadsToPeers: Bool = findings.hasValid("peers") && findings.isValid("region", "regions")
             return LoadResult(
-                diagnostics: findings.sorted, directoryDespiteErrors: leadsToPeers ? rules.configuration.directory : nil
-            )
+                diagnostics: findings.sorted, despiteErrors: leadsToPeers ? (rules.configuration, isSelfGiven) : nil)
         }
         return LoadResult(
             configuration: isSelfGiven ? rules.configuration : nil, directory: rules.configuration.directory,

@@ -25,7 +25,7 @@ extension Session {
         // A certificate may have been renewed.
         state.withLockedValue { $0.inspectors = [] }
         // All peers are asked, because one of them may have to relay the request.
-        let view = try inspector().survey()
+        let view = try inspector().clusterView(.showing)
         if isStopped { throw CommandError(.interrupted, "stopped waiting") }
         update(with: view)
         let report: StatusReply?
@@ -33,7 +33,7 @@ extension Session {
             report = try view.peer(toAsk: name).report
         } catch {
             guard let target = Self.target(at: name) else { throw error }
-            report = try inspector(options.source.with([target])).inspectAndWait(.looking).reports.first
+            report = try inspector(options.source.with([target])).inspectAndWait(.showing).reports.first
             if let status = report?.answer?.status { try checkGroup(of: status, at: target, view) }
         }
         guard let report, let status = report.answer?.status else {
@@ -116,11 +116,11 @@ extension Session {
     }
 
     private func failure(of peer: PeerTarget) throws(CommandError) -> PeerFailure? {
-        try inspector().inspectAndWait(.looking).reports.first { $0.identifiedTarget.isSame(as: peer) }?.failure
+        try inspector().inspectAndWait(.showing).reports.first { $0.identifiedTarget.isSame(as: peer) }?.failure
     }
 
     func listPeers() throws(CommandError) {
-        let found = try inspector().inspectAndWait(.looking)
+        let found = try inspector().inspectAndWait(.showing)
         if isStopped { throw .silent(exitCode: OutcomeKind.failed.exitCode) }
         let connected = state.withLockedValue { $0.connected }
         let peers = ClusterView(found).regions.flatMap(\.peers)

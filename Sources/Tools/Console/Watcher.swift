@@ -99,7 +99,7 @@ extension Session {
         let inspector =
             (try? inspector(timeout: Watcher.timeout))
             ?? Inspector(source: source, timeout: Watcher.timeout, credentials: .none, eventLoop: loop)
-        inspector.inspect(.looking).whenSuccess { round in
+        inspector.inspect(.showing).whenSuccess { round in
             // `follow` makes its own rounds.
             if !self.state.withLockedValue(\.isFollowing) {
                 let (view, events) = self.observe(round)

@@ -127,7 +127,7 @@ extension Session {
         if isInteractive { Invocation.current.sink.show("-- following; ^C ends it\n") }
         while !isStopped {
             let next = ContinuousClock.now + Watcher.period
-            let found = inspector.inspectAndWait(.looking)
+            let found = inspector.inspectAndWait(.showing)
             if isStopped { return }
             let time = UTCInstant.now
             let events: [ClusterEvent] = observe(found).events

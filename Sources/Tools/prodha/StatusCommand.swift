@@ -57,7 +57,8 @@ struct StatusCommand: ClientCommand, SessionCommand {
         let inspector = try target.inspector()
         let report = target.report(of: ClusterView.self)
         guard watch else {
-            let view = wait.map { survey(inspector, untilWellWithin: $0.duration) } ?? inspector.survey()
+            let view =
+                wait.map { self.view(from: inspector, untilWellWithin: $0.duration) } ?? inspector.clusterView(.showing)
             try target.print(report.text(view, height: height))
             throw ExitCode(view.exitCode)
         }
@@ -65,10 +66,10 @@ struct StatusCommand: ClientCommand, SessionCommand {
     }
 
     /// Also waits while no peer answers, since the peers may be starting. Waiting does not help against a refused token.
-    private func survey(_ inspector: Inspector, untilWellWithin limit: Duration) -> ClusterView {
-        var (view, isFirst) = (inspector.survey(), true)
+    private func view(from inspector: Inspector, untilWellWithin limit: Duration) -> ClusterView {
+        var (view, isFirst) = (inspector.clusterView(.showing), true)
         Poll(every: .seconds(1), timeout: limit, progress: { _ in }).run { () -> Poll.Step<Void> in
-            if !isFirst { view = inspector.survey() }
+            if !isFirst { view = inspector.clusterView(.showing) }
             isFirst = false
             return .unless(view.verdict == .well || view.isDenied ? nil : "the group is not healthy")
         }
@@ -87,7 +88,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
         let clock = ContinuousClock()
         while !invocation.isStopped {
             let next = clock.now + .seconds(1)
-            let view = inspector.survey()
+            let view = inspector.clusterView(.showing)
             if invocation.isStopped { return }
             Cursor.setExitCode(view.exitCode)
             let report = target.report(of: ClusterView.self)

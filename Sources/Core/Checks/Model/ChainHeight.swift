@@ -80,7 +80,7 @@ extension StatusDocument {
         return [production.head?.blockNum, ofNodeos].compactMap(\.self).max()
     }
 
-    /// Its nodeos answers, and gets new blocks.
+    /// This peer's nodeos answers, and gets new blocks.
     package var hasLiveHead: Bool { liveChain?.headAgeMS.map { $0.value < Self.liveHeadMS } ?? false }
 
     /// The height of nodeos's head. Nil unless nodeos answers.

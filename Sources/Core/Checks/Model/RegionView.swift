@@ -8,7 +8,7 @@ public typealias RegionView = ObservedRegion<RegionFindings>
 
 /// What the checks have made of a `RegionStatus`.
 public struct RegionFindings: Hashable, Sendable {
-    /// Both are nil if no peer has answered.
+    /// The facts and the assessment are nil if no peer has answered.
     fileprivate let facts: Facts?
     fileprivate let assessment: Assessment?
     fileprivate let findings: [Finding]
@@ -128,7 +128,7 @@ extension RegionView {
         return peers.compactMap(\.id).map { loss(of: [$0]) } + sites.map { loss(of: $0.peers, site: $0.name) }
     }
 
-    /// Those of the other regions that answer.
+    /// The assumed losses of the other regions that answer.
     package var regionLosses: [AssumedLoss] {
         guard let facts else { return [] }
         return facts.regionsThatMatter.map {

@@ -61,7 +61,7 @@ extension StatusDocument.Stay {
         let (reason, because, remedy): (Reason, String, String) =
             switch stay {
             case .noSuccessor: (.noSuccessor, "no other peer could take over\(listed)", repair)
-            case .noneIsBetter: ("none_is_better", "no other peer is known to keep more blocks\(listed)", repair)
+            case .noneIsBetter: (.noneIsBetter, "no other peer is known to keep more blocks\(listed)", repair)
             case .allAreSlow:
                 (
                     "all_are_slow", "the other nodeos are slow, too",

@@ -60,7 +60,7 @@ public final class Inspector: Sendable {
         /// It sends them further requests, so only a status from an API counts.
         case calling
         /// It only shows them, so a status from a peer port counts, too.
-        case looking
+        case showing
     }
 
     /// Blocks like `wait(for:)`. The result is empty if the command is stopped.
@@ -69,10 +69,7 @@ public final class Inspector: Sendable {
     }
 
     /// Runs one round of status requests and evaluates it. Blocks like `inspectAndWait`.
-    public func clusterView() -> ClusterView { ClusterView(inspectAndWait()) }
-
-    /// Like `clusterView`, for commands that only look.
-    public func survey() -> ClusterView { ClusterView(inspectAndWait(.looking)) }
+    public func clusterView(_ purpose: Purpose = .calling) -> ClusterView { ClusterView(inspectAndWait(purpose)) }
 
     /// The operator has stopped the command.
     struct Stopped: Error, CustomStringConvertible {
@@ -103,7 +100,7 @@ public final class Inspector: Sendable {
                 for: purpose, timeoutMS: timeoutMS, on: eventLoop)
             var inspection: Inspection = Inspection(reports: await askAPIs(), quorumInFile: source.quorum)
             if let local { await source.ports?.complete(&inspection, local: local, for: purpose, timeoutMS: timeoutMS) }
-            if purpose == .looking {
+            if purpose == .showing {
                 await inspection.findStoppedPeers(within: Self.probeTimeout(of: timeoutMS), on: eventLoop)
             }
             return inspection

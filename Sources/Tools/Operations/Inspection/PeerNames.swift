@@ -120,7 +120,7 @@ extension Inspector {
         if let listed {
             peer = listed
         } else {
-            let view = survey()
+            let view = clusterView(.showing)
             peer = try view.peer(toAsk: name).report.target
             targets = view.regions.flatMap(\.peers).map(\.report.target)
         }

@@ -14,6 +14,10 @@ struct PeerPorts: Hashable, Sendable {
     private let configuration: Configuration
     private let isSelfGiven: Bool
 
+    init(_ configuration: Configuration, isSelfGiven: Bool) {
+        (self.configuration, self.isSelfGiven) = (configuration, isSelfGiven)
+    }
+
     /// - Parameter configuration: nil if the file does not say which peer it is for.
     init?(_ directory: PeerDirectory, _ configuration: Configuration?, environment: [String: String]) {
         isSelfGiven = configuration != nil
@@ -35,7 +39,7 @@ struct PeerPorts: Hashable, Sendable {
     func localPeer(for purpose: Inspector.Purpose, timeoutMS: Int64, on eventLoop: any EventLoop) -> EventLoopFuture<
         MachinePeer?
     >? {
-        guard purpose == .looking || configuration.peers.contains(where: hasHiddenAPI) else { return nil }
+        guard purpose == .showing || configuration.peers.contains(where: hasHiddenAPI) else { return nil }
         return candidates.ofThisMachine(within: .milliseconds(timeoutMS), on: eventLoop).map(localPeer)
     }
 
@@ -84,7 +88,7 @@ struct PeerPorts: Hashable, Sendable {
         }
     }
 
-    /// Nil if something else than this peer answers. Fails with a `StatusInquiry.Failure`, or with `PeerFailure.outdated`.
+    /// Nil if the answer is no status. Fails with a `StatusInquiry.Failure`, or with a `PeerFailure` that says who has answered.
     fileprivate func status(of peer: Peer, as identity: TLSIdentity?, timeoutMS: Int64, on eventLoop: any EventLoop)
         -> EventLoopFuture<PeerAnswer?>
     {
@@ -97,7 +101,9 @@ struct PeerPorts: Hashable, Sendable {
                 guard error.outdatedVersion == nil else { throw error }
                 return nil
             }
-            guard status.peer.id == peer.id, status.peer.region == region else { return nil }
+            guard status.peer.id == peer.id, status.peer.region == region else {
+                throw PeerFailure.someoneElse(region: status.peer.region, id: status.peer.id)
+            }
             return PeerAnswer(
                 status: status, at: .now, roundTrip: Milliseconds(nanoseconds: (NIODeadline.now() - start).nanoseconds))
         }
@@ -163,7 +169,7 @@ extension PeerPorts {
             ? askAll(inspection.reports, local: local, timeoutMS: timeoutMS, on: lookUp.eventLoop)
             : examineHidden(inspection.reports, local: local, timeoutMS: timeoutMS, on: lookUp.eventLoop)
         inspection.reports = zip(inspection.reports, ofPorts).map { ofAPI, ofPort in
-            if purpose == .looking { return ofPort }
+            if purpose == .showing { return ofPort }
             guard hiddenPeer(of: ofAPI, local: local) != nil else { return ofAPI }
             return ofPort.answer == nil ? ofPort : Self.uncallable(ofAPI, "no peer here passes requests on")
         }

@@ -117,8 +117,11 @@ public struct TargetChoice: Hashable, Sendable {
         }
         let errors: [Diagnostic] = result.diagnostics.filter { $0.severity == .error }
         var source: PeerSource
-        if let directory = result.directoryDespiteErrors {
-            source = .directory(directory)
+        if let (configuration, isSelfGiven) = result.despiteErrors {
+            source = .directory(configuration.directory)
+            source.ports = PeerPorts(configuration, isSelfGiven: isSelfGiven)
+            // The error may be in that key.
+            source.quorum = [:]
         } else if machine.isOwn(file), machine.hasAPI() {
             source = .api(machine.api)
             source.file = file

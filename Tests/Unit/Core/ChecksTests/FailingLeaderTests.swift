@@ -22,12 +22,13 @@ import Vocabulary
         #expect(stay.sentence == "peer 2 keeps the lead" && stay.remedy == "prodha transfer 3")
     }
 
-    @Test func theLackOfASuccessorIsAnEffectOfTheOthersFaults() {
+    @Test(arguments: [StatusDocument.Stay.Reason.noSuccessor, .noneIsBetter])
+    func theLackOfASuccessorIsAnEffectOfTheOthersFaults(_ reason: StatusDocument.Stay.Reason) {
         var group = Group()
         for index in 0..<3 {
             group.peers[index].nodeos = .init(http: "http://127.0.0.1:8888", reachable: false, condition: .unreachable)
         }
-        group.peers[1].evidence.stay = .init(reason: "no_successor", text: "keeps the lead", remedy: "repair them")
+        group.peers[1].evidence.stay = .init(reason: reason, text: "keeps the lead", remedy: "repair them")
         #expect(Set(findings(group).complaints.map(\.check.name)) == ["nodeos_answers"])
         #expect(findings(group).contains { $0.check.name == "hand_over" })
     }

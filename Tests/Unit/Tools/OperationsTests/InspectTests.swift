@@ -420,6 +420,8 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         for typo in ["loging_level: 4\n", "heart_beat_interval_ms: fast\n"] {
             let found = try source(peers + typo, config: path)
             #expect(found.targets.map(\.id) == [1, 2, 3] && found.errorOfFile?.line == 8)
+            #expect(found.quorum.isEmpty)
+            #expect(found.ports?.region == "east", "the way to the others while this machine's peer is down")
         }
         for broken in [peers.replacing("address", with: "adress"), peers + " ]["] {
             #expect(try source(broken).targets.map(\.api?.endpoint.port) == [port], "this machine's peer")

@@ -26,8 +26,9 @@ extension OperationRunner {
                 answer.paused ? "is paused" : answer.regionActive ? "may produce" : "is standby, and not paused"
             guard answer.changed else {
                 let pause: String = region.pause.map { "; \($0.attribution())" } ?? ""
+                let already: String = answer.paused || answer.regionActive ? " already" : ""
                 return attempt.run.unchanged(
-                    "\(region.label) \(state) already (epoch \(answer.epoch))\(pause)", answer.facts)
+                    "\(region.label) \(state)\(already) (epoch \(answer.epoch))\(pause)", answer.facts)
             }
             let head: String = answer.head.map { ", block \($0.blockNum) is the last" } ?? ""
             let rest: String = answer.paused ? "\(head); prodha resume ends it" : ""
