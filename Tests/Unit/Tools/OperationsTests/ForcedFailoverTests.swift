@@ -137,7 +137,7 @@ private let rollBack = FailoverRequest(.rollBack, region: nil)
         // Its peers still answer the checks that follow the question.
         alice.onProgress = { fakes.change { $0.regions["west"]?.answersLeft = 3 } }
         let outcome = try await alice(FailoverRequest(.forced, region: "west", acceptsLoss: true))
-        #expect(outcome.kind == .refused && outcome.cause == .reported(Check.blocksArrive.name), "\(outcome.message)")
+        #expect(outcome.kind == .refused && outcome.cause == .reported(Check.fewAnswer.name), "\(outcome.message)")
     }
 
     @Test func aPlannedSwitchThatWasForcedOnIsResumedWithoutTheOldRegion() async throws {
