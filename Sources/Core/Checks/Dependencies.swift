@@ -151,10 +151,11 @@ extension Facts {
     }
 
     /// `needForVotes` counts on each activation that is not known to fail. One peer's test proves the account for all.
+    /// Without the table of keys, `nodeos.finalizer.system_account` may not be the contract that has `actfinkey`.
     private func doubtAboutActivation(by candidates: [StatusDocument], in outage: Outage) -> String? {
         let (gone, left): ([String], [String]) = votingKeys(in: outage)
         guard isAmongOthers, !gone.isEmpty, left.isEmpty,
-            candidates.allSatisfy({ $0.liveChain?.activationTest == nil })
+            candidates.allSatisfy({ $0.liveChain?.activationTest == nil || $0.liveChain?.finalizerRegistered == nil })
         else { return nil }
         return "no peer that is left has tested whether the chain would let it activate its finalizer key"
     }

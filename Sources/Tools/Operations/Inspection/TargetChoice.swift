@@ -117,14 +117,16 @@ public struct TargetChoice: Hashable, Sendable {
         }
         let errors: [Diagnostic] = result.diagnostics.filter { $0.severity == .error }
         var source: PeerSource
-        if let (configuration, isSelfGiven) = result.despiteErrors {
-            source = .directory(configuration.directory)
-            source.ports = PeerPorts(configuration, isSelfGiven: isSelfGiven)
-            // The error may be in that key.
-            source.quorum = [:]
-        } else if machine.isOwn(file), machine.hasAPI() {
+        if result.remainder?.namesAllPeers != true, machine.isOwn(file), machine.hasAPI(),
+            result.remainder == nil || !machine.rejectsPlainHTTP()
+        {
             source = .api(machine.api)
             source.file = file
+        } else if let remainder = result.remainder {
+            source = .directory(remainder.configuration.directory)
+            source.ports = PeerPorts(remainder.configuration, isSelfGiven: remainder.isSelfGiven)
+            // The error may be in that key.
+            source.quorum = [:]
         } else {
             throw .badConfiguration(
                 "\(file) cannot be used: \(counted(errors.count, "error")); see prodha validate, or give --peer HOST:PORT in its place",

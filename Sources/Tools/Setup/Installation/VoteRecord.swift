@@ -46,7 +46,7 @@ struct VoteRecord {
 
     /// Whether the keys are about to vote without a record. A nodeos that runs with them has whatever record there is.
     var isMissing: Bool {
-        let texts: [String] = NodeosProcess.all.compactMap(\.allOptions).flatMap { $0.all.map(\.value) }
+        let texts: [String] = Self.processes(of: service).compactMap(\.allOptions).flatMap { $0.all.map(\.value) }
         return !keys.allSatisfy { key in texts.contains { $0.hasPrefix(key) } }
             && ![folder, system + ownFolder].contains {
                 $0.flatMap { contents(ofFile: "\($0)/\(Self.file)") }?.isEmpty == false
@@ -66,12 +66,14 @@ struct VoteRecord {
         return reports.contains(where: \.isCurrent) ? nil : .policyUnknown
     }
 
+    /// Another nodeos of this machine may follow another chain, and has a record of its own.
+    private static func processes(of service: NodeosService) -> [NodeosProcess] {
+        service.configFile.map { (try? NodeosProcess.all(reading: $0)) ?? [] } ?? NodeosProcess.all
+    }
+
     /// The finalizer policy, as this machine's nodeos and the region's other peers know it.
     static func policyReports(for configuration: Configuration, service: NodeosService) -> [PolicyReport] {
-        // Another nodeos of this machine may follow another chain.
-        let processes: [NodeosProcess] =
-            service.configFile.map { (try? NodeosProcess.all(reading: $0)) ?? [] } ?? NodeosProcess.all
-        let own: [ServiceURL] = processes.compactMap(\.allOptions).flatMap(\.httpAddresses).uniqued()
+        let own: [ServiceURL] = processes(of: service).compactMap(\.allOptions).flatMap(\.httpAddresses).uniqued()
         let ofPeers: [PolicyReport] = configuration.statusesOfOtherPeers().compactMap { status in
             guard let chain = status.evidence.chain, let policy = chain.finalizerPolicy else { return nil }
             return PolicyReport(keys: policy.finalizers.map(\.keyStart), headAgeMS: status.liveChain?.headAgeMS?.value)

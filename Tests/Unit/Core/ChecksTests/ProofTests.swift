@@ -55,6 +55,12 @@ import Vocabulary
         #expect(losses(group)[1] == "survives", "a group of which one peer has been upgraded")
     }
 
+    @Test func anActivationAtAContractWithoutTheTableOfKeysProvesNothing() {
+        let group = Group { $0.everywhere { $0.evidence.chain?.finalizerRegistered = nil } }
+        #expect(group.view.regions[0].survival(ofLosing: [2]).isSurvived == nil)
+        #expect(Group().view.regions[0].survival(ofLosing: [2]) == .survives)
+    }
+
     @Test func aFollowerIsNotReadyBeforeItsFirstChecksAndALeaderKeepsTheLead() {
         let group = Group { $0.everywhere { $0.evidence.chain?.awaitsFirstChecks = true } }
         let region = group.view.regions[0]

@@ -73,7 +73,12 @@ import Vocabulary
         try await finder.close()
         let sockets = try PortReservation.reserve([address])
         defer { for socket in sockets { close(socket) } }
-        await #expect(throws: IOError.self) { try await bootstrap.bind(to: address).get() }
+        // A socket that is bound decides who may share the port from then on.
+        let other = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+        defer { close(other) }
+        var on: Int32 = 1
+        setsockopt(other, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<Int32>.size))
+        #expect(address.withSockAddr { bind(other, $0, socklen_t($1)) } != 0)
     }
 
     @Test func onlyTheWholeSecretIsAdmitted() {

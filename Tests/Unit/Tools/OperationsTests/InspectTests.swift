@@ -423,6 +423,9 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
             #expect(found.quorum.isEmpty)
             #expect(found.ports?.region == "east", "the way to the others while this machine's peer is down")
         }
+        try (peers.replacing("2, address", with: "2, adress")).write(
+            toFile: path + ".one.yaml", atomically: true, encoding: .utf8)
+        #expect(try source(peers, config: path + ".one.yaml").targets.map(\.id) == [1, 3])
         for broken in [peers.replacing("address", with: "adress"), peers + " ]["] {
             #expect(try source(broken).targets.map(\.api?.endpoint.port) == [port], "this machine's peer")
             #expect(try source(broken, config: path).targets.map(\.api?.endpoint.port) == [port])
