@@ -29,7 +29,7 @@ extension StatusDocument.ActivationTest {
     var symptom: Symptom? {
         guard let obstacle else { return nil }
         let (reason, remedy): (String, String?) = explanation(of: obstacle)
-        let isOfMachine: Bool = [.refusesTransactions, .wrongKey].contains(obstacle)
+        let isOfMachine: Bool = [.refusesTransactions, .blacklisted, .wrongKey].contains(obstacle)
         return Symptom(.its, "finalizer key cannot be activated: \(reason)", remedy: remedy)
             .from(isOfMachine ? [] : ["the account \(account)"])
     }
@@ -42,6 +42,11 @@ extension StatusDocument.ActivationTest {
             (
                 "nodeos takes no transactions",
                 "on {host}, write api-accept-transactions = true into nodeos's config.ini, then: prodha restart nodeos{config}"
+            )
+        case .blacklisted:
+            (
+                "a whitelist or blacklist of nodeos refuses actfinkey of \(name)",
+                "on {host}, correct that list in nodeos's config.ini, then: prodha restart nodeos{config}"
             )
         case .noAccount: ("the chain has no account \(name)", "on {host}, correct nodeos.finalizer.account \(restart)")
         case .noPermission:

@@ -11,6 +11,8 @@ extension StatusDocument {
 
             /// nodeos takes no transactions through its API.
             public static let refusesTransactions: Self = "refuses_transactions"
+            /// A whitelist or blacklist of nodeos refuses the account, the contract or the action.
+            public static let blacklisted: Self = "blacklisted"
             public static let noAccount: Self = "no_account"
             public static let noPermission: Self = "no_permission"
             /// The key of `nodeos.finalizer.key_file` does not satisfy the permission.

@@ -94,10 +94,9 @@ extension NodeosCall<String> {
     }
 }
 
-extension NodeosCall<Checksum256> {
-    /// A digest of the whitelists and blacklists. nodeos writes them sorted.
+extension NodeosCall<BlockLists> {
     public static var blockLists: Self {
-        Self(api: .producer, name: "get_whitelist_blacklist", maxAnswerBytes: longestList) { .sha256($0) }
+        Self(api: .producer, name: "get_whitelist_blacklist", maxAnswerBytes: longestList) { try BlockLists(json: $0) }
     }
 }
 

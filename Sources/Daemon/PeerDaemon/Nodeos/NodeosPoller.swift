@@ -21,7 +21,7 @@ struct NodeosReadings: Sendable {
     /// The keys that the account of `nodeos.finalizer` has registered.
     var finalizerKeys: [FinalizerKey]?
     var activation: ActivationReadings = ActivationReadings()
-    var blockLists: Checksum256?
+    var blockLists: BlockLists?
     var databaseSize: DatabaseSize?
     /// nodeos has answered or refused each call about the chain's tables at least once.
     var hasTables: Bool = false

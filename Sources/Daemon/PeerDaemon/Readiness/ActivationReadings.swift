@@ -18,8 +18,13 @@ struct ActivationReadings: Sendable {
     var isKeySufficient: Bool?
 
     /// Nil unless the answers show an obstacle, or rule out each one.
-    func test(of name: Name, permission: Name, contract: Name) -> StatusDocument.ActivationTest? {
-        let obstacle: StatusDocument.ActivationTest.Obstacle? = obstacle(permission: permission, contract: contract)
+    /// - Parameter lists: nil if nodeos does not show them.
+    func test(of name: Name, permission: Name, contract: Name, lists: BlockLists? = nil) -> StatusDocument
+        .ActivationTest?
+    {
+        let isListed: Bool = lists?.permit(FinalizerSettings.action, of: contract, by: name) == false
+        let obstacle: StatusDocument.ActivationTest.Obstacle? =
+            isListed ? .blacklisted : obstacle(permission: permission, contract: contract)
         guard obstacle != nil || acceptsTransactions != nil && account != nil && isKeySufficient != nil else {
             return nil
         }

@@ -56,7 +56,7 @@ struct NodeosProbe: Sendable {
         testSigner(input.keys, isSigning: input.isSigning)
         guard input.status.isReachable else { return }
         chain.version = input.status.version
-        chain.blockLists = readings.blockLists.map { String($0.description.prefix(8)) }
+        chain.blockLists = readings.blockLists.map { String($0.digest.description.prefix(8)) }
         chain.stateDatabase = readings.databaseSize.map { .init(freeBytes: $0.freeBytes, totalBytes: $0.totalBytes) }
         guard let schedule = input.schedule else { return }
         judgeKeys(Set(input.keys.map(\.publicKey)), readings, schedule)
@@ -101,7 +101,8 @@ struct NodeosProbe: Sendable {
         otherFinalizerKeys = readings.finalizers?.info.keys(besides: producers) ?? []
         chain.finalizerRegistered = finalizer.flatMap { readings.finalizerKeys?.contains($0.finalizerKey) }
         chain.activationTest = finalizer.flatMap {
-            readings.activation.test(of: $0.account, permission: $0.permission, contract: $0.systemAccount)
+            readings.activation.test(
+                of: $0.account, permission: $0.permission, contract: $0.systemAccount, lists: readings.blockLists)
         }
     }
 }

@@ -39,4 +39,17 @@ import Testing
         #expect(try result { readings, _ in readings.isKeySufficient = nil } == nil)
         #expect(try result { readings, _ in readings.acceptsTransactions = nil } == nil)
     }
+
+    @Test(arguments: [
+        (#""actor_blacklist":["bp"]"#, true), (#""actor_blacklist":["other"]"#, false),
+        (#""actor_whitelist":["other"]"#, true), (#""actor_whitelist":["bp"],"actor_blacklist":["bp"]"#, false),
+        (#""contract_blacklist":["eosio"]"#, true), (#""contract_whitelist":["eosio.token"]"#, true),
+        (#""action_blacklist":[["eosio","actfinkey"]]"#, true), (#""action_blacklist":[["eosio","setcode"]]"#, false),
+    ])
+    func aListOfNodeosThatRefusesTheActivationIsAnObstacle(lists: String, isRefused: Bool) throws {
+        let test = try ActivationReadings().test(
+            of: Name("bp"), permission: Name("finkeys"), contract: Name("eosio"),
+            lists: BlockLists(json: Array("{\(lists)}".utf8)))
+        #expect(test?.obstacle == (isRefused ? .blacklisted : nil))
+    }
 }
