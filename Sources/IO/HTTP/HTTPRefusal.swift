@@ -1,5 +1,6 @@
-import NIOHTTP1
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import NIOHTTP1
 import Vocabulary
 
 /// A response that this module gives instead of the server's handler.

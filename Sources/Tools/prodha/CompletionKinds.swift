@@ -1,6 +1,7 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
 import ArgumentParser
 import CommandKit
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import Console
 import Operations
 

@@ -1,8 +1,9 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
 import APITypes
 import Checks
 import CommandKit
 import Configuration
-// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import FoundationEssentials
 import Glibc
 import HTTP
