@@ -11,14 +11,11 @@ extension Finding {
 }
 
 extension StatusDocument {
-    /// In blocks. A nodeos votes for each block while the chain counts its key.
-    private static let voteLag: UInt32 = 12
-
     /// Nil without a p2p gate, which alone sees the votes.
     private var isVoting: Bool? {
         guard let nodeos, nodeos.p2p != nil else { return nil }
         let head = nodeos.head?.blockNum ?? 0
-        return nodeos.finalizers.contains { head - min(head, $0.lastVoteBlockNum) <= Self.voteLag }
+        return nodeos.finalizers.contains { head - min(head, $0.lastVoteBlockNum) <= Margin.votes }
     }
 
     /// Peer 1 hands over to peer 2, which activates its own key a minute later. If peer 1's nodeos stopped at once, the
