@@ -128,10 +128,16 @@ public struct RunningNodeos: Hashable, Sendable {
     /// The active and the pending policy, which are empty before Savanna.
     static func finalizerPolicy(at url: ServiceURL) throws -> PolicyReport {
         let headAgeMS: Int64 = try UTCInstant.now.unixMilliseconds - send(.info, to: url).headTime.unixMilliseconds
-        let keys: [String]? = try sendIfServed(.finalizerInfo, to: url).map { info in
-            (info.active + info.pending).compactMap { FinalizerKey(text: $0.publicKey)?.description }
+        do {
+            let info: FinalizerInfo = try send(.finalizerInfo, to: url)
+            let keys: [String] = (info.active + info.pending).compactMap {
+                FinalizerKey(text: $0.publicKey)?.description
+            }
+            return PolicyReport(keys: keys, headAgeMS: Double(headAgeMS))
+        } catch NodeosFailure.refused(status: 404, _) {
+            // Leap has no such call. Any other error says nothing about the policy.
+            return PolicyReport(keys: [], headAgeMS: Double(headAgeMS))
         }
-        return PolicyReport(keys: keys ?? [], headAgeMS: Double(headAgeMS))
     }
 
     /// What the state takes of its database. Nil without `db_size_api_plugin`.
