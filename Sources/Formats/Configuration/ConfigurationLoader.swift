@@ -11,23 +11,12 @@
 
 /// The result of reading a file.
 public struct LoadResult: Sendable {
-    /// What a tool can use of a file with errors.
-    public struct Remainder: Sendable {
-        /// Without the peers whose id or address cannot be read.
-        public var configuration: Configuration
-        public var isSelfGiven: Bool
-        /// The file has the region's name and all peers. A key that is missing may be a misspelt one.
-        public var namesAllPeers: Bool
-    }
-
     /// Nil when any finding is an error, and when a file read for a tool does not say which peer it is for.
     public var configuration: Configuration?
     /// What tools need to find every peer. Nil when any finding is an error.
     public var directory: PeerDirectory?
     /// Errors and warnings, by position.
     public var diagnostics: [Diagnostic]
-    /// Nil unless the file has errors, and still lists a peer.
-    public var remainder: Remainder?
     /// The positions of the top-level keys.
     var positions: [String: Position] = [:]
 
@@ -101,16 +90,7 @@ public enum ConfigurationLoader {
             configuration: configuration, findings: findings, overrides: overrides, environment: environment,
             tlsCheck: tlsCheck, isSelfGiven: isSelfGiven)
         rules.apply()
-        if findings.hasErrors {
-            var rest: Configuration = rules.configuration
-            rest.peers = rest.peers.enumerated().filter { index, _ in
-                findings.hasValid("peers[\(index)].id") && findings.hasValid("peers[\(index)].address")
-            }.map(\.element)
-            let isWhole: Bool = findings.hasValid("peers") && findings.hasValid("region") && findings.isValid("regions")
-            let remainder: LoadResult.Remainder = .init(
-                configuration: rest, isSelfGiven: isSelfGiven, namesAllPeers: isWhole)
-            return LoadResult(diagnostics: findings.sorted, remainder: rest.peers.isEmpty ? nil : remainder)
-        }
+        if findings.hasErrors { return LoadResult(diagnostics: findings.sorted) }
         return LoadResult(
             configuration: isSelfGiven ? rules.configuration : nil, directory: rules.configuration.directory,
             diagnostics: findings.sorted, positions: Dictionary(members.map { ($0.key, $0.keyPosition) }) { $1 })

@@ -66,7 +66,7 @@ struct TargetOptions: ParsableArguments {
     func source() throws(CommandError) -> PeerSource {
         let (source, invocation) = (try group(), Invocation.current)
         if let error = source.errorOfFile, source != invocation.peers.defaultSource {
-            note("a peer would not start with this file: \(error)")
+            note("a peer would not start with this file, so its last good copy is used: \(error)")
         }
         guard let name = choice.peerName else { return source }
         return try invocation.inspector(source, timeout: timeout.duration, credentials.choice).locate(name).source

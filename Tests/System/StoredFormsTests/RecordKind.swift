@@ -4,11 +4,11 @@ import APITypes
 import Antelope
 import ChainFiles
 import CommandKit
-import Configuration
 import Foundation
 import Raft
 import Testing
 
+@testable import Configuration
 @testable import Console
 @testable import Harness
 @testable import PeerDaemon
@@ -35,6 +35,7 @@ enum RecordKind: String, CaseIterable {
     case outsideNodes = "outside-nodes"
     case ports = "ports-1.json"
     case productionTest = "production-test"
+    case lastGoodCopy = ".last-good"
     case watermarks = "watermarks.sql"
 
     init?(path: String) {
@@ -64,6 +65,9 @@ enum RecordKind: String, CaseIterable {
         case .outsideNodes: return try json(MarkerFiles(directory: folder).outsideNodes())
         case .ports: return try json(PortReservation.recorded(in: file.path))
         case .productionTest: return .bool(MarkerFiles(directory: folder).hasTestMark)
+        case .lastGoodCopy:
+            let copy: LastGoodCopy = try JSONDecoder().decode(LastGoodCopy.self, from: Data(contentsOf: file))
+            return try json(LastGoodCopy(copy.settings(of: "group.yaml") { $0 }))
         case .watermarks: return try Self.watermarks(from: file, in: folder)
         }
     }

@@ -8,7 +8,14 @@ import Vocabulary
 /// What a reload replaces while the peer runs. `NodeSettings` has what is fixed at the start.
 final class LiveSettings {
     /// The settings that are in force.
-    var configuration: Configuration { didSet { apiNames.withLockedValue { $0 = HostNames(ofAPI: configuration) } } }
+    var configuration: Configuration {
+        didSet {
+            apiNames.withLockedValue { $0 = HostNames(ofAPI: configuration) }
+            onChange(configuration)
+        }
+    }
+    /// Set by `keepLastGoodCopy`.
+    var onChange: (Configuration) -> Void = { _ in }
     /// The names that requests may have in their `Host` header, for the API's loop.
     let apiNames: NIOLockedValueBox<HostNames>
     /// The API's loop reads it too.

@@ -119,6 +119,7 @@ final class Services {
         node.logger.notice(
             "runs", metadata: ["api": "\(live.configuration.apiListen)", "version": "\(version)", "head": "\(head)"])
         checkAccountsAreKnown()
+        live.keepLastGoodCopy(on: node.eventLoop, logger: node.logger)
         systemd.ready()
         feedWatchdog()
     }

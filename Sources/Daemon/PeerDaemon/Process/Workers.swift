@@ -21,7 +21,7 @@ struct Workers {
     let parser: Parser
     /// Parses the blocks that the guard fetches. It starts with the first one, and no caller's work waits on it.
     static let blockLoop = startLoop(named: "blocks")
-    /// Reads, parses and writes for the records of losses and the list of outside nodes, and may block on the disk. It starts with the first job.
+    /// Reads, parses and writes for the records of losses and the peer's small files, and may block on the disk. It starts with the first job.
     private static let lossLoop = startLoop(named: "losses")
     /// Reads the kept snapshots for other machines. It starts with the first job.
     static let snapshotLoop = startLoop(named: "snapshots")

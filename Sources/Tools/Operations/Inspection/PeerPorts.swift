@@ -14,10 +14,6 @@ struct PeerPorts: Hashable, Sendable {
     private let configuration: Configuration
     private let isSelfGiven: Bool
 
-    init(_ configuration: Configuration, isSelfGiven: Bool) {
-        (self.configuration, self.isSelfGiven) = (configuration, isSelfGiven)
-    }
-
     /// - Parameter configuration: nil if the file does not say which peer it is for.
     init?(_ directory: PeerDirectory, _ configuration: Configuration?, environment: [String: String]) {
         isSelfGiven = configuration != nil

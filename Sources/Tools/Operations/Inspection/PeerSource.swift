@@ -12,7 +12,7 @@ public struct PeerSource: Hashable, Sendable {
     public var isSeed = false
     /// The configuration file that `targets` was read from.
     public var file: String?
-    /// The first error of `file`, which has not kept the command from finding the peers.
+    /// The first error of `file`. If there is one, everything else is from the file's `LastGoodCopy`.
     public var errorOfFile: Diagnostic?
     /// The configuration file's quorum size, by region.
     var quorum: [String: Int] = [:]

@@ -4,7 +4,6 @@ import APITypes
 import Checks
 import CommandKit
 import Configuration
-import FoundationEssentials
 import Glibc
 import HTTP
 import NIOCore
@@ -35,10 +34,10 @@ public struct TargetChoice: Hashable, Sendable {
         case (.some, .some):
             throw Self.usage(
                 "--config and --peer are both given; give --config to ask every peer, or --peer to begin with one")
-        case (let file?, nil): return try Self.read(file, environment, on: machine)
+        case (let file?, nil): return try Self.read(file, environment)
         case (nil, let peer?): return try Self.seeds(peer.text, from: "--peer")
         case (nil, nil):
-            if let file = variable("PRODHA_CONFIG") { return try Self.read(file, environment, on: machine) }
+            if let file = variable("PRODHA_CONFIG") { return try Self.read(file, environment) }
             if let peer = variable("PRODHA_PEER") { return try Self.seeds(peer, from: "PRODHA_PEER") }
             let file: String?
             do throws(UsualFile.Ambiguous) {
@@ -46,7 +45,7 @@ public struct TargetChoice: Hashable, Sendable {
             } catch {
                 throw Self.usage("\(error)")
             }
-            if let file { return try Self.read(file, environment, on: machine) }
+            if let file { return try Self.read(file, environment) }
             let denial = UsualFile.denial(in: machine.folder)
             guard machine.hasAPI() else {
                 if let peerName, peerName.looksLikeHost {
@@ -77,11 +76,6 @@ public struct TargetChoice: Hashable, Sendable {
 
         var api: ServiceURL { ServiceURL(scheme: .http, endpoint: HostPort(host: "127.0.0.1", port: port)) }
 
-        func isOwn(_ file: String) -> Bool {
-            func resolved(_ path: String) -> URL { URL(filePath: path).resolvingSymlinksInPath() }
-            return (try? UsualFile.find(in: folder)).map(resolved) == resolved(file)
-        }
-
         /// An API with TLS closes the connection at once. Blocks.
         func rejectsPlainHTTP() -> Bool {
             let call = HTTPCall(.GET, api.appending(Endpoints.live.path), timeout: .seconds(2), repetition: .harmful)
@@ -107,32 +101,22 @@ public struct TargetChoice: Hashable, Sendable {
         CommandError(.usage, message, findings: [])
     }
 
-    /// The peers go on with their old settings after a typo in their files, and must stay within the operator's reach.
-    /// - Parameter machine: its peer names the others, if its own file cannot. Another file may be of another group.
-    private static func read(_ file: String, _ environment: [String: String], on machine: Machine)
-        throws(CommandError) -> PeerSource
-    {
+    /// The peers continue with their old settings after a typo in their files, and must stay within the operator's reach.
+    private static func read(_ file: String, _ environment: [String: String]) throws(CommandError) -> PeerSource {
         let result = ConfigurationLoader.load(file: file, environment: environment, purpose: .tool)
         if let directory = result.directory {
             return .directory(directory, result.configuration, environment: environment)
         }
         let errors: [Diagnostic] = result.diagnostics.filter { $0.severity == .error }
-        var source: PeerSource
-        if result.remainder?.namesAllPeers != true, machine.isOwn(file), machine.hasAPI(),
-            result.remainder == nil || !machine.rejectsPlainHTTP()
-        {
-            source = .api(machine.api)
-            source.file = file
-        } else if let remainder = result.remainder {
-            source = .directory(remainder.configuration.directory)
-            source.ports = PeerPorts(remainder.configuration, isSelfGiven: remainder.isSelfGiven)
-            // The error may be in that key.
-            source.quorum = [:]
-        } else {
+        let place: LastGoodCopy.Place? = LastGoodCopy.Place(of: file)
+        guard let settings = place?.settings() else {
+            let denial: DeniedRead? = place.flatMap { DeniedRead($0.path) }
+            let sudo: String = denial == nil ? "" : "; to use its last good copy, \(DeniedRead.remedy)"
             throw .badConfiguration(
-                "\(file) cannot be used: \(counted(errors.count, "error")); see prodha validate, or give --peer HOST:PORT in its place",
+                "\(file) cannot be used: \(counted(errors.count, "error")); see prodha validate, or give --peer HOST:PORT in its place\(sudo)",
                 findings: result.diagnostics)
         }
+        var source: PeerSource = .directory(settings.directory, settings, environment: environment)
         source.errorOfFile = errors.first
         return source
     }

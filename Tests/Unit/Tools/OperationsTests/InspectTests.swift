@@ -10,6 +10,7 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import ScratchFiles
 import Testing
 import Vocabulary
 
@@ -405,33 +406,33 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         #expect(both?.exitCode == 64 && "\(both as Any)".contains("are both there"))
     }
 
-    @Test func aTypoInTheFileDoesNotHideThePeers() async throws {
-        let folder = FileManager.default.temporaryDirectory.appending(path: "prodha-\(UUID().uuidString)")
-        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(at: folder) }
-        let (port, path) = (try await Loopback().listen(writing: "", thenClose: false), folder.path + "/group.yaml")
-        let peers = "peers:\n" + (1...3).map { "  - {id: \($0), address: '127.0.0.1:700\($0)'}\n" }.joined()
-        func source(_ text: String, config: String? = nil) throws -> PeerSource {
-            try ("region: east\nis_active_raft_cluster: true\nleader_election_quorum_size: 2\n" + text).write(
-                toFile: path, atomically: true, encoding: .utf8)
-            return try TargetChoice(config: config).source(environment: [:], on: .init(folder: folder.path, port: port))
+    @Test(arguments: [
+        ("quorum_size: 2", "quorum_size: 2\nloging_level: 4"), ("region:", "regoin:"), ("east", "ea st"),
+        ("peers:", "pers:"), ("2, address", "2, adress"), ("enable_ssl", "enable_sl"), ("key_file", "keyfile"),
+        ("peers:", "peers: ]["),
+    ])
+    func aTypoInTheFileDoesNotHideThePeers(right: String, wrong: String) throws {
+        let scratch: Scratch = try Scratch()
+        let text: String =
+            "region: east\nself: 1\nleader_election_quorum_size: 2\nenable_ssl: true\nserver_cert_file: /c\n"
+            + "server_key_file: /k\nroot_cert_file: /r\nrequire_tls: true\npeers:\n"
+            + (1...3).map { "  - {id: \($0), address: '127.0.0.1:700\($0)'}\n" }.joined()
+        func source() throws -> PeerSource {
+            try TargetChoice().source(environment: [:], on: .init(folder: scratch.path, port: 1))
         }
-        #expect(try source(peers).errorOfFile == nil)
-        for typo in ["loging_level: 4\n", "heart_beat_interval_ms: fast\n"] {
-            let found = try source(peers + typo, config: path)
-            #expect(found.targets.map(\.id) == [1, 2, 3] && found.errorOfFile?.line == 8)
-            #expect(found.quorum.isEmpty)
-            #expect(found.ports?.region == "east", "the way to the others while this machine's peer is down")
-        }
-        try (peers.replacing("2, address", with: "2, adress")).write(
-            toFile: path + ".one.yaml", atomically: true, encoding: .utf8)
-        #expect(try source(peers, config: path + ".one.yaml").targets.map(\.id) == [1, 3])
-        for broken in [peers.replacing("address", with: "adress"), peers + " ]["] {
-            #expect(try source(broken).targets.map(\.api?.endpoint.port) == [port], "this machine's peer")
-            #expect(try source(broken, config: path).targets.map(\.api?.endpoint.port) == [port])
-            try broken.write(toFile: path + ".other.yaml", atomically: true, encoding: .utf8)
-            #expect(throws: CommandError.self, "of another group") { try source(broken, config: path + ".other.yaml") }
-        }
+        let file: String = try scratch.write("group.yaml", text)
+        let intact: PeerSource = try source()
+        let settings: Configuration = try #require(
+            ConfigurationLoader.load(file: file, environment: [:], purpose: .tool).configuration)
+        try scratch.write("group.yaml", text.replacing(right, with: wrong))
+        #expect(throws: CommandError.self, "no peer has run with this file") { try source() }
+
+        try LastGoodCopy(settings).write(to: try #require(LastGoodCopy.Place(of: file)))
+
+        let found: PeerSource = try source()
+        #expect(found.targets == intact.targets && found.quorum == ["east": 2] && found.file == file)
+        #expect(found.errorOfFile != nil && intact.errorOfFile == nil)
+        #expect(found.ports?.region == "east", "the way to the others while this machine's peer is down")
     }
 
     @Test func mistakesSayWhatToGive() throws {
