@@ -138,8 +138,10 @@ final class Session: Sendable {
             for region in view.regions {
                 if let name = region.name, let index = region.bestCommitIndex { state.commitIndexes[name] = index }
                 for peer in region.peers {
-                    guard let status = peer.status else { continue }
-                    state.statuses[peer.report.target.label] = LastStatus(status: status, at: .now)
+                    // The view repeats the last answer of a peer that has missed one, and that answer keeps its age.
+                    let label: String = peer.report.target.label
+                    guard let status = peer.status, status != state.statuses[label]?.status else { continue }
+                    state.statuses[label] = LastStatus(status: status, at: .now)
                 }
             }
             learnPeers(view, &state)

@@ -23,7 +23,10 @@ struct Watcher {
     private var announced: [String?: [Finding.ID: Finding]] = [:]
     private let start = ContinuousClock.now
 
-    mutating func events(after round: Inspection, at now: ContinuousClock.Instant = .now) -> [ClusterEvent] {
+    /// Builds the round's one view.
+    mutating func observe(_ round: Inspection, at now: ContinuousClock.Instant = .now) -> (
+        view: ClusterView, events: [ClusterEvent]
+    ) {
         let new = ClusterView(Self.smoothed(lastRound, round))
         var events = view.map { ClusterEvent.between($0, new) } ?? []
         findings = findings.filter { name, _ in new.regions.contains { $0.name == name } }
@@ -44,7 +47,7 @@ struct Watcher {
         }
         view = new
         lastRound = round
-        return events
+        return (new, events)
     }
 
     /// The peer that replaces a connected one that is down: the leader if it answers. It is always of the same region,
@@ -77,15 +80,17 @@ struct Watcher {
 extension Session {
     /// Takes a round of answers, and moves the session away from a peer that has died.
     func observe(_ round: Inspection) -> (view: ClusterView, events: [ClusterEvent]) {
-        let view = ClusterView(round)
+        let (view, changes): (ClusterView, [ClusterEvent]) = state.withLockedValue { $0.watcher.observe(round) }
         update(with: view)
         let events: [ClusterEvent] = state.withLockedValue { state in
-            let (events, old) = (state.watcher.events(after: round), state.connected)
+            let old: PeerTarget = state.connected
             // The operator may have named a peer that is down, in order to wait for it.
-            guard state.statuses[old.label] != nil, let new = state.watcher.replacement(for: old) else { return events }
+            guard state.statuses[old.label] != nil, let new = state.watcher.replacement(for: old) else {
+                return changes
+            }
             state.connected = new
             let text = printable("connected to \(new.label) now, because \(old.label) does not answer")
-            return events + [ClusterEvent(kind: .connected, region: new.region, peer: new.id, text: text)]
+            return changes + [ClusterEvent(kind: .connected, region: new.region, peer: new.id, text: text)]
         }
         return (view, events)
     }

@@ -144,7 +144,7 @@ import Vocabulary
         var watcher = Watcher()
         let slow = [missing(3, .noAnswer(withinMS: 1000))] + well.dropLast()
         let replacements = [well, slow, slow, [missing(1), missing(2), missing(3)]].map { reports in
-            _ = watcher.events(after: Inspection(reports: reports))
+            _ = watcher.observe(Inspection(reports: reports))
             return watcher.replacement(for: well[2].target)?.id
         }
         #expect(replacements == [nil, nil, 2, nil])
@@ -156,7 +156,7 @@ import Vocabulary
         let lines = (0..<30).flatMap { second in
             let isDown = second == 2 || (10..<20).contains(second)
             let round = Inspection(reports: isDown ? [missing(1)] + well.dropFirst() : well)
-            return watcher.events(after: round, at: start + .seconds(second)).compactMap { event in
+            return watcher.observe(round, at: start + .seconds(second)).events.compactMap { event in
                 event.finding.map { "\(second) \(event.kind.rawValue) \($0.check.name)" }
             }
         }
@@ -171,7 +171,7 @@ import Vocabulary
             answer.status.evidence.automaticReboot = "/etc/apt/apt.conf.d/50unattended-upgrades"
             return StatusReply(target: report.target, outcome: .success(answer))
         }
-        let events = (0..<5).flatMap { watcher.events(after: Inspection(reports: reports), at: start + .seconds($0)) }
+        let events = (0..<5).flatMap { watcher.observe(Inspection(reports: reports), at: start + .seconds($0)).events }
         #expect(events.map(\.peer) == [1, 3])
         let lines = ClusterEvent.merging(events).map(\.text)
         #expect(lines.count == 1 && lines[0].hasPrefix("! on peers 1 and 3, the machine reboots"), "\(lines)")
@@ -188,7 +188,7 @@ import Vocabulary
                 return StatusReply(target: report.target, outcome: .success(answer))
             }
             let round = Inspection(reports: west + (1...3).map { missing($0) })
-            return watcher.events(after: round, at: start + .seconds(second)).compactMap(\.finding?.remedy)
+            return watcher.observe(round, at: start + .seconds(second)).events.compactMap(\.finding?.remedy)
         }
         #expect(remedies.map { $0.contains("--force") } == [false, true], "\(remedies)")
     }
