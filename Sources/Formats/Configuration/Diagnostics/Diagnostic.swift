@@ -72,6 +72,8 @@ final class Findings {
     private var diagnostics: [Diagnostic] = []
     private var leftOut = 0
     private var positions: [String: Position] = [:]
+    /// Where a missing key is probably misspelt. Its errors then follow the one that says so.
+    var misspellings: [String: Position] = [:]
     /// Keys with errors, and the objects and lists around them.
     private var invalid: Set<String> = []
 
@@ -139,7 +141,7 @@ extension Findings {
     func hasValid(_ path: String) -> Bool { has(path) && isValid(path) }
 
     func position(of path: String) -> Position {
-        positions[path] ?? Self.container(of: path).map(position(of:)) ?? positions[""] ?? .start
+        positions[path] ?? misspellings[path] ?? Self.container(of: path).map(position(of:)) ?? positions[""] ?? .start
     }
 
     func error(_ path: String, _ message: String, _ suggestion: String? = nil) {

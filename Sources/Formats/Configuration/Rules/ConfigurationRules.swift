@@ -236,7 +236,7 @@ struct ConfigurationRules {
         for (key, path) in files where findings.isValid(key) {
             if tls[keyPath: path].isEmpty {
                 findings.error(
-                    findings.position(of: findings.has(key) ? key : "enable_ssl"), key,
+                    findings.misspellings[key] ?? findings.position(of: findings.has(key) ? key : "enable_ssl"), key,
                     "enable_ssl is true, but \(key) is not given", "write \"\(key)\": \"/etc/prodha/...pem\"")
             } else {
                 findings.checkFile(tls[keyPath: path], of: key, key == "server_key_file" ? .notForAll : .notNeeded)

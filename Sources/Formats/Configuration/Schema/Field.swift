@@ -103,6 +103,9 @@ struct Field {
                     isNote ? .warning : .error, member.keyPosition, field.path,
                     "unknown key \(key.quoted)" + (isNote ? ": it has no effect" : ""),
                     isNote ? "remove it, or leave it as a note" : keys.suggestion(for: key))
+                if !isNote, let meant = Nearest.candidate(to: key, among: keys.names), meant.isLikely {
+                    findings.misspellings[path(of: meant.word)] = member.keyPosition
+                }
             } else if case .null = member.value.value {
                 field.warn("\(key) has no value and counts as not given", "give it a value, or leave the key out")
             } else {

@@ -49,6 +49,14 @@ import Testing
         #expect(result.errors.isEmpty && result.has(.warning, key, "it has no effect"), "\(result.diagnostics)")
     }
 
+    @Test(arguments: [
+        ("peers", "pers"), ("address", "adress"), ("leader_election_quorum_size", "leader_election_quorum_sise"),
+    ])
+    func theFirstErrorOfAMisspeltRequiredKeyNamesTheRightOne(right: String, wrong: String) {
+        let found: [Diagnostic] = load(Samples.taurus().replacing("\"\(right)\"", with: "\"\(wrong)\"")).diagnostics
+        #expect(found.first { $0.severity == .error }?.suggestion == "did you mean \"\(right)\"?")
+    }
+
     @Test func aDuplicateKeyNamesTheFirst() throws {
         let error = try soleError(Samples.taurus(extra: "\n \"self\": 2,"))
         #expect(
