@@ -126,7 +126,9 @@ struct Completer {
         let regions = view?.regions ?? []
         let candidates: [Candidate]
         switch value {
-        case .peer: candidates = regions.filter { $0.name == region }.flatMap { peers(of: $0, prefix: "") }
+        case .peer where partial.allSatisfy(\.isNumber):
+            candidates = regions.filter { $0.name == region }.flatMap { peers(of: $0, prefix: "") }
+        case .peer: candidates = regions.flatMap { peers(of: $0, prefix: "\($0.name ?? "")/") }
         case .anyPeer:
             candidates = regions.flatMap { peers(of: $0, prefix: $0.name == self.region ? "" : "\($0.name ?? "")/") }
         case .region:

@@ -76,6 +76,8 @@ private func reports(of fixtures: PeerFixture...) -> [StatusReply] { fixtures.ma
     @Test func valuesAreCompletedFromTheLiveGroup() {
         #expect(words("transfer --to ") == ["1", "2", "3"])
         #expect(words("transfer --region west --to ") == ["1", "2", "3"])
+        #expect(words("transfer --to west/") == ["west/1", "west/2", "west/3"])
+        #expect(words("transfer --to ea") == ["east/1", "east/2", "east/3"])
         #expect(words("transfer --region nowhere --to ") == [])
         #expect(words("transfer --region ") == ["east", "west"])
         #expect(words("transfer --region=w") == ["--region=west"])
