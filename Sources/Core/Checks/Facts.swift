@@ -138,6 +138,8 @@ public enum Margin {
     /// The age of the newest head while every slot is the group's, and while three other producers may be absent.
     static let ownHead = Milliseconds(5000)
     static let sharedHead = Milliseconds(20_000)
+    /// A nodeos with an older head is behind or cut off, or its chain has stopped. It may not know the present keys.
+    package static let currentHead: Milliseconds = Milliseconds(30_000)
     /// For how long the irreversible block may stay the same. Before Savanna it moves once a turn, and absent producers
     /// delay it. It then takes two thirds of the producers twice, so under a new schedule it waits for up to two rounds.
     static func irreversible(on chain: StatusDocument.Chain) -> Milliseconds {

@@ -69,9 +69,6 @@ extension RegionView {
 }
 
 extension StatusDocument {
-    /// In milliseconds. A nodeos with an older head is behind, or its chain has stopped.
-    private static let liveHeadMS: Double = 30_000
-
     /// How far the chain has come, as this peer knows. The log is not enough: among other producers and on standby, its last
     /// block can be minutes old. But the head of a sole producer's leading nodeos may be a block that is never committed.
     package func chainHeight(countsNodeos: Bool = true) -> UInt32? {
@@ -81,12 +78,12 @@ extension StatusDocument {
     }
 
     /// This peer's nodeos answers, and gets new blocks.
-    package var hasLiveHead: Bool { liveChain?.headAgeMS.map { $0.value < Self.liveHeadMS } ?? false }
+    package var hasLiveHead: Bool { liveChain?.headAgeMS.map { $0 <= Margin.currentHead } ?? false }
 
     /// The height of nodeos's head. Nil unless nodeos answers.
     package var reachableHead: UInt32? { nodeos?.reachable == true ? nodeos?.head?.blockNum : nil }
 
-    fileprivate func isSamePeer(as other: StatusDocument?) -> Bool {
+    func isSamePeer(as other: StatusDocument?) -> Bool {
         peer.id == other?.peer.id && peer.region == other?.peer.region
     }
 }

@@ -122,15 +122,12 @@ struct VoteRecord {
 
 /// The finalizer policy that one nodeos knows.
 struct PolicyReport {
-    /// A nodeos with an older head is still catching up, or is cut off. It may not know that a key has joined the policy.
-    private static let oldestHeadMS: Double = 60_000
-
     /// Keys, or their beginnings.
     var keys: [String]
     /// Nil if it is not known.
     var headAgeMS: Double?
 
-    var isCurrent: Bool { headAgeMS.map { $0 <= Self.oldestHeadMS } ?? false }
+    var isCurrent: Bool { headAgeMS.map { $0 <= Margin.currentHead.value } ?? false }
 }
 
 extension EffectiveOptions {

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
 import CommandKit
 import Keys
 import Vocabulary
@@ -15,8 +16,6 @@ struct KeyRetirement {
         case refuse(String)
     }
 
-    /// In milliseconds. A nodeos whose head is older may not know the present keys.
-    static let oldestHead: Int64 = 30_000
     private static let interval = Duration.milliseconds(500)
 
     private let producers: [String]
@@ -31,7 +30,7 @@ struct KeyRetirement {
 
     mutating func judge(_ chain: RunningNodeos) -> Verdict {
         let since = unusedSince.take()
-        guard let head = chain.head, head.ageMS <= Self.oldestHead else {
+        guard let head = chain.head, Double(head.ageMS) <= Margin.currentHead.value else {
             return .refuse(
                 "nodeos has no recent block, so it may not know the chain's keys; repeat this when it has caught up")
         }

@@ -164,7 +164,7 @@ import Vocabulary
     }
 
     /// Nobody answers, or only a nodeos that is down or far behind.
-    @Test(arguments: [[], [nil], [3_600_000]] as [[Double?]])
+    @Test(arguments: [[], [nil], [31_000]] as [[Double?]])
     func aKeyWithoutItsRecordIsNotInstalledWhileThePolicyIsUnknown(headAgesMS: [Double?]) throws {
         try setUp(Self.finalizer)
         var choices = ArchiveInstallation.Choices()
