@@ -306,8 +306,8 @@ let toolsTests = folder(
             uses: [
                 "APITypes", "Antelope", "Checks", "CommandKit", "Configuration", "Keys", "Networking", "NodeosAPI",
                 "Operations",
-                "POSIX", "Repository", "ScratchFiles", "Setup", "Vocabulary", "NIOConcurrencyHelpers", "SwiftASN1",
-                "X509",
+                "POSIX", "Repository", "ScratchFiles", "Setup", "StatusFixtures", "Vocabulary", "NIOConcurrencyHelpers",
+                "SwiftASN1", "X509",
             ]),
         tests(
             "RestoreTests",
@@ -375,8 +375,8 @@ let systemTests = [
         "StoredFormsTests",
         uses: [
             "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "Console", "DemoAndBench",
-            "Harness", "Keys", "Operations", "PeerDaemon", "Raft", "ReplicatedState", "Restore", "Setup", "Storage",
-            "Vocabulary",
+            "Harness", "Keys", "Operations", "PeerDaemon", "Raft", "ReplicatedState", "Restore", "Setup",
+            "StatusFixtures", "Storage", "Vocabulary",
         ], in: "Tests/System/StoredFormsTests"),
     tests(
         "AcceptanceTests",

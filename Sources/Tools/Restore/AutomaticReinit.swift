@@ -35,20 +35,19 @@ extension Reinit {
         if answers { unlink(markFile) }
         // A nodeos that runs without an answer may be replaying its blocks for the operator.
         guard !answers, processes.isEmpty else { return nil }
-        let own = try sight().own
+        let own: ClusterMember = try member()
         func note(_ new: AutomaticReinit.Mark) throws(CommandError) {
             try NewFile.update(markFile, Array(new.rawValue.utf8))
         }
         func publish(restored: Bool, _ message: String) throws(CommandError) {
             _ = try inspector.call(
-                Endpoints.reportReinit, ReinitResult(restored: restored, message: message), at: own.peer.target,
+                Endpoints.reportReinit, ReinitResult(restored: restored, message: message), at: own.target,
                 who: who)
         }
         var hasBegun = false
         let report: ReinitReport
         do throws(CommandError) {
-            let isInMaintenance = own.region.maintenance.contains { $0.peer == own.id }
-            guard AutomaticReinit.isDue(state: try Site(self).state, isInMaintenance: isInMaintenance, mark: mark)
+            guard AutomaticReinit.isDue(state: try Site(self).state, isInMaintenance: own.isInMaintenance, mark: mark)
             else {
                 return nil
             }

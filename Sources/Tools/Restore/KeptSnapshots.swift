@@ -62,8 +62,8 @@ public struct KeptSnapshots {
     {
         let configuration = try PeerFiles.load(file, selfID: selfID).0
         try configuration.requireNodeos()
-        let own = try RestorePeers(inspector, configuration).own
-        let list = try inspector.snapshots(of: own.peer.target)
+        let own: ClusterMember = try inspector.member(configuration)
+        let list = try inspector.snapshots(of: own.target)
         let store = SnapshotStore(folder: list.folder)
         let account: Account = Account(user: list.user)
         let claim: Int32
@@ -138,18 +138,18 @@ public struct KeptSnapshots {
         let outcome = try poll.run { () throws(CommandError) -> Poll.Step<Int32> in
             close(try awaitClaim(on: store, as: account))
             // This peer may have become the leader meanwhile.
-            let sight = try RestorePeers.settled(inspector, configuration) { $0.own.nodeosFault }
-            guard let maker = sight.own.maker else { throw .refused(.noSnapshot, sight.own.obstacleToSnapshot ?? "") }
+            let own: ClusterMember = try inspector.settledMember(configuration, fault: \.nodeosFault)
+            guard let maker = own.maker(own) else { throw .refused(.noSnapshot, own.obstacleToSnapshot ?? "") }
             let cost = isForced ? nil : RestorePlan.cost(of: maker)
             // A spare may be needed only because another one is writing.
-            if let cost, maker.isProducer || sight.snapshotWriter(inspector) == nil {
+            if let cost, maker.isProducer || inspector.snapshotWriter(besides: own) == nil {
                 throw .refused(.neededByGroup, "\(cost). Run this on another machine, or give --force")
             }
             let claim = try awaitClaim(on: store, as: account)
-            let writer = isForced ? nil : sight.snapshotWriter(inspector)
+            let writer = isForced ? nil : inspector.snapshotWriter(besides: own)
             if cost == nil, writer == nil { return .done(claim) }
             close(claim)
-            return .waiting("the nodeos of \(writer?.peer.name ?? "another peer") is writing a snapshot")
+            return .waiting("the nodeos of \(writer?.name ?? "another peer") is writing a snapshot")
         }
         switch outcome {
         case .done(let claim): return claim

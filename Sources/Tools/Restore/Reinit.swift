@@ -98,7 +98,7 @@ public struct Reinit {
 
     var processes: [NodeosProcess] { (try? NodeosProcess.all(reading: files.nodeos.name)) ?? [] }
     var answers: Bool { files.configuration.nodeos.http.flatMap { try? RunningNodeos.info(at: $0) } != nil }
-    func sight() throws(CommandError) -> RestorePeers { try RestorePeers(inspector, files.configuration) }
+    func member() throws(CommandError) -> ClusterMember { try inspector.member(files.configuration) }
 
     /// - Parameter confirm: gets the lines of the plan, and throws unless it may be carried out. Nil for a dry run.
     public func run(confirm: (([String]) throws(CommandError) -> Void)?) throws(CommandError) -> ReinitReport {
@@ -124,11 +124,11 @@ public struct Reinit {
         defer { if confirm == nil, !hadCopy, site.folder.offer() != nil { site.folder.remove() } }
         var (failed, failure) = (Set<RestorePlan.Source>(), CommandError?.none)
         for attempt in 0..<Self.attempts {
-            let sight = try RestorePeers.settled(inspector, files.configuration) {
-                (answers ? $0.own.nodeosFault : nil) ?? (namedFile == nil ? $0.faultOfSpares : nil)
+            let own: ClusterMember = try inspector.settledMember(files.configuration) {
+                (answers ? $0.nodeosFault : nil) ?? (namedFile == nil ? $0.faultOfSpares : nil)
             }
             let isNeeded: Bool
-            do { isNeeded = try RestorePlan.isNeeded(facts(sight, site), consent) } catch { throw error.error }
+            do { isNeeded = try RestorePlan.isNeeded(facts(own, site), consent) } catch { throw error.error }
             guard isNeeded else {
                 if confirm != nil {
                     PendingRestore.remove(in: files.folder)
@@ -136,21 +136,21 @@ public struct Reinit {
                 }
                 let line: String =
                     OutcomeKind.unchanged.withoutEffect("nodeos is healthy") + "; --force restores it all the same"
-                return ReinitReport(outcome: .unchanged, lines: [heading, line], isReady: sight.own.isReady)
+                return ReinitReport(outcome: .unchanged, lines: [heading, line], isReady: own.isReady)
             }
             if attempt == 0 { try requireLoadable(site, commands) }
-            var stock = try supply.stock(sight, from: namedFile == nil ? options.from : nil, outside: outside)
+            var stock = try supply.stock(own, from: namedFile == nil ? options.from : nil, outside: outside)
             if let file = namedFile {
                 if let failure { throw failure }
                 stock = .init(chain: stock.chain, offers: [try offer(in: file, of: stock.chain, site)], makers: [])
             }
             // Unpacking may have taken an hour.
-            var facts = facts(namedFile == nil ? sight : try self.sight(), site)
+            var facts = facts(namedFile == nil ? own : try member(), site)
             facts.offers = offers(in: stock, site).filter { !failed.contains(.existing($0.withoutCopy)) }
             facts.makers = stock.makers.filter { !failed.contains(.new($0)) }
             (facts.obstacles, facts.isSourceNamed) = (stock.obstacles, options.from != nil)
             let plan: RestorePlan
-            do { plan = try decide(facts, sight, site) } catch {
+            do { plan = try decide(facts, own, site) } catch {
                 throw failure?.followed(by: "Without that source, \(error.reason)") ?? error
             }
             var lines = plan.lines(
@@ -206,8 +206,8 @@ public struct Reinit {
     }
 
     /// Without offers and makers.
-    func facts(_ sight: RestorePeers, _ site: Site) -> RestoreFacts {
-        let (own, status, data) = (sight.own, sight.own.status, site.data)
+    func facts(_ own: ClusterMember, _ site: Site) -> RestoreFacts {
+        let (cluster, status, data) = (own.cluster, own.status, site.data)
         let isResumed = status.raft.role == .leader && status.nodeos?.production == "resumed"
         let hasEnded = processes.isEmpty && !answers
         let condition: RestoreFacts.Nodeos =
@@ -220,29 +220,31 @@ public struct Reinit {
             } else {
                 own.nodeosFault.map { .faulty($0) } ?? .healthy
             }
-        let orphanedHeights = sight.orphanedHeights(of: [own], inspector)[own.peer] ?? OrphanedHeights()
+        let orphanedHeights = inspector.orphanedHeights(of: [own])[own.target] ?? OrphanedHeights()
         let outsideHeight = outside.flatMap { try? RunningNodeos.info(at: $0) }?.irreversible.blockNumber
         var known: [UInt32: [RestoreFacts.Testimony]] = [:]
         var facts = RestoreFacts(
             nodeos: condition, risk: own.region.risk(ofRestartingNodeosOf: own.id),
-            hasLastBlocks: !sight.view.statuses.isAmongOthers && sight.view.hasLastBlocks(status, in: own.region)
-                && !hasEnded, isAmongOthers: sight.view.statuses.isAmongOthers,
-            isAlone: !sight.view.hasActiveRegion && sight.view.irreversibleHeight(besides: status) == 0
+            hasLastBlocks: !cluster.statuses.isAmongOthers && cluster.hasLastBlocks(status, in: own.region)
+                && !hasEnded, isAmongOthers: cluster.statuses.isAmongOthers,
+            isAlone: !cluster.hasActiveRegion && cluster.irreversibleHeight(besides: status) == 0
                 && outside == nil,
             isSuspect: own.isOffTheChain || own.region.superseded != nil && !orphanedHeights.ranges.isEmpty,
-            isBranchUndecided: own.region.superseded != nil && !sight.view.hasActiveRegion,
+            isBranchUndecided: own.region.superseded != nil && !cluster.hasActiveRegion,
             orphanedHeights: orphanedHeights,
-            chainHeight: sight.chainHeight,
-            irreversibleHeight: max(sight.view.irreversibleHeight(besides: status), outsideHeight ?? 0),
+            chainHeight: own.chainHeight,
+            irreversibleHeight: max(cluster.irreversibleHeight(besides: status), outsideHeight ?? 0),
             newestFormat: site.version?.family == .leap ? Self.newestFormatOfLeap : nil, blockLog: data.blockLog,
             history: data.history, hasTraces: !data.traceFiles.isEmpty, now: .now
         ) { number in
-            let found = known[number] ?? sight.testimonies(at: number, inspector, outside: outside)
+            let found = known[number] ?? inspector.testimonies(at: number, for: own, outside: outside)
             known[number] = found
             return found
         }
         let hasStoredOrphans = if case .orphaned = facts.localBranch { true } else { false }
-        facts.abandonedFinalBranch = sight.abandonedFinalBranch(withStoredOrphans: hasStoredOrphans)
+        facts.abandonedFinalBranch = own.region.facts?.finalBranch(withStoredOrphans: hasStoredOrphans).flatMap {
+            $0.isAbandoned && $0.regions.contains(status.peer.region) ? $0 : nil
+        }
         return facts
     }
 
@@ -259,7 +261,7 @@ public struct Reinit {
     }
 
     /// The plan, with what the disks demand.
-    func decide(_ facts: RestoreFacts, _ sight: RestorePeers, _ site: Site) throws(CommandError) -> RestorePlan {
+    func decide(_ facts: RestoreFacts, _ own: ClusterMember, _ site: Site) throws(CommandError) -> RestorePlan {
         let decision: RestorePlan?
         do { decision = try RestorePlan.decide(facts, consent) } catch { throw error.error }
         guard var plan = decision else {
@@ -267,7 +269,7 @@ public struct Reinit {
         }
         let layout = site.data.layout
         let old = layout.measuredStateFile?.bytes ?? 0
-        let used = sight.members.filter { $0.nodeosFault == nil }.compactMap(
+        let used = own.cluster.members.filter { $0.nodeosFault == nil }.compactMap(
             \.status.liveChain?.stateDatabase?.usedBytes)
         let state = used.max() ?? old
         // One that is yet to be made is measured again when it exists.
@@ -338,10 +340,10 @@ public struct Reinit {
         case .new(let maker):
             fetched = try supply.order(from: maker)
             waiting.end()
-            let sight = try sight()
-            var facts = facts(sight, site)
+            let own: ClusterMember = try member()
+            var facts = facts(own, site)
             facts.offers = [fetched]
-            _ = try decide(facts, sight, site)
+            _ = try decide(facts, own, site)
         }
         // Without a checksum there is nothing by which to verify the copy again.
         if !fetched.isCopied || fetched.sha256 != nil {
@@ -359,5 +361,14 @@ extension RestoreFacts.Offer {
         var offer = self
         offer.copiedBytes = 0
         return offer
+    }
+}
+
+extension ClusterMember {
+    /// Why no other nodeos than the leader's could make a snapshot, although one answers.
+    fileprivate var faultOfSpares: String? {
+        let spares: [ClusterMember] = others.filter { $0.status.reachableHead != nil && maker($0)?.isProducer != true }
+        guard spares.allSatisfy({ $0.obstacleToSnapshot != nil }) else { return nil }
+        return spares.lazy.compactMap { spare in spare.nodeosFault.map { "\(spare.name): \($0)" } }.first
     }
 }

@@ -26,10 +26,12 @@ extension Reinit {
         guard pending.isLoaded, pending.load.map({ $0.version == site.versionText }) ?? true else { return nil }
         if answers {
             // The restore has ended by itself, so this run is about something else.
-            let own = try RestorePeers.settled(inspector, files.configuration) {
-                options.isForced ? $0.own.nodeosFault : nil
-            }.own
-            guard !own.isOffTheChain, !options.isForced || own.nodeosFault != nil || !own.isLive else { return nil }
+            let own: ClusterMember = try inspector.settledMember(files.configuration) {
+                options.isForced ? $0.nodeosFault : nil
+            }
+            guard !own.isOffTheChain, !options.isForced || own.nodeosFault != nil || !own.status.hasLiveHead else {
+                return nil
+            }
         } else if processes.isEmpty {
             let loaded = pending.load.flatMap { BlockID(hex: $0.head) }?.blockNumber ?? .max
             guard site.state == .clean, site.data.stateBlock?.blockNumber ?? 0 <= loaded else { return nil }
@@ -44,10 +46,10 @@ extension Reinit {
         confirmed: RestorePlan
     ) throws(CommandError) -> RestorePlan {
         func decide() throws(CommandError) -> RestorePlan {
-            let sight = try sight()
-            var facts = facts(sight, site)
+            let own: ClusterMember = try member()
+            var facts = facts(own, site)
             facts.offers = [offer]
-            let plan = try self.decide(facts, sight, site)
+            let plan = try self.decide(facts, own, site)
             let fates = zip(
                 [plan.blockLog, plan.history, plan.traces], [confirmed.blockLog, confirmed.history, confirmed.traces])
             guard fates.allSatisfy({ $0 == .kept || $1 != .kept }),
@@ -146,9 +148,9 @@ extension Reinit {
             report.retained += folders.filter { aside.retainsLog && $0.hasBlockLog }.map(\.path)
         }
         do {
-            let (line, isReady) = try sequence.catchUp(to: sight().chainHeight, outlastsSilence: options.wait == nil)
+            let (line, isReady) = try sequence.catchUp(to: member().chainHeight, outlastsSilence: options.wait == nil)
             report.lines.append(line)
-            report.isReady = isReady && (try? sight().own.isReady) == true
+            report.isReady = isReady && (try? member().isReady) == true
         } catch {
             if Invocation.current.isStopped { throw Self.unfinished(error) }
             var record = pending

@@ -119,6 +119,23 @@ struct RestoreFacts {
     var testimonies: (UInt32) -> [Testimony]
 }
 
+extension ClusterMember {
+    /// A member as the source of a snapshot for this one.
+    func source(_ member: ClusterMember) -> RestoreFacts.Peer {
+        let distance: Int = !sharesRegion(with: member) ? 2 : member.id != id ? 1 : 0
+        return RestoreFacts.Peer(target: member.target, name: member.name, distance: distance)
+    }
+
+    /// Nil if that member's nodeos could not make a snapshot.
+    func maker(_ member: ClusterMember) -> RestoreFacts.Maker? {
+        guard member.obstacleToSnapshot == nil else { return nil }
+        return RestoreFacts.Maker(
+            peer: source(member),
+            isProducer: member.status.raft.role == .leader && member.status.production.regionActive,
+            risk: member.region.risk(ofRestartingNodeosOf: member.id))
+    }
+}
+
 /// The heights at which forced switches may have orphaned blocks of a region.
 struct OrphanedHeights: Equatable {
     var ranges: [ClosedRange<UInt32>] = []

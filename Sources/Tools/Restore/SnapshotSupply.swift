@@ -3,6 +3,7 @@
 import APITypes
 import Antelope
 import ChainFiles
+import Checks
 import CommandKit
 import Operations
 import Setup
@@ -30,20 +31,21 @@ struct SnapshotSupply {
     /// - Parameters:
     ///   - origin: the peer that the operator has named.
     ///   - outside: a nodeos that the operator trusts.
-    func stock(_ sight: RestorePeers, from origin: String?, outside: ServiceURL?) throws(CommandError) -> Stock {
-        let own = try inspector.snapshots(of: sight.own.peer.target)
-        let lists = zip(sight.members, inspector.ask(Endpoints.snapshots, of: sight.members.map(\.peer.target)))
+    func stock(_ own: ClusterMember, from origin: String?, outside: ServiceURL?) throws(CommandError) -> Stock {
+        let ownChain: String? = try inspector.snapshots(of: own.target).chainID
+        let members: [ClusterMember] = own.cluster.members
+        let lists = zip(members, inspector.ask(Endpoints.snapshots, of: members.map(\.target)))
             .compactMap { member, answer in (try? answer.get()).map { (member, $0) } }
-        let active = sight.otherActiveRegion
-        if let active, own.chainID ?? active.chainID != active.chainID {
+        let active = Self.activeRegion(besides: own)
+        if let active, ownChain ?? active.chainID != active.chainID {
             throw .refused(
                 .chainUnproved,
                 "this region is on another chain than \(active.name), so its peers would refuse the restored nodeos; "
                     + "prodha status says how it gets that chain")
         }
         let named =
-            [active?.chainID, own.chainID] + lists.map(\.1.chainID)
-            + sight.members.filter { $0.peer.distance > 0 && $0.nodeosFault == nil }.map(\.status.nodeos?.chainID)
+            [active?.chainID, ownChain] + lists.map(\.1.chainID)
+            + own.others.filter { $0.nodeosFault == nil }.map(\.status.nodeos?.chainID)
         let ofOutside = try outside.map { url throws(CommandError) in try RunningNodeos.info(at: url).chainID }
         guard let chain = named.compactMap({ $0.flatMap { Checksum256(hex: $0) } }).first ?? ofOutside else {
             throw .refused(.chainUnproved, "no peer knows the chain yet; give --nodeos-url a node of it")
@@ -51,7 +53,9 @@ struct SnapshotSupply {
         guard ofOutside ?? chain == chain else { throw .usage("the node of --nodeos-url is on another chain") }
         var sources = lists
         if let origin {
-            sources = lists.filter { $0.0.peer == sight.member(named: origin)?.peer }
+            // This machine's region comes first.
+            let named: ClusterMember? = members.first { $0.region.peer(named: PeerName(origin)) == $0.id }
+            sources = lists.filter { $0.0.target == named?.target }
             guard !sources.isEmpty else {
                 let hint =
                     origin.contains("://")
@@ -61,17 +65,26 @@ struct SnapshotSupply {
             }
         }
         // With nodeos.producers the group may still be the only producer, and have orphaned blocks from a forced switch.
-        let losses = sight.orphanedHeights(of: sources.filter { !$1.snapshots.isEmpty }.map(\.0), inspector)
+        let losses = inspector.orphanedHeights(of: sources.filter { !$1.snapshots.isEmpty }.map(\.0))
         let offers = sources.flatMap { member, list in
             list.snapshots.filter { $0.chainID == chain.description }.compactMap {
-                Self.offer(of: $0, at: member.peer, isFinal: losses[member.peer]?.contains($0.blockNum) != true)
+                Self.offer(
+                    of: $0, at: own.source(member), isFinal: losses[member.target]?.contains($0.blockNum) != true)
             }
         }
-        let others = sources.map(\.0).filter { $0.peer.distance > 0 }
-        let obstacles = others.filter { $0.head != nil }.compactMap { member in
-            member.obstacleToSnapshot.map { member.nodeosFault == nil ? $0 : "at \(member.peer.name), \($0)" }
+        let others = sources.map(\.0).filter { $0.target != own.target }
+        let obstacles = others.filter { $0.status.reachableHead != nil }.compactMap { member in
+            member.obstacleToSnapshot.map { member.nodeosFault == nil ? $0 : "at \(member.name), \($0)" }
         }
-        return Stock(chain: chain, offers: offers, makers: others.compactMap(\.maker), obstacles: obstacles)
+        return Stock(chain: chain, offers: offers, makers: others.compactMap(own.maker), obstacles: obstacles)
+    }
+
+    /// Nil unless another region is active, and names its chain.
+    private static func activeRegion(besides own: ClusterMember) -> (name: String, chainID: String)? {
+        let asked: [(String, String)] = own.others
+            .filter { !$0.sharesRegion(with: own) && $0.status.production.regionActive && $0.isAuthority }
+            .compactMap { member in member.status.production.chainID.map { (member.region.label, $0) } }
+        return asked.first ?? Facts(own.status, others: [], now: .now).activeRegion
     }
 
     private static func offer(of kept: KeptSnapshot, at peer: RestoreFacts.Peer, isFinal: Bool) -> RestoreFacts.Offer? {

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Checks
 import CommandKit
 import Configuration
@@ -11,14 +12,18 @@ import Vocabulary
 
 @testable import Harness
 @testable import Setup
+@testable import StatusFixtures
 
 /// A peer and a nodeos that do what they are asked.
 private final class ObedientMachine: OwnPeer {
-    var state: OwnPeerFacts = OwnPeerFacts(hasSigned: true)
+    var state: MachineFixture = MachineFixture()
+    var nodeID: String?
+    let isWritingSnapshot: Bool = false
     private(set) var restarts: [String] = []
 
     var nodeos: NodeosRestart.Sighting { NodeosRestart.Sighting(answers: true) }
-    func facts() -> OwnPeerFacts { state }
+    func member() -> ClusterMember { state.member }
+    func nodeID(of member: ClusterMember) -> String? { nodeID }
     func chain(about producers: [String]) -> RunningNodeos { RunningNodeos(producers: Set(producers)) }
     func run(_ commands: [ShellCommand]) {}
     func stopNodeos(with commands: NodeosCommands) {}
@@ -29,7 +34,7 @@ private final class ObedientMachine: OwnPeer {
 
     func startNodeos(with commands: NodeosCommands, isStopped: Bool) {
         restarts += commands.start.map(\.description)
-        state.nodeID = "restarted"
+        nodeID = "restarted"
     }
 }
 
@@ -50,8 +55,8 @@ private final class ObedientMachine: OwnPeer {
             }
             let files: MachineFiles = try MachineFiles(group: "\(folder)/group.yaml", selfID: nil, nodeos: nil)
             let machine: ObedientMachine = ObedientMachine()
-            machine.state.keys = files.providers.keys
-            machine.state.nodeID = hasFormerNodeos ? form.contents["key_add.formerNodeID"]?.string : "a later one"
+            machine.state.keys = files.providers.keys.map(\.text)
+            machine.nodeID = hasFormerNodeos ? form.contents["key_add.formerNodeID"]?.string : "a later one"
             var options: MachineKeys.Options = MachineKeys.Options()
             options.wait = .zero
 

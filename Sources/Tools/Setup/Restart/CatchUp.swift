@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Checks
 import Vocabulary
 
 /// Decides when a restarted or restored nodeos has reached the chain's head, or will not. It waits for as long as nodeos comes nearer.
@@ -82,5 +83,14 @@ struct CatchUp {
                 "nodeos is at \(old), and comes no nearer to the present; if the chain has later blocks, check nodeos.p2p.peers.",
                 isReady: false)
             : .waiting("catching up: \(old)")
+    }
+}
+
+extension CatchUp.Sighting {
+    init(_ own: ClusterMember) {
+        self.init(
+            head: own.status.reachableHead, headAge: own.status.liveChain?.headAgeMS, nodeosFault: own.nodeosFault,
+            otherFault: own.region.faults(of: own.id).first { $0.check.subject != .chainHead }?.sentence,
+            forkedNode: own.status.liveChain?.forkedNodes?.first)
     }
 }

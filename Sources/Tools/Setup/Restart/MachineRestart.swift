@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Checks
 import CommandKit
 import Configuration
@@ -47,14 +48,17 @@ public struct MachineRestart {
         let lock = try PeerFiles.lock(plan.folder)
         defer { close(lock) }
         let warnings = try validated()
-        let before = try firstFacts()
+        let before: ClusterMember = try firstRound()
+        let formerNodeID: String? = peer.nodeID(of: before)
         // A nodeos that has ended makes no blocks, and may be the one that the group is waiting for.
         let hasEnded = plan.nodeos != nil && !peer.nodeos.runs
         let isHarmless = plan.restartPeer == nil && hasEnded
         let sequence = RestartSequence(
             peer: peer, timeout: options.wait, isForced: options.isForced || isHarmless, hasNodeosEnded: hasEnded)
         let risk = isHarmless ? nil : sequence.risk(before)
-        let lines = plan.lines(before, risk: risk, isForced: options.isForced) + warnings.map { "! \($0)" }
+        let lines =
+            plan.lines(before, isWritingSnapshot: peer.isWritingSnapshot, risk: risk, isForced: options.isForced)
+            + warnings.map { "! \($0)" }
         guard let confirm else {
             if !sequence.isForced, !before.expectsTest, let risk { throw RestartSequence.refusal(.halfway(risk)) }
             return RestartReport(outcome: .wouldBegin, plan: plan, lines: lines, warnings: warnings)
@@ -70,7 +74,7 @@ public struct MachineRestart {
             throw error.followed(by: "An earlier restart has left \(name) in maintenance\(start)")
         }
         do throws(CommandError) {
-            try restart(before, sequence)
+            try restart(sequence, formerNodeID: formerNodeID)
             let isReady = try sequence.end(.restart)
             return RestartReport(
                 outcome: .done, plan: plan, lines: plan.result(staysInMaintenance: !isReady), warnings: warnings,
@@ -81,12 +85,15 @@ public struct MachineRestart {
     }
 
     /// The peer comes first: that takes seconds, so the check of the quorum still holds.
-    private func restart(_ before: OwnPeerFacts, _ sequence: RestartSequence) throws(CommandError) {
+    private func restart(_ sequence: RestartSequence, formerNodeID: String?) throws(CommandError) {
         if let command = plan.restartPeer {
             let start = ContinuousClock.now
             do throws(CommandError) {
                 try peer.run([command])
-                try sequence.wait(options.wait) { $0.uptime <= .now - start ? nil : "the former peer still runs" }
+                try sequence.wait(options.wait) {
+                    Duration.milliseconds($0.status.peer.uptimeMS.value) <= .now - start
+                        ? nil : "the former peer still runs"
+                }
             } catch {
                 if Invocation.current.isStopped { throw error }
                 throw .halfway(
@@ -100,7 +107,7 @@ public struct MachineRestart {
             _ = try validated()
         }
         try sequence.startNodeos(
-            with: commands, isStopped: plan.whileStopped != nil, former: before.nodeID, isTrusted: before.nodeID == nil)
+            with: commands, isStopped: plan.whileStopped != nil, former: formerNodeID, isTrusted: formerNodeID == nil)
     }
 
     /// Returns the warnings.
@@ -110,8 +117,8 @@ public struct MachineRestart {
         throw .badConfiguration("\(error.file) has an error", findings: findings)
     }
 
-    private func firstFacts() throws(CommandError) -> OwnPeerFacts {
-        do { return try peer.facts() } catch {
+    private func firstRound() throws(CommandError) -> ClusterMember {
+        do { return try peer.member() } catch {
             guard error.kind == .unreachable else { throw error }
             throw .unreachable(
                 "\(name) does not answer. If it does not run, or if you have changed the address of its API, first run: "

@@ -10,7 +10,12 @@ import Vocabulary
 
 /// The peer and the nodeos on this machine.
 protocol OwnPeer {
-    func facts() throws(CommandError) -> OwnPeerFacts
+    /// Asks all peers for their status.
+    func member() throws(CommandError) -> ClusterMember
+    /// New after each start of nodeos: its p2p id, or its process id if there is no p2p gate to see that.
+    func nodeID(of member: ClusterMember) -> String?
+    /// nodeos has a snapshot's file open, and does nothing else.
+    var isWritingSnapshot: Bool { get }
     func chain(about producers: [String]) throws(CommandError) -> RunningNodeos
     func setMaintenance(_ isOn: Bool, for purpose: MaintenancePurpose) throws(CommandError)
     func run(_ commands: [ShellCommand]) throws(CommandError)
@@ -22,8 +27,7 @@ protocol OwnPeer {
 }
 
 struct RunningOwnPeer: OwnPeer {
-    let id: Int
-    let settings: NodeosSettings
+    let configuration: Configuration
     /// Nil if nodeos's file is not known, and nodeos is left alone.
     let restart: NodeosRestart?
     let inspector: Inspector
@@ -31,28 +35,23 @@ struct RunningOwnPeer: OwnPeer {
     let who: String
 
     init(_ configuration: Configuration, _ files: PeerFiles?, _ inspector: Inspector, who: String) {
-        (id, settings, restart) = (configuration.selfID, configuration.nodeos, files.map { NodeosRestart($0) })
+        (self.configuration, restart) = (configuration, files.map { NodeosRestart($0) })
         (self.inspector, self.who) = (inspector, who)
     }
 
-    func facts() throws(CommandError) -> OwnPeerFacts {
-        let view = inspector.clusterView()
-        guard let region = view.region(named: nil), let status = region.peers.first(where: { $0.id == id })?.status
-        else {
-            if view.isDenied {
-                throw .denied("the peers refuse the token; run this as root (sudo), or set PRODHA_TOKEN")
-            }
-            throw .unreachable("peer \(id) does not answer; see prodha status")
+    func member() throws(CommandError) -> ClusterMember { try inspector.member(configuration) }
+
+    func nodeID(of member: ClusterMember) -> String? {
+        guard member.status.nodeos?.p2p == nil, let processes = restart?.processes() else {
+            return member.status.evidence.chain?.nodeID
         }
-        var facts = OwnPeerFacts(status, in: region, of: view)
-        guard let processes = restart?.processes() else { return facts }
-        if status.nodeos?.p2p == nil { facts.nodeID = processes.count == 1 ? "process \(processes[0].id)" : nil }
-        if processes.contains(where: \.isWritingSnapshot) { facts.snapshot = .writing }
-        return facts
+        return processes.count == 1 ? "process \(processes[0].id)" : nil
     }
 
+    var isWritingSnapshot: Bool { restart?.processes().contains(where: \.isWritingSnapshot) ?? false }
+
     func chain(about producers: [String]) throws(CommandError) -> RunningNodeos {
-        try RunningNodeos.ask(at: settings.http?.description ?? "", about: producers)
+        try RunningNodeos.ask(at: configuration.nodeos.http?.description ?? "", about: producers)
     }
 
     func setMaintenance(_ isOn: Bool, for purpose: MaintenancePurpose) throws(CommandError) {
@@ -62,19 +61,35 @@ struct RunningOwnPeer: OwnPeer {
         let line = ProgressLine()
         defer { line.clear() }
         let result: CommandResult = OperationRunner(inspector, progress: { line.show($0) })
-            .setMaintenance(of: PeerName(id: id), isOn: isOn, OperationRequest(metadata))
+            .setMaintenance(of: PeerName(id: configuration.selfID), isOn: isOn, OperationRequest(metadata))
         guard result.kind.isSuccess else { throw CommandError(result.kind, cause: result.cause, result.message) }
     }
 
     func run(_ commands: [ShellCommand]) throws(CommandError) { try MachineShell.run(commands) }
 
     var nodeos: NodeosRestart.Sighting {
-        restart?.look() ?? .init(answers: settings.http.flatMap { try? RunningNodeos.info(at: $0) } != nil)
+        restart?.look() ?? .init(answers: configuration.nodeos.http.flatMap { try? RunningNodeos.info(at: $0) } != nil)
     }
 
     func stopNodeos(with commands: NodeosCommands) throws(CommandError) { try restart?.stop(with: commands) }
 
     func startNodeos(with commands: NodeosCommands, isStopped: Bool) throws(CommandError) {
         try restart?.start(with: commands, isStopped: isStopped)
+    }
+}
+
+extension StatusDocument {
+    /// Those of the running gate.
+    var signingKeys: [PublicKey] { (nodeos?.signer?.publicKeys ?? []).compactMap { try? PublicKey(text: $0) } }
+}
+
+extension ClusterMember {
+    /// The names of the other peers with a nodeos whose gates do not have this key, or that do not answer.
+    func others(lacking key: PublicKey) -> [String] {
+        cluster.regions.flatMap { region in
+            region.peers.filter {
+                $0.isWitness != true && $0.report.target != target && $0.status?.signingKeys.contains(key) != true
+            }.map { cluster.name(of: $0, in: region) }
+        }.sorted()
     }
 }

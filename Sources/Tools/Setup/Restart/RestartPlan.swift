@@ -39,13 +39,14 @@ struct RestartPlan {
     }
 
     /// - Parameter risk: why the group cannot do without the machine now.
-    func lines(_ facts: OwnPeerFacts, risk: String?, isForced: Bool) -> [String] {
-        let begins = !facts.isInMaintenance
-        let ends = begins || facts.maintenancePurpose == .restart
-        let handOver = facts.isRelieved ? "" : ", and hand over outside the turn"
+    func lines(_ own: ClusterMember, isWritingSnapshot: Bool, risk: String?, isForced: Bool) -> [String] {
+        let begins = !own.isInMaintenance
+        let ends = begins || own.maintenancePurpose == .restart
+        let handOver = own.isRelieved ? "" : ", and hand over outside the turn"
         let stops = whileStopped != nil || nodeos?.startAlsoStops == false
         let steps: [String?] = [
-            nodeos != nil && facts.snapshot != nil ? "Wait until nodeos has finished its snapshot." : nil,
+            nodeos != nil && (isWritingSnapshot || own.hasUnfinishedSnapshot)
+                ? "Wait until nodeos has finished its snapshot." : nil,
             isForced ? nil : risk.map { "Wait until the group can do without this machine. Now, \($0)." },
             begins ? "Put the peer in maintenance\(handOver)." : nil,
             restartPeer.map { "Restart the peer: \($0)" },

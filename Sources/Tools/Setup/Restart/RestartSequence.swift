@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Checks
 import CommandKit
 import Operations
@@ -32,9 +33,9 @@ package struct RestartSequence {
     /// A peer in maintenance may stop at any moment, and that holds for a witness, too. Without this rule, a loop that ignores
     /// the failure of peer 1's upgrade would install the same nodeos on peer 2, and two commands at once would each count on
     /// the other's vote.
-    func risk(_ facts: OwnPeerFacts) -> String? {
-        guard let other = facts.othersInMaintenance.first else {
-            return hasNodeosEnded ? facts.indispensabilityOfPeer : facts.indispensability
+    func risk(_ own: ClusterMember) -> String? {
+        guard let other = own.othersInMaintenance.first else {
+            return hasNodeosEnded ? own.riskOfRestartingPeer : own.riskOfRestart
         }
         return "peer \(other) is in maintenance, so finish the work on that machine first"
     }
@@ -55,7 +56,7 @@ package struct RestartSequence {
             do { try waitForSnapshot() } catch { throw Self.refusal(error) }
         }
         try requireSpare()
-        let wasInMaintenance = try peer.facts().isInMaintenance
+        let wasInMaintenance = try peer.member().isInMaintenance
         do throws(CommandError) {
             try peer.setMaintenance(true, for: purpose)
             try wait(Self.shortTimeout, for: obstacleInMaintenance)
@@ -71,9 +72,9 @@ package struct RestartSequence {
     }
 
     /// Of two commands at once, the later one in the log sees the earlier one's maintenance as soon as it sees its own.
-    private func obstacleInMaintenance(_ facts: OwnPeerFacts) -> String? {
-        guard facts.isInMaintenance, facts.isRelieved else { return "no other peer has taken over" }
-        return isForced ? nil : risk(facts)
+    private func obstacleInMaintenance(_ own: ClusterMember) -> String? {
+        guard own.isInMaintenance, own.isRelieved else { return "no other peer has taken over" }
+        return isForced ? nil : risk(own)
     }
 
     private func takeBack(_ purpose: MaintenancePurpose) throws(CommandError) {
@@ -87,12 +88,9 @@ package struct RestartSequence {
     }
 
     private func waitForSnapshot() throws(CommandError) {
-        try watch(timeout) { facts in
-            switch facts.snapshot {
-            case .writing?: .advancing("nodeos writes a snapshot")
-            case .unfinished?: .waiting("prodha snapshot has not ended on this machine")
-            case nil: .done(())
-            }
+        try watch(timeout) { own -> Poll.Step<Void> in
+            if peer.isWritingSnapshot { return .advancing("nodeos writes a snapshot") }
+            return .unless(own.hasUnfinishedSnapshot ? "prodha snapshot has not ended on this machine" : nil)
         }
     }
 
@@ -123,8 +121,9 @@ package struct RestartSequence {
         throws(CommandError)
     {
         try peer.startNodeos(with: commands, isStopped: isStopped)
-        try wait(timeout) {
-            isTrusted || $0.nodeID != nil && $0.nodeID != former ? nil : "the peer does not see a restarted nodeos"
+        try wait(timeout) { own in
+            let present: String? = peer.nodeID(of: own)
+            return isTrusted || present != nil && present != former ? nil : "the peer does not see a restarted nodeos"
         }
     }
 
@@ -138,17 +137,16 @@ package struct RestartSequence {
     package func catchUp(to target: UInt32? = nil, outlastsSilence: Bool = false) throws(CommandError) -> (
         line: String, isReady: Bool
     ) {
-        var first = OwnPeerFacts()
-        try wait(Self.shortTimeout) { facts in
-            first = facts
-            return nil
-        }
-        guard first.progress != nil else { return ("The peer has no nodeos.", first.fault == nil) }
+        let first: ClusterMember = try wait(Self.shortTimeout) { _ in nil }
+        guard first.status.nodeos != nil else { return ("The peer has no nodeos.", first.ownFault == nil) }
+        // The group makes all blocks, and its active region answers. So no block exists beyond the group's.
+        let knowsChainHead: Bool = !first.cluster.statuses.isAmongOthers && first.cluster.hasActiveRegion
         var catchUp: CatchUp = CatchUp(
-            target: target ?? first.chainHeight, isTargetHead: first.knowsChainHead, timeout: timeout)
+            target: target ?? first.chainHeight, isTargetHead: knowsChainHead, timeout: timeout)
         let (begun, isVisible) = (ContinuousClock.now, !peer.nodeos.processes.isEmpty)
         let outcome = try Poll().run { () throws(CommandError) -> Poll.Step<(line: String, isReady: Bool)> in
-            var sighting = (try? peer.facts())?.progress ?? .init(nodeosFault: "the peer does not answer")
+            var sighting =
+                (try? peer.member()).map(CatchUp.Sighting.init) ?? .init(nodeosFault: "the peer does not answer")
             if isVisible, sighting.head == nil {
                 let nodeos = peer.nodeos
                 sighting.process =
@@ -168,23 +166,19 @@ package struct RestartSequence {
     /// another maintenance stays.
     /// - Parameter obstacle: what else must be over before the peer may lead.
     @discardableResult
-    func end(_ purpose: MaintenancePurpose, unless obstacle: (OwnPeerFacts) -> String? = { _ in nil })
+    func end(_ purpose: MaintenancePurpose, unless obstacle: (ClusterMember) -> String? = { _ in nil })
         throws(CommandError) -> Bool
     {
         try catchUp()
-        var stays = false
-        try wait(timeout) { facts in
-            stays = facts.isInMaintenance && facts.maintenancePurpose != purpose
-            return facts.fault ?? obstacle(facts)
-        }
-        guard !stays else { return false }
+        let own: ClusterMember = try wait(timeout) { $0.ownFault ?? obstacle($0) }
+        guard !own.isInMaintenance || own.maintenancePurpose == purpose else { return false }
         try endMaintenance(purpose)
-        try wait(timeout) { $0.isInMaintenance ? "the maintenance has not ended" : $0.fault ?? $0.failedTest }
+        try wait(timeout) { $0.isInMaintenance ? "the maintenance has not ended" : $0.ownFault ?? $0.failedTest }
         return true
     }
 
     private func endMaintenance(_ purpose: MaintenancePurpose) throws(CommandError) {
-        if try peer.facts().maintenancePurpose == purpose { try peer.setMaintenance(false, for: purpose) }
+        if try peer.member().maintenancePurpose == purpose { try peer.setMaintenance(false, for: purpose) }
     }
 
     // MARK: - Waiting
@@ -193,31 +187,34 @@ package struct RestartSequence {
         .interrupted,
         "stopped waiting")
 
-    /// Throws the last obstacle when the time is over.
+    /// Returns the round without an obstacle, or throws the last obstacle when the time is over.
     /// - Parameter isPending: the limit begins when this no longer holds. `timeout` bounds the whole.
+    @discardableResult
     func wait(
-        _ limit: Duration, after isPending: (OwnPeerFacts) -> Bool = { _ in false },
-        for obstacle: (OwnPeerFacts) -> String?
-    ) throws(CommandError) {
+        _ limit: Duration, after isPending: (ClusterMember) -> Bool = { _ in false },
+        for obstacle: (ClusterMember) -> String?
+    ) throws(CommandError) -> ClusterMember {
         let latestBeginning = ContinuousClock.now + timeout - limit
-        try watch(min(limit, timeout)) { facts in
-            guard let text = obstacle(facts) else { return .done(()) }
-            return isPending(facts) && ContinuousClock.now < latestBeginning ? .advancing(text) : .waiting(text)
+        return try watch(min(limit, timeout)) { own in
+            guard let text = obstacle(own) else { return .done(own) }
+            return isPending(own) && ContinuousClock.now < latestBeginning ? .advancing(text) : .waiting(text)
         }
     }
 
     /// A peer that does not answer is waited for, too, because it may be restarting.
-    private func watch(_ limit: Duration, _ step: (OwnPeerFacts) -> Poll.Step<Void>) throws(CommandError) {
+    private func watch<Value>(_ limit: Duration, _ step: (ClusterMember) -> Poll.Step<Value>) throws(CommandError)
+        -> Value
+    {
         var silence: CommandError?
-        let outcome = Poll(timeout: limit).run { () -> Poll.Step<Void> in
+        let outcome = Poll(timeout: limit).run { () -> Poll.Step<Value> in
             silence = nil
-            do throws(CommandError) { return step(try peer.facts()) } catch {
+            do throws(CommandError) { return step(try peer.member()) } catch {
                 silence = error
                 return .waiting("\(error)")
             }
         }
         switch outcome {
-        case .done: return
+        case .done(let value): return value
         case .timedOut(let text): throw silence ?? .halfway(text)
         case .interrupted: throw Self.interruption
         }

@@ -54,14 +54,14 @@ public struct MachineKeys {
         defer { close(lock) }
         let (group, nodeos) = (try files.groupFile(after: .add(key)), files.nodeosFile(after: .add(key)))
         let earlier = contents(ofFile: pendingFile).flatMap { try? JSONDecoder().decode(Pending.self, from: Data($0)) }
-        let before = try peer.facts()
+        let before = try peer.member()
         let isDue =
             earlier != nil || before.maintenancePurpose == .keyAdd || !(group + nodeos).isEmpty
-            || !before.keys.contains(key.publicKey)
+            || !before.status.signingKeys.contains(key.publicKey)
         if isDue {
             let commands = try files.peer.commands(stop: nil, restart: options.restart)
             try commands.requireSafety(keepsState: !options.isForced)
-            guard hasP2PGate || before.nodeID != nil || before.fault != nil || options.isForced else {
+            guard hasP2PGate || peer.nodeID(of: before) != nil || before.ownFault != nil || options.isForced else {
                 throw .refused(
                     .cannotRestartNodeos,
                     "a restart could not be verified, because there is no p2p gate, and not exactly one nodeos here reads \(files.nodeos.name). "
@@ -91,20 +91,20 @@ public struct MachineKeys {
         let copies = files.copies(after: .add(key)) { chain.accepts($0, forAnyOf: producers) }
         try NewFile.edit(copies, isSecret: true)
         ConfigBackups.restrict(of: files.nodeos.name)
-        let after = try peer.facts()
-        let lacking = after.othersKeys.filter { !$0.value.contains(key.publicKey) }.keys.sorted()
+        let after = try peer.member()
+        let lacking = after.others(lacking: key.publicKey)
         let next =
             lacking.isEmpty
             ? "Every peer has the key, so you can register it on the chain."
             : "Do not register it yet: first add it on \(enumeration(lacking))."
         return KeyReport(
-            isChanged: isDue || !copies.isEmpty, keys: after.keys, lacking: lacking,
+            isChanged: isDue || !copies.isEmpty, keys: after.status.signingKeys, lacking: lacking,
             lines: Self.lines(about: nodeos + group + copies)
                 + ["\(name) and its nodeos have \(key.publicKey) \(isDue ? "now" : "already")", next])
     }
 
     private func restartNodeos(with commands: NodeosCommands, unlessNewerThan former: String?) throws(CommandError) {
-        let running = try peer.facts().nodeID
+        let running = peer.nodeID(of: try peer.member())
         if let former, let running, running != former, peer.nodeos.runs { return }
         try NewFile.update(pendingFile, recordJSON(Pending(formerNodeID: running)))
         let isTrusted = options.isForced && !hasP2PGate && running == nil
@@ -119,7 +119,7 @@ public struct MachineKeys {
         defer { close(lock) }
         let change = KeyChange.keep(try KeyChange.publicKeys(texts))
         let kept = try files.keys(after: change).map(\.publicKey)
-        let running = try peer.facts().keys
+        let running = try peer.member().status.signingKeys
         if let key = kept.first(where: { !running.contains($0) || !files.providers.keys.contains($0) }) {
             throw .refused(.keyNeeded, "\(name) or its nodeos does not have \(key) yet; run prodha key add first")
         }
@@ -154,7 +154,9 @@ public struct MachineKeys {
         let file = "\(files.folder)/\(files.configuration.file.lastPathPart)"
         let unit = UsualFile.service(of: file, peer: files.configuration.selfID)
         try peer.run([options.reload.map(ShellCommand.init(stringLiteral:)) ?? "systemctl reload \(unit)"])
-        try sequence.wait(RestartSequence.shortTimeout) { isDone($0.keys) ? nil : "\(name) has not reloaded its keys" }
+        try sequence.wait(RestartSequence.shortTimeout) {
+            isDone($0.status.signingKeys) ? nil : "\(name) has not reloaded its keys"
+        }
     }
 
     private static func lines(about edits: [InputFile]) -> [String] { edits.map { "updated \($0.name)" } }

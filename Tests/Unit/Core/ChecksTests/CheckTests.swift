@@ -47,11 +47,14 @@ import Vocabulary
         ),
         ("snapshot_pause", "busy with a snapshot, for 3 min", Group { $0.writeSnapshot(forMinutes: 3) }),
         ("snapshot_runs", "has failed on peer 1: no room", Group { $0.failSnapshots(forHours: 0, refused: false) }),
-        ("certificates", "expires in 13 d", Group { $0.peers[0].peer.certificates[0].expiresAt = Group.inDays(13) }),
+        (
+            "certificates", "expires in 13 d",
+            Group { $0.peers[0].peer.certificates[0].expiresAt = PeerFixture.inDays(13) }
+        ),
         (
             "certificates", "authority for other peers has expired",
             Group {
-                $0.peers[0].evidence.authorities = [.init(use: "peers", subject: "", expiresAt: Group.inDays(-1))]
+                $0.peers[0].evidence.authorities = [.init(use: "peers", subject: "", expiresAt: PeerFixture.inDays(-1))]
             }
         ),
         ("files", "reload", Group { $0.peers[0].evidence.files?.changed = ["api.token_file"] }),
@@ -179,8 +182,11 @@ import Vocabulary
         ("chain_final", "61 s", Group { $0.chain.irreversibleAgeMS = 61_000 }),
         ("chain_final", "4 min", Group { $0.beforeSavanna(irreversibleAge: 253_000) }),
         ("last_turn", "dropped", Group { $0.peers[1].evidence.chain?.turns[1].kept = 0 }),
-        ("short_turns", "lost 4 and 4", Group { $0.chain.turns = Group.turns(kept: 8, 8) }),
-        ("blocks_made", "no block for", Group { $0.everywhere { $0.production.head?.committedAt = Group.inDays(-1) } }),
+        ("short_turns", "lost 4 and 4", Group { $0.chain.turns = PeerFixture.turns(kept: 8, 8) }),
+        (
+            "blocks_made", "no block for",
+            Group { $0.everywhere { $0.production.head?.committedAt = PeerFixture.inDays(-1) } }
+        ),
         ("producer_registered", "bq", Group { $0.everywhere { $0.evidence.chain?.unregistered = ["bq"] } }),
         ("finalizer_active", "no living nodeos", Group { $0.peers[1].nodeos?.finalizers[0].lastVoteBlockNum -= 13 }),
         (
@@ -290,7 +296,7 @@ import Vocabulary
         let (name, _, group) = Self.faulty[index]
         let finding = try #require(group.findings.first { $0.check.name == name })
         guard let status = group.peers.first(where: { $0.peer.id == finding.peer }) else { return }
-        let facts = Facts(status, others: group.peers.filter { $0.peer.id != finding.peer }, now: Group.inDays(0))
+        let facts = Facts(status, others: group.peers.filter { $0.peer.id != finding.peer }, now: PeerFixture.inDays(0))
         let isReported =
             finding.severity >= .fault && [.reported, .reportedAmongOthers].contains(finding.check.bearing)
         #expect(facts.reportedFault?.check.name == (isReported ? name : nil))
@@ -299,14 +305,14 @@ import Vocabulary
     @Test func anUnlistedNodeAtOneGateDoesNotMoveASoleProducersLeadership() {
         var group = Group { $0.everywhere { $0.evidence.chain?.amongOthers = false } }
         group.chain.linkedNodes = ["node2", "node3"]
-        let facts = Facts(group.peers[0], others: Array(group.peers[1...]), now: Group.inDays(0))
+        let facts = Facts(group.peers[0], others: Array(group.peers[1...]), now: PeerFixture.inDays(0))
         #expect(facts.peerResults.obstacle?.check == .p2pLinks && facts.reportedFault == nil)
     }
 
     /// If each leader's actfinkey is refused, leadership would circle, and no alert would last.
     @Test func aFailedActivationOfAFinalizerKeyDoesNotMoveLeadership() {
         let group = Group { $0.peers[0].nodeos?.finalizerActivation?.state = .failed }
-        let facts = Facts(group.peers[0], others: Array(group.peers[1...]), now: Group.inDays(0))
+        let facts = Facts(group.peers[0], others: Array(group.peers[1...]), now: PeerFixture.inDays(0))
         #expect(facts.peerResults.obstacle?.check.name == "finalizer_key" && facts.reportedFault == nil)
     }
 
@@ -358,7 +364,7 @@ import Vocabulary
             },
             Group { group in
                 group.everywhere {
-                    ($0.nodeos!.scheduled, $0.production.head!.committedAt) = (false, Group.inDays(-30))
+                    ($0.nodeos!.scheduled, $0.production.head!.committedAt) = (false, PeerFixture.inDays(-30))
                 }
                 group.peers[1].evidence.chain?.turns[1].kept = 0
             },

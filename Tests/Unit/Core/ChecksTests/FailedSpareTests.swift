@@ -4,12 +4,14 @@ import APITypes
 import Testing
 
 @testable import Checks
+@testable import StatusFixtures
 
 @Suite struct FailedSpareTests {
     @Test func aLossIsNotCalledSurvivedOnSparesThatHaveFailed() {
         var group = Group { $0.chain.productionTest?.failedBefore = true }
         func survival() -> Survival {
-            Facts(group.peers[1], others: [group.peers[0], group.peers[2]], now: Group.inDays(0)).survival(ofLosing: [3]
+            Facts(group.peers[1], others: [group.peers[0], group.peers[2]], now: PeerFixture.inDays(0)).survival(
+                ofLosing: [3]
             )
         }
         #expect(survival() == .survives)

@@ -5,11 +5,12 @@ import Testing
 import Vocabulary
 
 @testable import Checks
+@testable import StatusFixtures
 
 /// Peer 2 leads.
 @Suite struct FailingLeaderTests {
     private func findings(_ group: Group) -> [Finding] {
-        Facts(group.peers[1], others: [group.peers[0], group.peers[2]], now: Group.inDays(0)).findings
+        Facts(group.peers[1], others: [group.peers[0], group.peers[2]], now: PeerFixture.inDays(0)).findings
     }
 
     @Test func theReasonForStayingIsShownBesideTheFault() throws {

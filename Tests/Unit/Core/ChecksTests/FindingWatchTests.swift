@@ -5,6 +5,8 @@ import Checks
 import Operations
 import Testing
 
+@testable import StatusFixtures
+
 @Suite struct FindingWatchTests {
     private let deadNodeos = Group { $0.peers[0].nodeos?.reachable = false }
     private let deadPeer = Group { $0.silent = [1] }
@@ -35,7 +37,7 @@ import Testing
 
     @Test func aPeerThatIsCutOffDoesNotAnnounceItsOwnReturn() {
         func showsReturn(_ group: Group) -> Bool {
-            Assessment(Facts(group.peers[0], others: [], now: Group.inDays(0))).showsEnd(
+            Assessment(Facts(group.peers[0], others: [], now: PeerFixture.inDays(0))).showsEnd(
                 of: .init(check: "peers_answer", peer: 1))
         }
         var group = Group { $0.cut(1, 3) }

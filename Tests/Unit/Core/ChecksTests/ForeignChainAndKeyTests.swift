@@ -5,6 +5,8 @@ import Checks
 import Testing
 import Vocabulary
 
+@testable import StatusFixtures
+
 @Suite struct JoinedChainTests {
     /// A region that hears west, which is on the chain `aa`.
     private func region(log: String?, nodeos: String, isActive: Bool = false, west: RegionActivity = .active) -> Group {
@@ -24,8 +26,10 @@ import Vocabulary
     }
 
     private func fit(_ group: Group) -> Finding? {
-        Facts(group.peers[0], others: [], now: Group.inDays(0)).peerResults.first { $0.check.name == "nodeos_fits" }?
-            .finding
+        Facts(group.peers[0], others: [], now: PeerFixture.inDays(0)).peerResults.first {
+            $0.check.name == "nodeos_fits"
+        }?
+        .finding
     }
 
     @Test(arguments: ["bb", "aa"])
@@ -66,7 +70,7 @@ import Vocabulary
     }
 
     @Test func aSpareThatNamesTheLeadersKeyIsAtFaultAndTheLeadersLossIsNotSurvived() {
-        let group = Group { $0.everywhere { $0.nodeos?.finalizerActivation?.finalizerKey = Group.finalizerKey } }
+        let group = Group { $0.everywhere { $0.nodeos?.finalizerActivation?.finalizerKey = PeerFixture.finalizerKey } }
         #expect(sentences(group).keys.sorted() == [1, 3])
         #expect(sentences(group)[1]?.contains("the finalizer key of the nodeos of peer 2") == true)
         #expect(Group().doctor().contains("loss of peer 2: survives"))
@@ -80,7 +84,7 @@ import Vocabulary
 
     @Test func anActiveKeyWithWhichNodeosDoesNotVoteIsReportedOnceVotesCouldBeSeen() {
         var group = Group {
-            $0.peers[1].nodeos?.finalizerActivation?.finalizerKey = Group.finalizerKey
+            $0.peers[1].nodeos?.finalizerActivation?.finalizerKey = PeerFixture.finalizerKey
             $0.peers[1].nodeos?.finalizers = []
         }
         #expect(sentences(group)[2]?.contains("does not vote with the finalizer key of its file") == true)

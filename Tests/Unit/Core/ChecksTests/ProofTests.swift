@@ -7,6 +7,7 @@ import Vocabulary
 
 @testable import Checks
 @testable import Operations
+@testable import StatusFixtures
 
 /// What has not been read or tried has not passed.
 @Suite struct ProofTests {
@@ -22,7 +23,7 @@ import Vocabulary
     }
 
     @Test func shortTurnsFollowFromASlowDiskOnlyIfTheQuorumNeedsIt() {
-        var group = Group { $0.everywhere { $0.evidence.chain?.turns = Group.turns(kept: 7, 6) } }
+        var group = Group { $0.everywhere { $0.evidence.chain?.turns = PeerFixture.turns(kept: 7, 6) } }
         group.peers[2].evidence.writeMS = 700
         func cause() -> String? { group.findings.first { $0.check.name == "short_turns" }?.cause?.check }
         #expect(cause() == nil)
@@ -41,6 +42,8 @@ import Vocabulary
         #expect(group.findings.rootCauses.merged.map(\.first.check.name) == ["finalizer_activation"])
         #expect(group.view.regions[0].risk(ofRestartingNodeosOf: 2)?.contains("cannot be activated") == true)
         #expect(!group.status.contains("regfinkey"), "\(group.status)")
+        let region: RegionView = group.view.regions[0]
+        #expect(region.peers.allSatisfy { region.readinessText(of: $0) == "cannot activate" })
     }
 
     @Test func aFailedActivationDoesNotAdviseToRegisterTheKey() {
@@ -93,7 +96,7 @@ import Vocabulary
         var link = StatusDocument.PeerLink(peer: 3)
         link.outdated = OutdatedVersion("0.5.0")?.description
         group.peers[0].evidence.links = [link]
-        let findings = Facts(group.peers[1], others: [group.peers[0]], now: Group.inDays(0)).findings
+        let findings = Facts(group.peers[1], others: [group.peers[0]], now: PeerFixture.inDays(0)).findings
         let finding = try #require(findings.first { $0.check == .peersAnswer })
         #expect(finding.text.contains("0.5.0") && finding.remedy == OutdatedVersion.remedy)
     }

@@ -4,6 +4,8 @@ import APITypes
 import Checks
 import Testing
 
+@testable import StatusFixtures
+
 @Suite struct SnapshotCheckTests {
     @Test(arguments: [(119, true), (121, false)] as [(Int64, Bool)])
     func aSnapshotExplainsItsNodeosAndIsPlannedForTwoHours(minutes: Int64, isPlanned: Bool) throws {
@@ -24,11 +26,11 @@ import Testing
         #expect(faults.complaints.isEmpty == isPlanned)
         #expect(faults.contains { $0.check.name == "successor" } && group.status.contains("busy with a snapshot"))
         #expect(faults.allSatisfy { $0.check.alert == nil || $0.check.snapshotAllowance != nil })
-        #expect(Facts(group.peers[0], others: [], now: Group.inDays(0)).isInSnapshotPause == isPlanned)
+        #expect(Facts(group.peers[0], others: [], now: PeerFixture.inDays(0)).isInSnapshotPause == isPlanned)
     }
 
     @Test(arguments: [0, -1]) func onlyAnOldSnapshotAsksForANewOne(day: Int64) throws {
-        let group = Group { $0.everywhere { $0.evidence.snapshots = .init(count: 1, newest: Group.inDays(day)) } }
+        let group = Group { $0.everywhere { $0.evidence.snapshots = .init(count: 1, newest: PeerFixture.inDays(day)) } }
         let note = try #require(group.findings.first { $0.check.name == "snapshots" })
         #expect(note.remedy.hasPrefix(day == 0 ? "none" : "prodha snapshot makes one"))
     }
@@ -38,7 +40,7 @@ import Testing
         arguments: [(502, 502, false), (501, 900, true), (900, 501, true), (nil, 900, true)]
             as [(UInt32?, UInt32, Bool)])
     func aSnapshotCountsOnlyWhileTheNextBlockExists(inNodeos: UInt32?, inLog: UInt32, counts: Bool) throws {
-        var snapshots = StatusDocument.Snapshots(count: 1, newest: Group.inDays(0))
+        var snapshots = StatusDocument.Snapshots(count: 1, newest: PeerFixture.inDays(0))
         (snapshots.newestBlockNum, snapshots.earliestBlockNumInLog) = (500, 900)
         var group = Group { [snapshots] in
             $0.everywhere {
@@ -61,7 +63,7 @@ import Testing
         #expect(!fails(Group { $0.failSnapshots(forHours: 8, refused: true) }))
         var group = Group { $0.failSnapshots(forHours: 16, refused: true) }
         #expect(fails(group))
-        group.peers[2].evidence.snapshots = .init(count: 1, newest: Group.inDays(0))
+        group.peers[2].evidence.snapshots = .init(count: 1, newest: PeerFixture.inDays(0))
         #expect(!fails(group))
     }
 

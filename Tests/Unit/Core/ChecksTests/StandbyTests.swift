@@ -60,7 +60,7 @@ private struct TwoRegions {
                 group.peers.map { status in
                     var report = missing(status.peer.id, region: status.peer.region)
                     guard !group.silent.contains(status.peer.id) else { return report }
-                    report.outcome = .success(PeerAnswer(status: status, at: Group.inDays(0), roundTrip: 1))
+                    report.outcome = .success(PeerAnswer(status: status, at: PeerFixture.inDays(0), roundTrip: 1))
                     return report
                 }
             })

@@ -7,6 +7,7 @@ import Vocabulary
 
 @testable import Checks
 @testable import Operations
+@testable import StatusFixtures
 
 @Suite struct SurvivalTests {
     private func losses(_ group: Group) -> [String] {
@@ -124,7 +125,7 @@ import Vocabulary
 
     @Test(arguments: [(3, 3, false), (4, 3, true), (21, 15, true)] as [(Int, UInt64, Bool)])
     func amongOtherProducersALossIsSurvivedOnlyIfTheThresholdIs(finalizers: Int, threshold: UInt64, isSurvived: Bool) {
-        let keys = [Group.finalizerKey] + (1..<finalizers).map { "OTHER\($0)." }
+        let keys = [PeerFixture.finalizerKey] + (1..<finalizers).map { "OTHER\($0)." }
         let policy = StatusDocument.FinalizerPolicy(
             threshold: threshold, finalizers: keys.map { .init(publicKey: $0, weight: 1, voteLagBlocks: 0) })
         let group = Group { $0.everywhere { $0.evidence.chain?.finalizerPolicy = policy } }

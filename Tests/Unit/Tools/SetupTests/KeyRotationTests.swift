@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Checks
 import CommandKit
 import Configuration
@@ -11,6 +12,7 @@ import Testing
 import Vocabulary
 
 @testable import Setup
+@testable import StatusFixtures
 
 private let old = NewKey()
 private let new = NewKey()
@@ -43,7 +45,9 @@ private func exitCode(_ body: () throws -> Any) -> Int32? {
 private final class Machine: OwnPeer {
     let scratch: Scratch
     let folder: SetupFolder
-    var state = OwnPeerFacts(othersKeys: ["peer 9": [old.publicKey]], nodeID: "0", hasSigned: true)
+    var state: MachineFixture = MachineFixture(keysOfSpare: [old.publicKey.text])
+    var nodeID: String? = "0"
+    let isWritingSnapshot: Bool = false
     var running = SetupTests.chain([old])
     var (handsOver, restartWorks, reloadWorks) = (true, true, true)
     private(set) var events: [String] = []
@@ -66,13 +70,14 @@ private final class Machine: OwnPeer {
         chmod(try scratch.write("n/config.ini.~1~", files[id - 1].text), 0o644)
         try scratch.write("next.key", "Private key: \(new.privateText)\r\nPublic key: \(new.publicKey)\r\n")
         providers = try self.files().providers.keys
-        state.keys = providers
+        state.keys = providers.map(\.text)
     }
 
     func files() throws(CommandError) -> MachineFiles {
         try MachineFiles(group: "\(scratch.path)/group.yaml", selfID: nil, nodeos: nil)
     }
-    func facts() -> OwnPeerFacts { state }
+    func member() -> ClusterMember { state.member }
+    func nodeID(of member: ClusterMember) -> String? { nodeID }
     func chain(about producers: [String]) -> RunningNodeos { running }
 
     func setMaintenance(_ isOn: Bool, for purpose: MaintenancePurpose) {
@@ -85,9 +90,9 @@ private final class Machine: OwnPeer {
         guard !commands.isEmpty else { return }
         let (isRestart, files) = (commands == ["systemctl restart n"], try files())
         events.append(isRestart ? "restart" : "reload")
-        if isRestart, restartWorks { (providers, state.nodeID) = (files.providers.keys, "\(events.count)") }
+        if isRestart, restartWorks { (providers, nodeID) = (files.providers.keys, "\(events.count)") }
         if !isRestart, reloadWorks {
-            state.keys = files.signer.keys.compactMap { try? KeyFile.read($0.file ?? "").publicKey }
+            state.keys = files.signer.keys.compactMap { try? KeyFile.read($0.file ?? "").publicKey.text }
         }
     }
 
@@ -135,7 +140,7 @@ private final class Machine: OwnPeer {
         #expect(machine.events == ["on", "restart", "reload", "off"] && machine.providers.contains(new.publicKey))
         machine.running = chain([new])
         try twice { try [machine.prune().isChanged, machine.folderKeys().keep(["\(new.publicKey)"]).isChanged] }
-        #expect(machine.events.dropFirst(4) == ["reload"] && machine.state.keys == [new.publicKey])
+        #expect(machine.events.dropFirst(4) == ["reload"] && machine.state.keys == [new.publicKey.text])
         #expect(try bash(shell("cd \(scratch.path); grep -rl \(old.privateText)")) == "setup/retired.keys\n")
         // The backup's plain nodeos must not become a second producer.
         for name in ["n/config.ini.~1~", "setup/east-\(id)-config.ini.before-prodha"] {
@@ -153,14 +158,14 @@ private final class Machine: OwnPeer {
 
     @Test func theResultSaysWhenTheKeyMayBeRegistered() throws {
         let machine = try Machine()
-        #expect(try machine.add().text.contains("Do not register it yet: first add it on peer 9"))
-        machine.state.othersKeys["peer 9"]?.append(new.publicKey)
+        #expect(try machine.add().text.contains("Do not register it yet: first add it on peer 1"))
+        machine.state.keysOfSpare.append(new.publicKey.text)
         #expect(try machine.add().text.contains("you can register it"))
     }
 
     @Test(arguments: [true, false]) func aNodeosThatNobodyReplacesIsNotRestarted(isKnownBefore: Bool) throws {
         let machine = try Machine()
-        if isKnownBefore { machine.state.indispensability = "peer 2 is down" } else { machine.handsOver = false }
+        if isKnownBefore { machine.state.isSpareDown = true } else { machine.handsOver = false }
         let before = try machine.scratch.state()
         #expect(exitCode { try machine.add() } == 3)
         #expect(try machine.scratch.state() == before && machine.events == (isKnownBefore ? [] : ["on", "off"]))
@@ -169,19 +174,19 @@ private final class Machine: OwnPeer {
 
     @Test func noKeyIsAddedWhileAnotherMachineIsInMaintenance() throws {
         let machine = try Machine()
-        machine.state.othersInMaintenance = [2]
+        machine.state.isSpareInMaintenance = true
         #expect(exitCode { try machine.add() } == 3 && machine.events.isEmpty)
     }
 
     @Test func theGateGetsNoKeyThatNodeosHasNotReadAndARepetitionFinishes() throws {
         let machine = try Machine()
         machine.restartWorks = false
-        #expect(exitCode { try machine.add() } == 6 && machine.state.keys == [old.publicKey])
+        #expect(exitCode { try machine.add() } == 6 && machine.state.keys == [old.publicKey.text])
         (machine.restartWorks, machine.reloadWorks) = (true, false)
         #expect(exitCode { try machine.add() } == 6)
-        (machine.reloadWorks, machine.state.fault) = (true, "nodeos is behind")
+        (machine.reloadWorks, machine.state.head) = (true, 5)
         #expect(exitCode { try machine.add() } == 6 && machine.state.isInMaintenance)
-        machine.state.fault = nil
+        machine.state.head = 30
         #expect(try machine.add().isChanged && !machine.state.isInMaintenance)
         #expect(machine.events.count { $0 == "restart" } == 2)
     }
@@ -199,11 +204,11 @@ private final class Machine: OwnPeer {
         try machine.scratch.write(
             "group.yaml", machine.scratch.read("group.yaml").replacing(/\n  p2p:.*(\n    .*)+/, with: ""))
         try #require(try machine.files().configuration.nodeos.p2p == nil)
-        (machine.restartWorks, machine.state.nodeID) = (false, nil)
+        (machine.restartWorks, machine.nodeID) = (false, nil)
         #expect(exitCode { try machine.add() } == 3 && machine.events.isEmpty)
-        machine.state.nodeID = "process 7"
-        #expect(exitCode { try machine.add(isForced: true) } == 6 && machine.state.keys == [old.publicKey])
-        machine.state.nodeID = nil
+        machine.nodeID = "process 7"
+        #expect(exitCode { try machine.add(isForced: true) } == 6 && machine.state.keys == [old.publicKey.text])
+        machine.nodeID = nil
         #expect(try machine.add(isForced: true).keys.contains(new.publicKey))
     }
 

@@ -11,14 +11,16 @@ import Testing
 import Vocabulary
 
 @testable import Setup
+@testable import StatusFixtures
 
 /// Peer 2, which leads, and its nodeos.
 private final class Machine: OwnPeer {
     let scratch: Scratch
-    var state = OwnPeerFacts(
-        nodeID: "0", progress: .init(head: 30), chainHeight: 30, knowsChainHead: true, uptime: .seconds(3600))
+    var state: MachineFixture = MachineFixture()
+    var nodeID: String = "0"
+    var isWritingSnapshot: Bool = false
     var nodeosRuns = true
-    var (options, isWitness, handsOver) = (MachineRestart.Options(), false, true)
+    var (options, handsOver) = (MachineRestart.Options(), true)
     var findings: [Diagnostic] = []
     /// The step that fails, and the one during which the operator presses ^C.
     var (failing, interrupted): (String?, String?)
@@ -41,11 +43,13 @@ private final class Machine: OwnPeer {
         if name == interrupted { isStopped.withLockedValue { $0 = true } }
     }
 
-    func facts() throws(CommandError) -> OwnPeerFacts {
+    func member() throws(CommandError) -> ClusterMember {
         guard !Invocation.current.isStopped else { throw .unreachable("stopped") }
         beforeLook()
-        return state
+        return state.member
     }
+
+    func nodeID(of member: ClusterMember) -> String? { nodeID }
 
     func chain(about producers: [String]) throws(CommandError) -> RunningNodeos { throw .usage("not needed") }
 
@@ -61,7 +65,7 @@ private final class Machine: OwnPeer {
     func run(_ commands: [ShellCommand]) throws(CommandError) {
         for command in commands {
             let isPeer = command == "systemctl restart prodha@2"
-            try step(isPeer ? "peer" : command.description) { if isPeer { state.uptime = .zero } }
+            try step(isPeer ? "peer" : command.description) { if isPeer { state.uptime = 0 } }
         }
     }
 
@@ -71,7 +75,7 @@ private final class Machine: OwnPeer {
 
     func startNodeos(with commands: NodeosCommands, isStopped: Bool) throws(CommandError) {
         if !isStopped { try stopNodeos(with: commands) }
-        try step("start") { (nodeosRuns, state.nodeID) = (true, "\(steps.count)") }
+        try step("start") { (nodeosRuns, nodeID) = (true, "\(steps.count)") }
     }
 
     func restart(isDryRun: Bool = false) -> (code: Int32, text: String, cause: FailureCause?) {
@@ -83,7 +87,7 @@ private final class Machine: OwnPeer {
                 let commands = try NodeosCommands(NodeosService(isAssumed: false), stop: nil, restart: nil)
                 let plan = RestartPlan(
                     host: "bp2", region: "east", id: 2, folder: scratch.path, unit: "prodha@2",
-                    nodeos: isWitness || options.subject == .peer ? nil : commands, options)
+                    nodeos: state.isWitness || options.subject == .peer ? nil : commands, options)
                 let restart = MachineRestart(plan: plan, peer: self, options: options, validate: { self.findings })
                 let report = try isDryRun ? restart.run(confirm: nil) : restart.run { _ in }
                 return (0, report.lines.joined(separator: "\n"), nil)
@@ -115,17 +119,16 @@ private final class Machine: OwnPeer {
 
     @Test(arguments: [true, false]) func aWitnessTakesItsTurnLikeTheOthers(isRace: Bool) throws {
         let witness = try Machine()
-        (witness.isWitness, witness.state.progress) = (true, nil)
-        witness.afterStep = { [unowned witness] _ in witness.state.othersInMaintenance = isRace ? [1] : [] }
+        witness.state.isWitness = true
+        witness.afterStep = { [unowned witness] _ in witness.state.isSpareInMaintenance = isRace }
         #expect(witness.restart().code == (isRace ? 3 : 0))
         #expect(witness.steps == (isRace ? ["on", "off"] : ["on", "peer", "off"]))
     }
 
-    /// The other nodeos has no link while this one is down.
+    /// The other nodeos may have a fault while this one is down.
     @Test(arguments: [true, false]) func aRestartOfAnEndedNodeosNeedsOnlyTheOthersQuorum(hasQuorum: Bool) throws {
         let machine = try Machine()
-        (machine.nodeosRuns, machine.state.indispensability) = (false, "peer 1's nodeos has no p2p link")
-        machine.state.indispensabilityOfPeer = hasQuorum ? nil : "2 votes are needed and 1 would be left"
+        (machine.nodeosRuns, machine.state.isSpareNodeosDown, machine.state.isSpareDown) = (false, true, !hasQuorum)
         #expect(machine.restart().code == (hasQuorum ? 0 : 3))
         #expect(machine.nodeosRuns == hasQuorum)
     }
@@ -143,8 +146,8 @@ private final class Machine: OwnPeer {
         var looks = 0
         machine.beforeLook = { [unowned machine] in
             looks += 1
-            machine.state.snapshot = looks > 5 ? nil : isWriting ? .writing : .unfinished
-            #expect(machine.state.snapshot == nil || machine.steps.isEmpty)
+            (machine.isWritingSnapshot, machine.state.hasUnfinishedSnapshot) = (looks <= 5 && isWriting, looks <= 5)
+            #expect(looks > 5 || machine.steps.isEmpty)
         }
         #expect(machine.restart().code == (isWriting ? 0 : 3) && machine.steps.isEmpty != isWriting)
     }
@@ -199,9 +202,9 @@ private final class Machine: OwnPeer {
     {
         let machine = try upgrading()
         if isOtherInMaintenance {
-            machine.state.othersInMaintenance = [1]
+            machine.state.isSpareInMaintenance = true
         } else {
-            machine.state.indispensability = "no"
+            machine.state.isSpareNodeosDown = true
         }
         #expect(
             machine.restart(isDryRun: true).cause == .neededByGroup && machine.restart().cause == .neededByGroup
@@ -213,14 +216,13 @@ private final class Machine: OwnPeer {
     @Test(arguments: [true, false]) func aHandOverThatLeavesNoSpareIsTakenBack(isRace: Bool) throws {
         let machine = try Machine()
         machine.handsOver = isRace
-        machine.afterStep = { [unowned machine] _ in machine.state.othersInMaintenance = isRace ? [1] : [] }
+        machine.afterStep = { [unowned machine] _ in machine.state.isSpareInMaintenance = isRace }
         #expect(machine.restart().cause == .neededByGroup && machine.steps == ["on", "off"])
     }
 
     @Test func aStoppedNodeosIsStartedAlthoughTheGroupIsDegraded() throws {
         let machine = try Machine()
-        (machine.nodeosRuns, machine.state.indispensability) = (false, "peer 1 is down")
-        machine.state.indispensabilityOfPeer = "peer 1 is down"
+        (machine.nodeosRuns, machine.state.isSpareDown) = (false, true)
         #expect(machine.restart().cause == .neededByGroup)
         machine.options.subject = .nodeos
         #expect(machine.restart().code == 0 && machine.nodeosRuns)
@@ -256,7 +258,7 @@ private final class Machine: OwnPeer {
         let machine = try upgrading()
         machine.failing = "upgrade"
         _ = machine.restart()
-        (machine.state.indispensability, machine.state.indispensabilityOfPeer) = ("peer 1 is down", "peer 1 is down")
+        machine.state.isSpareDown = true
         let result = machine.restart()
         #expect(
             result.code == 3 && result.cause == .neededByGroup && result.text.contains("prodha restart nodeos")
@@ -275,9 +277,9 @@ private final class Machine: OwnPeer {
         machine.afterStep = { [unowned machine] name in
             guard name == step else { return }
             switch step {
-            case "peer": machine.state.uptime = .seconds(3600)
-            case "start": machine.state.nodeID = "0"
-            default: machine.state.failedTest = "wrong key"
+            case "peer": machine.state.uptime = 3_600_000
+            case "start": machine.nodeID = "0"
+            default: machine.state.testFailure = .init(requests: .unknownKey, key: "EOS7")
             }
         }
         #expect(machine.restart().code == 6 && machine.steps.last == step)
@@ -289,7 +291,7 @@ private final class Machine: OwnPeer {
         var heads: [UInt32] = stalls ? [5, 5, 10, 20, 20, 30] : [5, 5, 10, 20, 30]
         machine.beforeLook = { [unowned machine] in
             guard machine.steps.contains("start"), !heads.isEmpty else { return }
-            machine.state.progress?.head = heads.removeFirst()
+            machine.state.head = heads.removeFirst()
         }
         #expect(machine.restart().code == (stalls ? 6 : 0) && machine.state.isInMaintenance == stalls)
     }
