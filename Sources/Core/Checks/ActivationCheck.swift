@@ -6,7 +6,7 @@ import Vocabulary
 // The next leader activates its finalizer key with an ordinary transaction, which the chain bills to the producer. On a public
 // chain, CPU and NET are often rented by the day, so an activation that has worked once can fail weeks later.
 extension Check {
-    static let finalizerActivation: Check = Check(
+    package static let finalizerActivation: Check = Check(
         "finalizer_activation", .warning, about: .reserve, label: "cannot activate",
         promise: "nodeos and the chain would accept the transaction that activates the finalizer key",
         remedy:

@@ -238,8 +238,10 @@ extension RegionView {
             if let own = causes.first(where: { $0.peer == peer.id }) { return own.label }
             return rootCause(of: obstacle).peer.map { "needs peer \($0)" } ?? obstacle.label
         }
-        if results(of: peer).findings.contains(where: { $0.check == .producerGuarded }) {
-            return Check.producerGuarded.label
+        // With these warnings the peer may lead, but does not do all that a leader must.
+        let shortcomings: [Check] = [.producerGuarded, .finalizerActivation]
+        if let finding = results(of: peer).findings.first(where: { shortcomings.contains($0.check) }) {
+            return finding.check.label
         }
         return isReady(peer) == nil ? "-" : peer.isWitness == true ? "witness" : "ready"
     }
