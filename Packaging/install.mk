@@ -8,6 +8,7 @@ BASHDIR ?= $(PREFIX)/share/bash-completion/completions
 ZSHDIR ?= $(PREFIX)/share/zsh/site-functions
 FISHDIR ?= $(PREFIX)/share/fish/vendor_completions.d
 UNITDIR ?= $(PREFIX)/lib/systemd/system
+GENERATORDIR ?= $(UNITDIR)-generators
 SYSUSERSDIR ?= $(PREFIX)/lib/sysusers.d
 TMPFILESDIR ?= $(PREFIX)/lib/tmpfiles.d
 # needrestart reads only /etc/needrestart/conf.d. The package puts the file there, and the archive links to it.
@@ -19,6 +20,7 @@ PROGRAM ?= .build-static/prodha
 
 UNITS := $(wildcard Config/*.service Config/*.timer Config/*.path)
 WEBHOOK := Packaging/notify-webhook
+GENERATOR := Packaging/prodha-generator
 SYSTEM := $(UNITS) Config/prodha.sysusers Config/prodha.tmpfiles Config/prodha.needrestart
 
 PAGES := README.md CHANGELOG.md $(wildcard Documentation/*/*.md)
@@ -42,6 +44,7 @@ INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha $(WEBHOOK):$(PREFIX)/share/prodha/$(
     $(if $(LICENSEDIR),LICENSE:$(LICENSEDIR)/LICENSE) \
     $(foreach file,$(wildcard $(dir $(PROGRAM))third-party-notices),$(file):$(DOCDIR)/third-party-notices) \
     $(foreach file,$(UNITS),$(file):$(UNITDIR)/$(notdir $(file))) \
+    $(GENERATOR):$(GENERATORDIR)/$(notdir $(GENERATOR)) \
     Config/prodha.needrestart:$(NEEDRESTART) \
     Config/prodha.sysusers:$(SYSUSERSDIR)/prodha.conf \
     Config/prodha.tmpfiles:$(TMPFILESDIR)/prodha.conf
@@ -50,7 +53,7 @@ INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha $(WEBHOOK):$(PREFIX)/share/prodha/$(
 
 install: $(PROGRAM)
 	@set -e; for pair in $(INSTALLED); do \
-	    case "$${pair%%:*}" in "$(PROGRAM)" | $(WEBHOOK)) mode=755 ;; *) mode=644 ;; esac; \
+	    case "$${pair%%:*}" in "$(PROGRAM)" | $(WEBHOOK) | $(GENERATOR)) mode=755 ;; *) mode=644 ;; esac; \
 	    echo "$(DESTDIR)$${pair##*:}"; \
 	    install -D -m $$mode "$${pair%%:*}" "$(DESTDIR)$${pair##*:}"; \
 	done

@@ -148,8 +148,10 @@ public struct Check: Hashable, Sendable {
 
     /// The remedy for no peer in particular, for alerts and the manual.
     /// - Parameter unit: is not quoted, so it may be a template of Prometheus.
-    public func remedy(peer: String, unit: String) -> String {
-        Whereabouts(peer: peer).fill(remedyTemplate.replacing("{service}", with: unit))
+    /// - Parameter service: the name for systemctl, if it differs.
+    public func remedy(peer: String, unit: String, service: String? = nil) -> String {
+        Whereabouts(peer: peer).fill(
+            remedyTemplate.replacing("{service}", with: service ?? unit).replacing("{unit}", with: unit))
     }
 
     public static func == (a: Self, b: Self) -> Bool { a.name == b.name }

@@ -181,8 +181,10 @@ public struct Whereabouts: Hashable, Sendable {
     var host: String?
     /// `{address}`: that of its peer port.
     var address: String?
-    /// `{service}`: its systemd unit.
+    /// `{unit}`: its systemd unit, for journalctl. `{service}` is the name for systemctl, which needs no id.
     var service: String?
+    /// Its file is not the machine's usual one, so the name `prodha` may stand for another peer there.
+    var hasOtherFile: Bool = false
     /// `{file}`: its configuration file. `{config}` is the option `--config`, unless commands find the file without it.
     var file: String?
     /// `{region}`: the option `--region`, which is left out if there is only one.
@@ -194,15 +196,18 @@ public struct Whereabouts: Hashable, Sendable {
         self.service = service
     }
 
+    static func isUsual(_ file: String) -> Bool { file.hasPrefix("/etc/prodha/group.") }
+
     private var values: KeyValuePairs<String, String> {
-        [
+        let unit: String = service.map { shell("\($0.prefix(200))") } ?? "prodha@\(peer)"
+        return [
             "{peer}": peer, "{host}": host.map { printable($0) } ?? "its machine",
             "{address}": address.map { printable($0) } ?? "its peer port",
-            "{service}": service.map { shell("\($0.prefix(200))") } ?? "prodha@\(peer)",
+            "{service}": unit == "prodha@\(peer)" && !hasOtherFile ? "prodha" : unit, "{unit}": unit,
             "{region}": region.map { shell(" --region \($0.prefix(200))") } ?? "",
             "{file}": file.map { shell("\($0.prefix(1000))") } ?? "its file",
             "{config}": file.flatMap {
-                $0.hasPrefix("/etc/prodha/group.") ? nil : shell(" --config \($0.prefix(1000))")
+                Self.isUsual($0) ? nil : shell(" --config \($0.prefix(1000))")
             }
                 ?? "",
         ]
@@ -222,5 +227,6 @@ public struct Whereabouts: Hashable, Sendable {
 
     func differences(from other: Whereabouts, in template: String) -> [String] {
         zip(values, other.values).filter { $0.value != $1.value && template.contains($0.key) }.map(\.0.value)
+            .uniqued()
     }
 }

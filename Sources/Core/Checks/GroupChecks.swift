@@ -87,7 +87,7 @@ extension Check {
     public static let production = Check(
         "production", .critical, about: .group, label: "cannot produce",
         promise: "the leader may produce, or the region is standby",
-        remedy: "look again; if it stays, the reason is on {host}, in: journalctl -u {service}", alert: nil,
+        remedy: "look again; if it stays, the reason is on {host}, in: journalctl -u {unit}", alert: nil,
         explainedBy: [
             .split, .anywhere("safety").when { $0.region?.contradictions.isEmpty == false },
             .anywhere("quorum", "timings", "abandoned_block"),
@@ -116,7 +116,7 @@ extension Check {
     public static let localPeer = Check(
         "local_peer", .fault, about: .presence, label: "peer down", promise: "this machine's peer runs",
         remedy:
-            "systemctl start {service}; if it ends again, the reason is in: journalctl -u {service}; if it is active, it hangs: systemctl restart {service}",
+            "systemctl start {service}; if it ends again, the reason is in: journalctl -u {unit}; if it is active, it hangs: systemctl restart {service}",
         alert: nil
     ) { facts in facts.withRegion { [$0.stoppedLocalPeer?.symptom] } }
 

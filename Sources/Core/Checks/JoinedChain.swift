@@ -18,7 +18,7 @@ extension Facts {
     }
 
     static let remedyOfNewRegion =
-        "if this region is new, give the older ones their archives with prodha setup --update"
+        "if this region is new, run the region add command that setup has printed, on a machine of an older one"
 
     /// A new region hears no other before that is updated, but the p2p links already show a wrong chain. One wrong entry
     /// in the list proves nothing against a nodeos that has blocks.

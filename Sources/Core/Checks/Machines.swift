@@ -65,6 +65,7 @@ extension Facts {
             peer: "\(peer)", host: address(of: peer).map(host), service: evidence?.service ?? groupsUnit)
         whereabouts.address = address(of: peer)
         whereabouts.file = evidence?.file
+        whereabouts.hasOtherFile = (evidence?.file ?? status.evidence.file).map(Whereabouts.isUsual) == false
         if hasAskedOtherRegions || !status.regions.isEmpty {
             whereabouts.region = status.peer.region
         }

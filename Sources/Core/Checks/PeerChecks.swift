@@ -79,7 +79,7 @@ extension Check {
     public static let peerLinks = Check(
         "peer_links", .warning, about: .reserve, label: "link down",
         promise: "the peer has a link to every peer that runs",
-        remedy: "repair the network between them; the reason is in: journalctl -u {service}",
+        remedy: "repair the network between them; the reason is in: journalctl -u {unit}",
         alert: Alert("ProdhaLinksDown"),
         explainedBy: [.split, .eachInvolved("peers_answer", "running", "peer_links")]
     ) { facts in

@@ -113,7 +113,7 @@ extension Facts {
     private func remedy(forSilent peer: SilentPeer) -> String {
         switch peer.kind {
         case .stopped:
-            "on {host}: systemctl restart {service}; if it ends again, the reason is in: journalctl -u {service}"
+            "on {host}: systemctl restart {service}; if it ends again, the reason is in: journalctl -u {unit}"
         case .portSilent:
             "its machine runs, so let the firewalls pass {address}, its peer port; if they do, it hangs: on {host}: systemctl restart {service}"
         case .absent where isIsolated:

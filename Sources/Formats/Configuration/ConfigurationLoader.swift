@@ -30,6 +30,8 @@ public enum ConfigurationLoader {
         public var selfID: Int?
         /// `--data-dir`
         public var dataDirectory: String?
+        /// Makes a `selfID` an error that contradicts the file. Peer 1 on the machine of peer 2 would take that one's ports.
+        public var refusesOtherSelf: Bool = false
 
         public init(selfID: Int? = nil, dataDirectory: String? = nil) {
             self.selfID = selfID
@@ -83,7 +85,14 @@ public enum ConfigurationLoader {
         findings.checksFiles = purpose == .peer
         var configuration = Configuration(file: file, isTaurusFile: findings.isTaurusFile)
         Field(node: document, path: "", findings: findings).read(Configuration.keys, into: &configuration)
-        if let id = overrides.selfID { configuration.selfID = id }
+        if let id = overrides.selfID {
+            if overrides.refusesOtherSelf, findings.hasValid("self"), id != configuration.selfID {
+                findings.error(
+                    "self", "this file is for peer \(configuration.selfID), and --self or the unit's name says \(id)",
+                    "use the unit prodha, which needs no id; if all machines share this file, remove the key")
+            }
+            configuration.selfID = id
+        }
         let isSelfGiven = overrides.selfID != nil || findings.has("self")
         guard case .object(let members) = document.value else { return LoadResult(diagnostics: findings.sorted) }
         var rules = ConfigurationRules(

@@ -10,7 +10,7 @@ struct CertificateCommand: Command {
         abstract: "Renew the certificates of peers, or of the authority that setup made.",
         discussion: """
             Makes a new key and certificate, in an archive to be unpacked in /etc/prodha on the peer's machine. The \
-            peer uses them after a reload: `systemctl reload prodha@2`. The authority keeps its key, so old and \
+            peer uses them after a reload: `systemctl reload prodha`. The authority keeps its key, so old and \
             new certificates accept each other, and the machines can follow one by one.
 
             Examples:

@@ -16,7 +16,7 @@ struct ReloadCommand: Command, SessionCommand {
         abstract: "Check the files of a local peer, and make it reload them.",
         discussion: """
             Reads the configuration file as the peer would, with the peer's own command line, and the files that it \
-            names. Sends SIGHUP to the peer only if there are no errors. This is what `systemctl reload prodha@1` \
+            names. Sends SIGHUP to the peer only if there are no errors. This is what `systemctl reload prodha` \
             does. Without a process id, it reloads each peer of this machine that runs with the configuration file.
 
             Examples:

@@ -28,7 +28,7 @@ struct RunCommand: ParsableCommand {
                         .done: "after SIGTERM or SIGINT",
                         .cannotWrite: "a disk that failed, data that is damaged, or a directory that cannot be opened",
                         .badConfiguration:
-                            "wrong configuration, data of another peer, of a group of another shape or of a newer version, settings that this version cannot honour, or a peer that was removed from its group",
+                            "wrong configuration, a --self that contradicts the file, data of another peer, of a group of another shape or of a newer version, settings that this version cannot honour, or a peer that was removed from its group",
                     ],
                     further: [
                         70: "an internal error, please report it with the output",
@@ -45,7 +45,7 @@ struct RunCommand: ParsableCommand {
     @Option(
         name: .customLong("self"),
         help: ArgumentHelp(
-            "This peer's id; overrides `self` in the file. A group's name instead selects /etc/prodha/NAME/group.yaml.",
+            "This peer's id, if the file has no `self`. A group's name instead selects /etc/prodha/NAME/group.yaml.",
             valueName: "id"), completion: .peers)
     var instance: String?
 
@@ -77,7 +77,11 @@ struct RunCommand: ParsableCommand {
     /// Loads the configuration and prints its diagnostics. Returns nil if it has errors.
     func load() throws -> Configuration? { load(try file()) }
 
-    private var overrides: ConfigurationLoader.Overrides { .init(selfID: selfID, dataDirectory: dataDir) }
+    private var overrides: ConfigurationLoader.Overrides {
+        var overrides: ConfigurationLoader.Overrides = .init(selfID: selfID, dataDirectory: dataDir)
+        overrides.refusesOtherSelf = true
+        return overrides
+    }
 
     func file() throws -> String {
         guard let name = instance, selfID == nil else { return try config ?? usualFile() }

@@ -122,6 +122,8 @@ extension Acceptance {
         func theFileOfTheDocumentationRunsUnchanged() async throws {
             try await withGroup(ports: [8988, 8989, 8990], file: Self.documented()) { peers, ledger in
                 for peer in peers {
+                    try Self.documented().replacing("\"self\": 1", with: "\"self\": \(peer.id)")
+                        .write(to: peer.configurationFile, atomically: true, encoding: .utf8)
                     try await peer.start(["--self", "\(peer.id)"])
                 }
                 for peer in peers {

@@ -53,7 +53,10 @@ struct InstallTests {
     @Test func everyFileIsInstalledWhereItBelongsAndTakenAwayAgain() async throws {
         try await TemporaryDirectory.with { directory in
             try await make("install", "DESTDIR=\(directory.path)", "PREFIX=/usr", "PROGRAM=/bin/true")
-            let programs: Set = ["usr/bin/prodha", "usr/share/prodha/notify-webhook"]
+            let programs: Set = [
+                "usr/bin/prodha", "usr/share/prodha/notify-webhook",
+                "usr/lib/systemd/system-generators/prodha-generator",
+            ]
             var wanted = programs
             var sources = ["LICENSE", "README.md", "CHANGELOG.md"]
             for folder in ["Man", "Completions", "Config", "Documentation"] {

@@ -49,8 +49,9 @@ package struct MachinePeer: Hashable, Sendable {
     package let id: Int
     /// The peer's systemd unit.
     let service: String
+    let file: String
 
-    package init(region: String, id: Int, service: String) {
-        (self.region, self.id, self.service) = (region, id, service)
+    package init(region: String, id: Int, service: String, file: String) {
+        (self.region, self.id, self.service, self.file) = (region, id, service, file)
     }
 }

@@ -39,7 +39,9 @@ extension RegionView {
         let facts: Facts? = Facts(region)
         let assessment: Assessment? = facts.map(Assessment.init)
         let local: Finding? = region.stoppedLocalPeer.map {
-            Finding(.localPeer, $0.symptom, at: Whereabouts(peer: "\($0.id)", service: $0.service))
+            var whereabouts: Whereabouts = Whereabouts(peer: "\($0.id)", service: $0.service)
+            whereabouts.hasOtherFile = !Whereabouts.isUsual($0.file)
+            return Finding(.localPeer, $0.symptom, at: whereabouts)
         }
         let findings: [Finding] = assessment?.findings ?? [local].compactMap(\.self)
         self.init(region, RegionFindings(facts: facts, assessment: assessment, findings: findings))

@@ -45,7 +45,9 @@ struct PeerPorts: Hashable, Sendable {
             local.count == 1
             ? local.first : isSelfGiven && UsualFile.isUsual(configuration.file) ? candidates.first : nil
         return peer.map {
-            MachinePeer(region: region, id: $0.id, service: UsualFile.service(of: configuration.file, peer: $0.id))
+            MachinePeer(
+                region: region, id: $0.id, service: UsualFile.service(of: configuration.file, peer: $0.id),
+                file: configuration.file)
         }
     }
 

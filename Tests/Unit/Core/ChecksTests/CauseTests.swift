@@ -12,7 +12,7 @@ import Vocabulary
 @Suite struct CauseTests {
     /// One cause each, with all that it brings about, and a part of the remedy.
     private static let incidents: [(check: String, peer: Int, remedy: String, group: Group)] = [
-        ("peers_answer", 3, "on 10.0.0.3: systemctl restart prodha@3", Group { $0.kill(3) }),
+        ("peers_answer", 3, "on 10.0.0.3: systemctl restart prodha;", Group { $0.kill(3) }),
         (
             "clock", 1, "on 10.0.0.1: timedatectl",
             Group { group in

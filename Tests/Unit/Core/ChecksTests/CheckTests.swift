@@ -442,7 +442,7 @@ import Vocabulary
         var reports = Group { $0.silent = [1, 2, 3] }.view.regions[0].peers.map(\.report)
         for index in [1, 2] { reports[index].outcome = .failure(.cannotBeCalled("its API listens on loopback only")) }
         var inspection = Inspection(reports: reports)
-        inspection.localPeer = .init(region: "east", id: 1, service: "prodha@wax")
+        inspection.localPeer = .init(region: "east", id: 1, service: "prodha@wax", file: "/etc/prodha/wax/group.yaml")
         let text = Report<ClusterView>(format: .table, width: 1000).text(ClusterView(inspection))
         #expect(
             text.contains("this machine's peer 1 does not run") && text.contains("remedy: systemctl start prodha@wax"),

@@ -54,7 +54,7 @@ import Vocabulary
             $0.regions[0].report = nil
             ($0.nodeos!.head!.blockNum, $0.evidence.chain!.peersOfOtherChains) = (head, ["relay:9876"])
         }
-        #expect((fit(group)?.remedy.contains("prodha setup --update") == true) == isWrong)
+        #expect((fit(group)?.remedy.contains("region add") == true) == isWrong)
     }
 
     @Test func neitherAStandbyNorARivalMakesAChainWrong() {

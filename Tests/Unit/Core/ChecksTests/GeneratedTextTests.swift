@@ -52,7 +52,7 @@ import Testing
         let rows = (scope == "peer" ? Check.ofPeer : Check.ofGroup).map { check in
             let alert = check.alert.map { "`\($0.name)`" } ?? ""
             return
-                "| `\(check.name)` | \(check.severity.rawValue) | \(check.promise) | \(check.remedy(peer: "ID", unit: "prodha@ID")) | \(alert) |\n"
+                "| `\(check.name)` | \(check.severity.rawValue) | \(check.promise) | \(check.remedy(peer: "ID", unit: "prodha@ID", service: "prodha")) | \(alert) |\n"
         }
         try expect(
             "| check | severity | passes if | remedy | alert |\n|---|---|---|---|---|\n" + rows.joined(),

@@ -283,6 +283,14 @@ struct Case: CustomTestStringConvertible, Sendable {
         #expect(result.configuration?.selfID == expected, "\(result.diagnostics)")
     }
 
+    @Test(arguments: [(2, true), (1, false), (nil, false)] as [(Int?, Bool)])
+    func aPeerRefusesAnIDThatContradictsItsFile(_ written: Int?, _ isRefused: Bool) {
+        var overrides: ConfigurationLoader.Overrides = .init(selfID: 1)
+        overrides.refusesOtherSelf = true
+        #expect(
+            load(Samples.taurus(self: written), overrides: overrides).has(.error, "self", "for peer 2") == isRefused)
+    }
+
     @Test func aSelfOutsideThePeersListsTheIDs() throws {
         let error = try soleError(Samples.taurus(self: 4))
         #expect(error.key == "self" && error.description.contains("1, 2 and 3"))

@@ -165,7 +165,7 @@ let flaws: [Flaw] = [
     .init("few_answer", "1 of the peers of west gives a status, and its quorum is 2", "reach the APIs") {
         $0.silent["west"] = [2: silence, 3: silence]
     },
-    .init("peer_missing", .warning, "west: peer 3 gives no status here (API: connection refused", "prodha@3") {
+    .init("peer_missing", .warning, "west: peer 3 gives no status here (API: connection refused", "restart prodha") {
         $0.silent["west"] = [3: .refused]
     },
     .init("several_active", "2 regions are active: east and west", "--region NAME --accept-loss") {
