@@ -1159,9 +1159,9 @@ _prodha_rejoin() {
 
 _prodha_setup() {
     repeating_flags=()
-    non_repeating_flags=(--sole-producer --start --remote-clients --remote-prometheus --dry-run --yes -y --version -h --help)
+    non_repeating_flags=(--sole-producer --start --services --remote-clients --remote-prometheus --dry-run --yes -y --version -h --help)
     repeating_options=(--nodeos-config --nodeos-script --nodeos-arguments --accept --witness --p2p-peer --queue --keep-key)
-    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --add-region --remove-peer --remove-region --queue-name --queue-password --queue-ca --update --install --nodeos-user --restart --new-key --new-finalizer-key --directory --output -o)
+    non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --replace --token-file --add-region --remove-region --queue-name --queue-password --queue-ca --install --nodeos-user --restart --new-key --new-finalizer-key --directory --output -o)
     __prodha_offer_flags_options -1
 
     # Offer option value completions
@@ -1187,7 +1187,7 @@ _prodha_setup() {
         return
         ;;
     '--accept')
-        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''finalizer-host'$'\n''real-keosd'$'\n''host-network'$'\n''all-keys'$'\n''nodeos-errors'$'\n''unchecked-keys'$'\n''plain-queue'$'\n''unused-key'
+        __prodha_add_completions -W 'closed-http'$'\n''open-api'$'\n''public-info'$'\n''finalizer-host'$'\n''real-keosd'$'\n''host-network'$'\n''all-keys'$'\n''nodeos-errors'$'\n''unchecked-keys'$'\n''plain-queue'$'\n''unused-key'$'\n''removed-peer'
         return
         ;;
     '--name')
@@ -1199,10 +1199,14 @@ _prodha_setup() {
     '--add-peer')
         return
         ;;
-    '--add-region')
+    '--replace')
         return
         ;;
-    '--remove-peer')
+    '--token-file')
+        __prodha_add_completions -f
+        return
+        ;;
+    '--add-region')
         return
         ;;
     '--remove-region')
@@ -1223,10 +1227,6 @@ _prodha_setup() {
         ;;
     '--queue-ca')
         __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
-        return
-        ;;
-    '--update')
-        __prodha_add_completions -o plusdirs -fX '!*.@(tar)'
         return
         ;;
     '--install')

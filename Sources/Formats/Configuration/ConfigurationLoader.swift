@@ -57,25 +57,26 @@ public enum ConfigurationLoader {
         file: String, overrides: Overrides = Overrides(), environment: [String: String], purpose: Purpose = .peer,
         tlsCheck: TLSCheck? = nil
     ) -> LoadResult {
-        do {
-            return load(
-                bytes: try FileAccess.read(file), file: file, overrides: overrides, environment: environment,
-                purpose: purpose, tlsCheck: tlsCheck)
-        } catch {
-            return LoadResult(diagnostics: [error.diagnostic(for: file)])
+        let (bytes, generated): ([UInt8], GeneratedFile)
+        do { bytes = try FileAccess.read(file) } catch { return LoadResult(diagnostics: [error.diagnostic(for: file)]) }
+        do { generated = try GeneratedFile.read(beside: file) } catch {
+            return LoadResult(diagnostics: [error.diagnostic(for: GeneratedFile.path(beside: file))])
         }
+        return load(
+            bytes: bytes, file: file, generated: generated, overrides: overrides, environment: environment,
+            purpose: purpose, tlsCheck: tlsCheck)
     }
 
     /// As above, for the content of a file. `file` is its name, which decides the format.
     public static func load(
-        bytes: [UInt8], file: String, overrides: Overrides = Overrides(), environment: [String: String],
-        purpose: Purpose = .peer, tlsCheck: TLSCheck? = nil
+        bytes: [UInt8], file: String, generated: GeneratedFile = GeneratedFile(), overrides: Overrides = Overrides(),
+        environment: [String: String], purpose: Purpose = .peer, tlsCheck: TLSCheck? = nil
     ) -> LoadResult {
         let findings = Findings(file: file)
         let document: DocumentNode
         do throws(SyntaxError) {
             let parsed = try DocumentReader.read(bytes, file: file)
-            document = parsed.root
+            document = generated.laid(over: parsed.root)
             for warning in parsed.warnings { findings.warn(warning.position, nil, warning.message, warning.suggestion) }
         } catch {
             findings.error(error.position, nil, error.message, error.suggestion)

@@ -41,6 +41,21 @@ public struct GroupPlan: Hashable, Sendable {
 
         /// Used in file names and as the subject of its certificate.
         public var name: String { "\(region)-\(id)" }
+
+        func isOnHost(of other: Machine) -> Bool { address.host.lowercased() == other.address.host.lowercased() }
+
+        /// With this in its certificate, the leader adds it to the region.
+        var invitation: PeerInvitation? {
+            joins ? PeerInvitation(region: region, id: id, address: address, site: site, isWitness: isWitness) : nil
+        }
+
+        /// Those of `prodha member add` and `replace`.
+        var memberOptions: ShellCommand {
+            let (place, kind): (ShellCommand, ShellCommand) = (
+                site.map { " --site \($0)" } ?? "", isWitness ? " --witness" : ""
+            )
+            return "\(place)\(kind)"
+        }
     }
 
     public struct Region: Hashable, Sendable {
@@ -62,7 +77,7 @@ public struct GroupPlan: Hashable, Sendable {
     /// The host names that lead to no IPv4 address. See `lookUpHosts`.
     var namesWithoutIPv4: Set<String> = []
     var chainErrors = ChainErrorForm.nodeos
-    /// The files keep their list of regions after the last other one was removed, so that an update empties it.
+    /// The files keep their list of regions after the last other one was removed, so that their APIs stay as they are.
     var hadOtherRegions = false
     private var listsRegions: Bool { regions.count > 1 || hadOtherRegions }
     /// The APIs listen on the network, with TLS.
@@ -229,8 +244,21 @@ public struct GroupPlan: Hashable, Sendable {
         return lines.joinedLines
     }
 
-    /// The systemd unit of a machine's peer.
-    func unit(of machine: Machine) -> String { "prodha@\(name ?? "\(machine.id)")" }
+    /// The name by which the operator's systemctl knows a machine's peer.
+    static func unit(ofGroup name: String?) -> String { name.map { "prodha@\($0)" } ?? "prodha" }
+    var unit: String { Self.unit(ofGroup: name) }
+
+    /// The unit that runs the peer. Only this name tells whether it is enabled.
+    func instance(of machine: Machine) -> String { "prodha@\(name ?? "\(machine.id)")" }
+
+    /// The same plan with one more peer in its region.
+    func including(_ machine: Machine) -> Self {
+        var plan: Self = self
+        for index in regions.indices where regions[index].name == machine.region {
+            plan.regions[index].machines = (regions[index].machines + [machine]).sorted { $0.id < $1.id }
+        }
+        return plan
+    }
 
     /// What commands on a machine need in order to find the group's file.
     var configOption: ShellCommand { name == nil ? "" : " --config \(folder)/group.yaml" }

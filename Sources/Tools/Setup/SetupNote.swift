@@ -28,6 +28,8 @@ public enum SetupConsent: String, Hashable, Sendable, CaseIterable {
     case plainQueue = "plain-queue"
     /// A finalizer key is installed without a record of votes although the chain counts it, because it has never voted.
     case unusedKey = "unused-key"
+    /// A new peer gets the host of the one that it replaces, although no leader has said that this one is removed already.
+    case removedPeer = "removed-peer"
 }
 
 /// A line of one of the operator's files.

@@ -67,7 +67,7 @@ struct KeyAddCommand: ClientCommand {
         commandName: "add", abstract: "Give this machine's peer and nodeos one more signing key.",
         discussion: """
             Puts the peer in maintenance, adds the key to nodeos's file, restarts nodeos, adds the key to the peer's \
-            file, reloads the peer, and ends the maintenance when the peer is ready. Then names the peers that lack the key.
+            group.generated.json, reloads the peer, and ends the maintenance when the peer is ready. Then names the peers that lack the key.
 
             \(KeyCommand.exitCodes)
             """)
@@ -101,7 +101,7 @@ struct KeyPruneCommand: ClientCommand {
         commandName: "prune", abstract: "Remove this machine's other signing keys, when the chain has given them up.",
         discussion: """
             Waits until no schedule and no registration names the other keys, and until that is irreversible. Then takes \
-            them out of both files, deletes their private keys from the peer's folder, and reloads the peer.
+            them from nodeos and from the peer, deletes their private keys from the peer's folder, and reloads the peer.
 
             \(KeyCommand.exitCodes)
             """)

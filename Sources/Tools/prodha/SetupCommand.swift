@@ -15,7 +15,7 @@ struct SetupCommand: Command {
         discussion: """
             Makes a folder with an archive for each machine, which --install unpacks there, and with the group's \
             own authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Then \
-            prints the commands for each machine, in a safe order. --add-peer, --add-region, --remove-peer and --remove-region change an \
+            prints the commands for each machine, in a safe order. --add-peer, --add-region and --remove-region change an \
             existing folder, as do --queue and --remote-clients without regions, and --new-key and --keep-key rotate its signing key, as `prodha key` does on the machines. Every form can be repeated: it then changes nothing, and exits with 0. Only --new-finalizer-key makes another key each time.
 
             With --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
@@ -30,7 +30,7 @@ struct SetupCommand: Command {
               prodha setup bp=paris/10.0.0.1,oslo/10.0.0.2,rome/10.0.0.3 --witness 10.0.0.3
               prodha setup --install east-2.tar --start
               prodha setup --new-key next.key
-              prodha setup --add-peer 10.0.0.4
+              prodha setup --add-peer 10.0.0.4 --replace east-3
               prodha setup --add-region west=10.1.0.1,10.1.0.2,10.1.0.3 --p2p-peer api.example.net:9876
               prodha setup --remote-clients --queue amqps://bp@broker.example.net --queue-password pw.txt --queue-ca ca.pem
 
@@ -41,6 +41,8 @@ struct SetupCommand: Command {
                     own: [
                         .done: "written, there already, or shown with --dry-run",
                         .failed: "it was not confirmed, or a command of --start has failed",
+                        .halfway:
+                            "the new peer has no vote yet, or the replaced one is not removed yet, repeat the command",
                         .refused:
                             "the chain may need a key that --keep-key would remove, or the region to remove is the active one",
                         .unreachable: "the nodeos of --nodeos-url does not answer",
@@ -110,11 +112,20 @@ struct SetupCommand: Command {
             valueName: "host"))
     var addPeer: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "With --add-peer: the machine that leaves, like east-3. --install --start removes it when the new one has its vote.",
+            valueName: "peer"))
+    var replace: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The operators' tokens for the new machines. Default: those that the peers are known to use, or else a new one.",
+            valueName: "file"), completion: .file())
+    var tokenFile: String?
+
     @Option(help: ArgumentHelp("Make the archives for one more region.", valueName: "region=host,..."))
     var addRegion: String?
-
-    @Option(help: ArgumentHelp("Take a machine out of the archives, like east-1.", valueName: "peer"))
-    var removePeer: String?
 
     @Option(help: ArgumentHelp("Take a region out of the archives, also a lost one.", valueName: "name"))
     var removeRegion: String?
@@ -144,12 +155,6 @@ struct SetupCommand: Command {
 
     @Option(
         help: ArgumentHelp(
-            "On a machine: take the members, regions, queue and access for clients from its archive into its group.yaml, and keep all edits.",
-            valueName: "archive"), completion: .file(extensions: ["tar"]))
-    var update: String?
-
-    @Option(
-        help: ArgumentHelp(
             "On a machine: unpack its archive in /etc/prodha. No file is replaced.", valueName: "archive"),
         completion: .file(extensions: ["tar"]))
     var install: String?
@@ -162,9 +167,14 @@ struct SetupCommand: Command {
 
     @Flag(
         help:
-            "With --install: also replace nodeos's config.ini, restart nodeos as its script or unit showed, and start the peer."
+            "With --install: also replace nodeos's config.ini, restart nodeos as its script or unit showed, and start the peer. On an added machine, wait for its vote."
     )
     var start = false
+
+    @Flag(
+        help:
+            "With --install, on an installed machine: take only the queue and the access for clients from the archive.")
+    var services: Bool = false
 
     @Option(
         help: ArgumentHelp(
@@ -215,7 +225,7 @@ struct SetupCommand: Command {
     var printsErrorsAsJSON: Bool { output == .json }
 
     private var changes: [String] {
-        [addPeer, addRegion, removePeer, removeRegion, update, install, newKey, keepKey.first, newFinalizerKey]
+        [addPeer, addRegion, removeRegion, install, newKey, keepKey.first, newFinalizerKey]
             .compactMap { $0 }
     }
     /// Without regions or a config.ini, these options are for the folder that exists.
@@ -232,8 +242,8 @@ struct SetupCommand: Command {
         ].joined()
         guard changes.isEmpty || changes.count == 1 && ofNewGroup.isEmpty && !soleProducer else {
             throw ValidationError(
-                "give one of --add-peer, --add-region, --remove-peer, --remove-region, --new-key, --keep-key, --new-finalizer-key, "
-                    + "--update and --install, without the arguments of a new group: the archives in the folder have the rest"
+                "give one of --add-peer, --add-region, --remove-region, --new-key, --keep-key, --new-finalizer-key "
+                    + "and --install, without the arguments of a new group: the archives in the folder have the rest"
             )
         }
         if queue.isEmpty, queuePassword != nil || queueCa != nil || queueName != "trx" {
@@ -249,7 +259,13 @@ struct SetupCommand: Command {
         if start, install == nil { throw ValidationError("--start needs --install") }
         if nodeosUser != nil, install == nil { throw ValidationError("--nodeos-user needs --install") }
         if restart != nil, !start { throw ValidationError("--restart needs --start") }
-        if update != nil, dryRun { throw ValidationError("--update has no --dry-run") }
+        if services, install == nil || start || nodeosUser != nil {
+            throw ValidationError("--services needs --install, without --start and --nodeos-user")
+        }
+        if replace != nil, addPeer == nil { throw ValidationError("--replace needs --add-peer") }
+        if tokenFile != nil, addPeer ?? addRegion ?? newFinalizerKey == nil {
+            throw ValidationError("--token-file needs --add-peer, --add-region or --new-finalizer-key")
+        }
         if ["active", "owner"].contains(finalizerPermission) {
             throw ValidationError("--finalizer-permission gets a new key, so name a new permission, such as finkeys")
         }
@@ -261,7 +277,7 @@ struct SetupCommand: Command {
 
     func execute() throws {
         let report = try changes.isEmpty && !changesServices ? makeFolder() : change()
-        if install != nil, output != .json {
+        if !changes.isEmpty, output != .json {
             for note in report.notes { Invocation.current.sink.writeError(line: "\(note)") }
         }
         try Invocation.current.print(
@@ -274,17 +290,7 @@ struct SetupCommand: Command {
             if let newKey { return try keys.add(newKey) }
             return try keys.keep(keepKey, isUnchecked: accept.contains(.uncheckedKeys))
         }
-        if let install {
-            let choices: ArchiveInstallation.Choices = .init(
-                user: nodeosUser, hasUnusedKey: accept.contains(.unusedKey))
-            guard start else { return try ArchiveInstallation.run(install, choices, isDryRun: dryRun) }
-            return try MachineStart(install, choices, restartCommand: restart).run(isDryRun: dryRun)
-        }
-        if let update {
-            return try GroupFile.update(from: update) { file in
-                statuses(of: .directory(file.directory, file, environment: Invocation.current.environment))
-            }
-        }
+        if let install { return try installation(of: install) }
         var change = try FolderChange(SetupFolder(directory))
         (change.queue, change.admitsRemoteClients, change.outsideNodes) = (
             try queuePlan(), remoteClients, try endpoints()
@@ -292,22 +298,27 @@ struct SetupCommand: Command {
         let notes: [SetupNote] = change.queue?.notes ?? []
         for note in notes where output != .json { Invocation.current.sink.writeError(line: "\(note)") }
         try obtainConsent(for: notes, findings: [])
+        change.tokenFile = try tokenFile.map(FolderChange.tokens(in:))
+        change.followRunningGroup()
         if changesServices { change.changeServices() }
-        if let removeRegion {
-            try change.removeRegion(removeRegion, statuses: change.peers.map(statuses) ?? [])
+        if let removeRegion { try change.removeRegion(removeRegion) }
+        if let addPeer {
+            try change.addPeer(
+                addPeer, witnesses: witness, replacing: replace, isOldRemoved: accept.contains(.removedPeer))
         }
-        if let addPeer { try change.addPeer(addPeer, witnesses: witness) }
         if let addRegion { try change.addRegion(addRegion, witnesses: witness) }
-        if let removePeer { try change.removePeer(removePeer) }
         if let newFinalizerKey { try change.replaceFinalizerKey(of: newFinalizerKey) }
         return try change.write(isDryRun: dryRun)
     }
 
-    /// Those of the peers that answer.
-    private func statuses(of peers: PeerSource) -> [StatusDocument] {
-        let invocation = Invocation.current
-        let inspector = try? invocation.inspector(peers, timeout: invocation.defaultTimeout, CredentialChoice())
-        return inspector?.inspectAndWait().reports.compactMap(\.answer?.status) ?? []
+    private func installation(of archive: String) throws -> SetupReport {
+        if services { return try ServiceInstallation.run(archive, isDryRun: dryRun) }
+        let choices: ArchiveInstallation.Choices = .init(user: nodeosUser, hasUnusedKey: accept.contains(.unusedKey))
+        guard start else { return try ArchiveInstallation.run(archive, choices, isDryRun: dryRun) }
+        var report: SetupReport = try MachineStart(archive, choices, restartCommand: restart).run(isDryRun: dryRun)
+        guard let join = try MachineJoin(archive) else { return report }
+        if dryRun { join.describe(in: &report) } else { try join.finish(&report, who: OperationOptions.whoami()) }
+        return report
     }
 
     private func queuePlan() throws -> QueuePlan? {

@@ -256,9 +256,8 @@ class Reader(PageReader):
         first, others = self.machines[:1], self.machines[1:]
         return {
             'In the folder above prodha-setup': [self.outside], 'On one of them': self.west[:1],
-            'On the machines of all regions': self.machines + self.west,
             **dict.fromkeys(['On all machines of the new region', 'On each machine of the new region that has a nodeos'], self.west),
-            **dict.fromkeys(['On each machine', 'On each machine of the old region', 'On all machines'], self.machines),
+            **dict.fromkeys(['On each machine', 'On all machines'], self.machines),
             **dict.fromkeys(['On the new machine', 'On the old machine', 'On that machine'], (machine,)),
             **dict.fromkeys(
                 ['On one machine', 'On the producer', 'On the old producer', 'On the surviving machine',
@@ -270,7 +269,7 @@ class Reader(PageReader):
             'On the backup': others[:1], 'On the backup, left running': others[:1], 'On the witness': others[1:]}
 
     def has_finished(self, place, commands, machine):
-        is_rolling = place in ('On each machine', 'On each machine of the old region')
+        is_rolling = place == 'On each machine'
         if any(line.startswith('sudo prodha restart') for line in commands):
             # The reader waits for nothing else.
             self.require_ready(machine)

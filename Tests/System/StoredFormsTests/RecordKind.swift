@@ -24,6 +24,8 @@ enum RecordKind: String, CaseIterable {
     case archive = ".tar"
     case removedArchive = ".tar.removed"
     case configuration = "group.yaml"
+    case generated = "group.generated.json"
+    case join = "join.json"
     case service = "nodeos-service.json"
     case start = "nodeos-start.json"
     case pendingRestore = "reinit.pending"
@@ -51,6 +53,8 @@ enum RecordKind: String, CaseIterable {
         case .groupName: return try json(SetupFolder(folder).groupName)
         case .archive, .removedArchive: return Self.describe(try MachineArchive(reading: file.path))
         case .configuration: return try json(PeerFiles.read(file.path, selfID: nil).0.shown)
+        case .generated: return try json(GeneratedFile(bytes: Array(Data(contentsOf: file))))
+        case .join: return try json(JoinRecord.decoded(Array(Data(contentsOf: file))))
         case .service: return try json(ServiceRecord.read(in: folder))
         case .start: return try json(trustedRecord(at: "\(folder)/\(StartRecord.file)", remedy: "") as StartRecord?)
         case .pendingRestore: return try json(PendingRestore.read(in: folder))

@@ -77,9 +77,8 @@ struct FileProbe: Sendable {
         if let last, last.input == input, last.stamps.allSatisfy({ Self.stamp($0.key) == $0.value }) { return }
         let named = input.running.namedFiles
         let ofBroker = [input.running.amqp?.tls?.rootFile, input.running.amqp?.tls?.certificateFile].compactMap(\.self)
-        var stamps = Dictionary(([input.running.file] + named.map(\.path) + ofBroker).map { ($0, Self.stamp($0)) }) {
-            $1
-        }
+        let own: [String] = [input.running.file, GeneratedFile.path(beside: input.running.file)]
+        var stamps = Dictionary((own + named.map(\.path) + ofBroker).map { ($0, Self.stamp($0)) }) { $1 }
         for file in named where last == nil || file.isReloaded && last?.input.reloads != input.reloads {
             loaded[file.key] = Self.digest(file.path)
         }

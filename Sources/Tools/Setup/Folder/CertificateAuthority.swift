@@ -55,7 +55,8 @@ public struct CertificateAuthority: Sendable {
 
     /// Writes the profile of a peer.
     func enroll(_ machine: GroupPlan.Machine) throws(CommandError) {
-        let profile = CertificateProfile.text(name: machine.name, host: machine.address.host)
+        let profile = CertificateProfile.text(
+            name: machine.name, host: machine.address.host, invitation: machine.invitation)
         try NewFile.replace(file("\(machine.name).cnf"), Array(profile.utf8))
     }
 

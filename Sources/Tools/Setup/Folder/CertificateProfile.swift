@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import CommandKit
+import Configuration
 import FoundationEssentials
 import NIOCore
 import Networking
@@ -33,7 +34,7 @@ struct CertificateProfile {
     let subject: DistinguishedName
     let names: [GeneralName]
 
-    static func text(name: String, host: String) -> String {
+    static func text(name: String, host: String, invitation: PeerInvitation? = nil) -> String {
         let isAddress = host.contains(":") || host.allSatisfy { $0.isNumber || $0 == "." }
         return """
             # `\(shell("prodha certificate \(name)"))` makes certificates with this.
@@ -44,7 +45,7 @@ struct CertificateProfile {
             CN = \(name)
             [certificate]
             \(fixed.map { "\($0) = \($1)" }.joined(separator: "\n"))
-            subjectAltName = \(isAddress ? "IP" : "DNS"):\(host), DNS:localhost, IP:127.0.0.1, IP:::1
+            subjectAltName = \(isAddress ? "IP" : "DNS"):\(host), DNS:localhost, IP:127.0.0.1, IP:::1\(invitation.map { ", URI:\($0.uri)" } ?? "")
 
             """
     }

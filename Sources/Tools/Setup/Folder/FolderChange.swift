@@ -12,6 +12,9 @@ import Vocabulary
 /// Changes the folder of a group that runs: its machines, its regions, its queue, or who may call its API. A new machine gets
 /// the files of an existing one, with its own addresses, secret and certificate. Repeating a change gives the same archives,
 /// except that each `replaceFinalizerKey` makes another key.
+///
+/// The existing machines learn of other machines from the group's log. Their archives get the new lists only for a
+/// reinstallation, after which a peer has no log and admits nobody but those in its file.
 public struct FolderChange {
     /// The archives of removed machines keep their ids from being used again.
     private static let removedSuffix = ".removed"
@@ -29,11 +32,14 @@ public struct FolderChange {
     /// The machines that the command has named, new or not.
     private var named: [GroupPlan.Machine] = []
     private var policy: PolicyProposal?
+    private var running: RunningGroup = RunningGroup()
     var springUtil = SpringUtil()
     /// Set these before a change of machines or regions. The last one is for the machines that such a change names.
     public var queue: QueuePlan?
     public var admitsRemoteClients = false
     public var outsideNodes: [P2PEndpoint] = []
+    /// The operators' tokens for the machines that a change names.
+    public var tokenFile: InputFile?
 
     public init(_ folder: SetupFolder) throws(CommandError) {
         self.folder = folder
@@ -87,9 +93,53 @@ public struct FolderChange {
         record?.services[machine.name] ?? NodeosService()
     }
 
-    /// - Parameter text: `HOST`, `SITE/HOST`, or either after `REGION=`.
-    public mutating func addPeer(_ text: String, witnesses: [String]) throws(CommandError) {
-        let regions = plan.regions.map(\.name)
+    /// Reads the file of `--token-file`. The peer checks the form of its tokens when it starts.
+    public static func tokens(in path: String) throws(CommandError) -> InputFile {
+        let file: InputFile = try InputFile(reading: path)
+        guard !RunningGroup.tokens(in: file.text).isEmpty else { throw .badConfiguration("\(path) holds no token") }
+        return file
+    }
+
+    /// Asks the peers, and takes over what `prodha member` has changed. Call it before a change.
+    public mutating func followRunningGroup() {
+        follow(
+            RunningGroup(
+                of: folder, archives: archives, isAPIOpen: archives.contains { $0.configuration.apiTLS != nil }))
+    }
+
+    mutating func follow(_ group: RunningGroup) {
+        running = group
+        for var archive in archives {
+            let machine: GroupPlan.Machine = archive.machine
+            guard let members = group.members(of: machine.region) else { continue }
+            guard let member = members.first(where: { $0.id == machine.id }) else {
+                // Ids only rise, so one above all members may belong to a machine that is yet to be installed.
+                if members.contains(where: { $0.id > machine.id }) { retire(machine) }
+                continue
+            }
+            var present: GroupPlan.Machine = machine
+            (present.address, present.site) = ((try? HostPort(parsing: member.address)) ?? machine.address, member.site)
+            if present != machine { archive.move(to: present) }
+            if member.voter, !members.contains(where: { $0.id == archive.join?.replaces }) { archive.join = nil }
+            archives = archives.map { $0.machine == machine ? archive : $0 }
+        }
+    }
+
+    private mutating func retire(_ machine: GroupPlan.Machine) {
+        removed += archives.filter { $0.machine == machine }
+        archives.removeAll { $0.machine == machine }
+    }
+
+    /// - Parameters:
+    ///   - text: `HOST`, `SITE/HOST`, or either after `REGION=`.
+    ///   - oldName: like `east-3`. The new machine gets its site, and is a witness if that was one.
+    ///   - isOldRemoved: the operator says that the group has removed that peer already.
+    public mutating func addPeer(
+        _ text: String, witnesses: [String], replacing oldName: String? = nil, isOldRemoved: Bool = false
+    ) throws(CommandError) {
+        let old: MachineArchive? = (archives + removed).first { $0.machine.name == oldName }
+        if let oldName, old == nil { throw noPeer(oldName) }
+        let regions = old.map { [$0.machine.region] } ?? plan.regions.map(\.name)
         guard text.contains("=") || regions.count == 1 else {
             let option = shell("--add-peer \(regions[0] + "=" + text)")
             throw .usage("the group has the regions \(enumeration(regions)): write \(option)")
@@ -98,22 +148,47 @@ public struct FolderChange {
         guard wanted.count == 1, var machine = wanted.first else {
             throw .usage("members change one at a time: give one host")
         }
-        guard regions.contains(machine.region) else {
+        if let old, old.machine.region != machine.region {
+            throw .usage("\(old.machine.name) can be replaced only by a machine of \(old.machine.region)")
+        }
+        guard plan.regions.map(\.name).contains(machine.region) else {
             throw .usage("there is no region \(machine.region); make it with --add-region")
         }
         let ids = (archives + removed).map(\.machine).filter { $0.region == machine.region }.map(\.id)
-        (machine.id, machine.joins) = ((ids.max() ?? 0) + 1, true)
+        let members: [Int]? = running.members(of: machine.region)?.map(\.id)
+        (machine.id, machine.joins) = (((ids + (members ?? [])).max() ?? 0) + 1, true)
+        var replaced: Int?
+        if let old = old?.machine {
+            (machine.site, machine.isWitness) = (machine.site ?? old.site, machine.isWitness || old.isWitness)
+            let isGone: Bool = members.map { !$0.contains(old.id) } ?? isOldRemoved
+            if old.isOnHost(of: machine), archives.contains(where: { $0.machine == old }) {
+                guard isGone else { throw Self.hostInUse(by: old) }
+                retire(old)
+            }
+            replaced = isGone || old.isOnHost(of: machine) ? nil : old.id
+        }
         machine = try add(machine)
-        let others = plan.machines.filter { $0 != machine }
-        let member = others.first { $0.region == machine.region } ?? machine
-        var command: ShellCommand = "prodha member add \(machine.id) \(machine.address)"
-        if let site = machine.site { command = "\(command) --site \(site)" }
-        if machine.isWitness { command = "\(command) --witness" }
+        if let index = archives.firstIndex(where: { $0.machine == machine }) {
+            if new.contains(machine) {
+                archives[index].join = JoinRecord(replaces: replaced)
+            } else if let old, archives.contains(where: { $0.machine == old.machine }) {
+                // A slip of the host would take a member out of the folder, and no machine would take its place.
+                guard let join = archives[index].join, join.replaces == nil else { throw Self.hostInUse(by: machine) }
+                archives[index].join = JoinRecord(replaces: replaced)
+            }
+        }
+        if let old { retire(old.machine) }
         summary = ["made \(folder.path)/\(machine.name).tar"]
-        let joining = SetupStep(
-            ["On \(member.address.host):"], on: member, ["\(command) --wait 1s\(plan.configOption)"])
         named = [machine]
-        steps = withFinalizerSteps(around: [firewallStep, joining] + updates(of: others) + installation(on: named))
+        let leaving: [SetupStep] = old.flatMap { $0.machine.isOnHost(of: machine) ? nil : [stop($0)] } ?? []
+        steps = withFinalizerSteps(around: [firewallStep] + installation(on: named)) + leaving
+    }
+
+    private static func hostInUse(by known: GroupPlan.Machine) -> CommandError {
+        .usage(
+            "\(known.address.host) is the machine of \(known.name) already; its archive reinstalls it. If prodha member "
+                + "remove has removed that peer, give --replace \(known.name) --accept \(SetupConsent.removedPeer.rawValue)"
+        )
     }
 
     /// For a machine that has lost nodeos's record of votes. With its former key it could vote for two branches.
@@ -125,7 +200,9 @@ public struct FolderChange {
         archives[index].replaceFinalizerKeys(with: key, service)
         summary = ["\(folder.path)/\(name).tar has a new finalizer key"]
         named = [archives[index].machine]
-        steps = withFinalizerSteps(around: [installation.preface, installation.step(for: named[0])])
+        steps = withFinalizerSteps(around: [
+            copyStep(for: named), installation.preface, installation.step(for: named[0]),
+        ])
     }
 
     private func newFinalizerKey(for name: String) throws(CommandError) -> FinalizerKeyPair {
@@ -148,24 +225,30 @@ public struct FolderChange {
         removed.removeAll { $0.machine.region == wanted[0].region && present.isEmpty }
         for machine in wanted { named.append(try add(machine)) }
         summary = named.map { "made \(folder.path)/\($0.name).tar" }
-        let start = [firewallStep] + installation(on: named) + updates(of: plan.machines.filter { !named.contains($0) })
+        let hosts: String = named.map(\.address.description).joined(separator: ",")
+        let start: [SetupStep] =
+            [firewallStep] + installation(on: named)
+            + groupStep("prodha region add \("\(wanted[0].region)=\(hosts)")", outside: wanted[0].region)
         proposePolicy()
         steps =
             (policy.map { start + $0.steps(in: folder.path) } ?? withFinalizerSteps(around: start)) + [hintForClients]
+        if former.contains(where: { $0.configuration.readTokenFile == nil }) {
+            let text: String = "The older machines accept that token after: prodha setup --install ARCHIVE --services"
+            steps[steps.count - 1].text.append(text)
+        }
     }
 
-    /// The peers, as the folder can reach them. Nil unless their APIs are on the network.
-    public var peers: PeerSource? {
-        guard var directory = archives.first?.configuration.directory, plan.regions.count > 1 else { return nil }
-        directory.apiAuthorityFile = folder.authority.file("ca.pem")
-        var source = PeerSource.directory(directory)
-        source.tokenFile = folder.authority.file(PrometheusFiles.token)
-        return source
+    /// A command for any one machine that is not in that region.
+    private func groupStep(_ command: ShellCommand, outside region: String) -> [SetupStep] {
+        plan.machines.filter { $0.region != region }.prefix(1).map {
+            SetupStep(
+                ["On \($0.address.host), or any other machine of \($0.region):"], on: $0,
+                ["\(command)\(plan.configOption)"])
+        }
     }
 
     /// The region need not answer. The others stop asking it, so they no longer wait for it after an outage.
-    /// - Parameter statuses: of the peers that answer.
-    public mutating func removeRegion(_ name: String, statuses: [StatusDocument] = []) throws(CommandError) {
+    public mutating func removeRegion(_ name: String) throws(CommandError) {
         let leaving = (archives + removed).filter { $0.machine.region == name }
         guard !leaving.isEmpty else {
             throw .usage("\(folder.path) has no region \(name); it has \(enumeration(plan.regions.map(\.name)))")
@@ -173,7 +256,7 @@ public struct FolderChange {
         guard archives.contains(where: { $0.machine.region != name }) else {
             throw .usage("\(name) is the only region")
         }
-        let activity = ActiveRegion(statuses)
+        let activity = ActiveRegion(running.statuses)
         try activity.requireOther(than: [name])
         removed += archives.filter { $0.machine.region == name }
         archives.removeAll { $0.machine.region == name }
@@ -187,13 +270,18 @@ public struct FolderChange {
         // The old policy must still reach its threshold when the new one is set.
         steps =
             [SetupStep(warning)] + (policy?.steps(in: folder.path) ?? []) + leaving.map(stop)
-            + updates(of: plan.machines)
+            + groupStep("prodha region remove \(name)", outside: name)
     }
 
     /// Brings `queue` and `admitsRemoteClients` to all machines.
     public mutating func changeServices() {
         summary = ["changed the archives in \(folder.path)"]
-        steps = updates(of: plan.machines) + (admitsRemoteClients ? [firewallStep, hintForClients] : [])
+        let updates: [SetupStep] = plan.machines.map {
+            SetupStep(
+                ["On \($0.address.host), when all other peers are ready:"], on: $0,
+                ["prodha setup --install \($0.name).tar --services", "systemctl restart \(plan.unit)"])
+        }
+        steps = [copyStep(for: plan.machines)] + updates + (admitsRemoteClients ? [firewallStep, hintForClients] : [])
     }
 
     private var firewallStep: SetupStep {
@@ -224,33 +312,25 @@ public struct FolderChange {
         let remarks = archive.hasNodeos && stop == nil ? ["Stop its nodeos, too."] : []
         return SetupStep(
             ["On \(machine.address.host), if it still runs:"] + remarks, on: machine,
-            ["systemctl disable --now \(plan.unit(of: machine))", stop].compactMap(\.self))
+            ["systemctl disable --now \(plan.unit)", stop].compactMap(\.self))
     }
 
-    /// - Parameter name: like `east-1`.
-    public mutating func removePeer(_ name: String) throws(CommandError) {
-        guard let archive = (archives + removed).first(where: { $0.machine.name == name }) else { throw noPeer(name) }
-        let machine = archive.machine
-        archives.removeAll { $0.machine == machine }
-        removed.append(archive)
-        let member = plan.machines.first { $0.region == machine.region } ?? machine
-        summary = ["\(name) is in no archive of \(folder.path) any more"]
-        steps = [
-            SetupStep(
-                ["On \(member.address.host):"], on: member, ["prodha member remove \(machine.id)\(plan.configOption)"]),
-            stop(archive),
-        ]
-        steps += updates(of: plan.machines)
+    /// Only root can read an archive, and only the operator's own login can reach the machines, so scp would fail.
+    private func copyStep(for machines: [GroupPlan.Machine]) -> SetupStep {
+        let commands: [ShellCommand] = machines.map { machine in
+            let store: String = shell("umask 077; cat > \(machine.name).tar")
+            return "sudo cat \(folder.authority.file("\(machine.name).tar")) | ssh \(machine.address.host) \(store)"
+        }
+        return SetupStep(["Here, from your own login, copy the archive\(machines.count > 1 ? "s" : ""):"], commands)
     }
 
     /// Returns the machine as the folder has it now.
     private mutating func add(_ wanted: GroupPlan.Machine) throws(CommandError) -> GroupPlan.Machine {
-        if let known = plan.machines.first(where: { $0.address.host.lowercased() == wanted.address.host.lowercased() })
-        {
+        if let known = plan.machines.first(where: wanted.isOnHost) {
             guard known.region == wanted.region, known.site == wanted.site, known.isWitness == wanted.isWitness,
                 known.joins == wanted.joins, !wanted.isPortGiven || known.address == wanted.address
             else {
-                throw .usage("\(known.address.host) is the machine of \(known.name) already; its archive reinstalls it")
+                throw Self.hostInUse(by: known)
             }
             return known
         }
@@ -277,7 +357,7 @@ public struct FolderChange {
     private func installation(on machines: [GroupPlan.Machine]) -> [SetupStep] {
         let guarded = archives.filter { machines.contains($0.machine) && $0.hasNodeos }
         var hints = [
-            "A new machine has none of the edits that were made on the others. Repeat those of config.ini and group.yaml there.",
+            "A new machine gets the settings of prodha config, but no edit of another machine's config.ini or group.yaml.",
             "A new nodeos needs the chain. When all peers run, and it has none or another one, run there: prodha reinit"
                 + "\(plan.configOption)",
         ]
@@ -285,7 +365,10 @@ public struct FolderChange {
             hints.append(
                 "Check that its finalizers-dir is outside its data directory, and mounted if it is in a container.")
         }
-        return [installation.preface] + machines.map { installation.step(for: $0) }
+        let installations: [SetupStep] = archives.filter { machines.contains($0.machine) }.map {
+            installation.step(for: $0.machine, replacing: $0.join?.replaces)
+        }
+        return [copyStep(for: machines), installation.preface] + installations
             + (guarded.isEmpty ? [] : [SetupStep(hints)])
     }
 
@@ -315,14 +398,50 @@ public struct FolderChange {
                 .compactMap(\.self))
     }
 
-    private func updates(of machines: [GroupPlan.Machine]) -> [SetupStep] {
-        let verb =
-            plan.regions.count > 1 || plan.hadOtherRegions || queue != nil || admitsRemoteClients ? "restart" : "reload"
-        return machines.map { machine in
-            SetupStep(
-                ["Copy \(machine.name).tar to \(machine.address.host), and run there:"], on: machine,
-                ["prodha setup --update \(machine.name).tar", "systemctl \(verb) \(plan.unit(of: machine))"])
+    /// The lists of one machine. A new one must also dial the member that it replaces, because that may lead.
+    private func lists(of archive: MachineArchive) -> GroupPlan {
+        let old: GroupPlan.Machine? = removed.map(\.machine).first {
+            $0.region == archive.machine.region && $0.id == archive.join?.replaces
         }
+        guard let old, !plan.machines.contains(where: old.isOnHost) else { return plan }
+        return plan.including(old)
+    }
+
+    /// The operator may have withdrawn the folder's tokens by editing the machines' files, and a new peer would accept them
+    /// again. So a new archive gets only tokens that are known to be in use, or else new ones.
+    private func putCurrentTokens(into archives: inout [MachineArchive], readers: Tar.Entry?) -> [SetupNote] {
+        var current: [String: [UInt8]] = running.tokenFiles
+        // No machine has had a token for readers yet.
+        if let readers, former.allSatisfy({ $0.text(of: readers.name) == nil }), current[readers.name] == nil {
+            current[readers.name] = readers.bytes
+        }
+        var notes: [SetupNote] = []
+        for (name, owner) in [(MachineArchive.tokenFile, "operator"), (PrometheusFiles.peersToken, "prometheus")] {
+            let given: [UInt8]? = name == MachineArchive.tokenFile ? tokenFile.map { Array($0.text.utf8) } : nil
+            let fresh: [UInt8] = Array("\(owner) \(SetupFolder.newToken())\n".utf8)
+            for index in archives.indices where archives[index].text(of: name) != nil {
+                let machine: GroupPlan.Machine = archives[index].machine
+                let isNew: Bool = new.contains(machine)
+                let known: [UInt8]? =
+                    named.contains(machine) || machine.region == running.regionOfTokens ? current[name] : nil
+                guard let bytes = (named.contains(machine) ? given : nil) ?? known ?? (isNew ? fresh : nil) else {
+                    continue
+                }
+                archives[index].put(Tar.Entry(name: name, bytes: bytes, access: .daemon))
+            }
+            guard given == nil, current[name] == nil, !new.isEmpty,
+                archives.contains(where: { $0.text(of: name) != nil })
+            else { continue }
+            let remedy: String =
+                name == MachineArchive.tokenFile
+                ? "repeat this command with --token-file"
+                : "copy that file from a running machine after the installation"
+            let text: String =
+                "no peer has confirmed that the folder's \(name) is still in use, so \(enumeration(new.map(\.name))) "
+                + "\(new.count > 1 ? "get" : "gets") a new token. For the group's token, \(remedy)"
+            notes.append(SetupNote(.warning, at: SourcePlace(file: folder.path), text))
+        }
+        return notes
     }
 
     /// Writes the archives that change, unless one of them would not be valid.
@@ -340,25 +459,27 @@ public struct FolderChange {
             let (machine, others) = (
                 archives[index].machine, gates.indices.filter { $0 != index }.compactMap { gates[$0] }
             )
+            let own: GroupPlan = lists(of: archives[index])
             archives[index].describe(
-                in: plan, gates: others, formerGates: formerGates,
+                in: own, gates: others, formerGates: formerGates,
                 outside: (new.contains(machine) ? outside : []) + (named.contains(machine) ? outsideNodes : []))
             archives[index].put(
                 .init(name: "tls/ca.pem", bytes: try folder.authority.read("ca.pem"), access: .everybody))
         }
         try GroupValidation.require(archives, replacing: former)
-        if plan.hasReaderToken {
-            let token = try folder.readerToken(isDryRun: isDryRun)
+        let readers: Tar.Entry? = plan.hasReaderToken ? try folder.readerToken(isDryRun: isDryRun) : nil
+        if let token = readers {
             for index in archives.indices where archives[index].text(of: token.name) == nil {
                 archives[index].put(token)
             }
         }
+        let notes: [SetupNote] = putCurrentTokens(into: &archives, readers: readers)
         archives.removeAll {
             (try? MachineArchive(reading: "\(folder.path)/\($0.machine.name).tar"))?.hasSameFiles(as: $0) == true
         }
         let report = SetupReport(
             isChanged: !archives.isEmpty, isDryRun: isDryRun, directory: folder.path, machines: plan.machines,
-            summary: summary, steps: steps)
+            summary: summary, notes: notes, steps: steps)
         guard !isDryRun else { return report }
         try record?.write(in: folder.path)
         try PrometheusFiles(plan: plan).write(to: folder.authority)

@@ -13,6 +13,7 @@ struct GroupValidation {
         var group: String
         /// Nil without a nodeos.
         var nodeos: String?
+        var generated: GeneratedFile = GeneratedFile()
     }
 
     /// Those with which a peer would not run, or would not fit the others.
@@ -24,11 +25,14 @@ struct GroupValidation {
     init(_ machines: [Files], reportsExposure: Bool = true) {
         let results = machines.map {
             ConfigurationLoader.load(
-                bytes: Array($0.group.utf8), file: "\($0.name)/\(MachineArchive.groupFile)", environment: [:],
+                bytes: Array($0.group.utf8), file: "\($0.name)/\(MachineArchive.groupFile)", generated: $0.generated,
+                environment: [:],
                 purpose: .tool)
         }
+        // A new machine's list also has the member that it replaces, which the other regions' lists have lost.
+        let differences: [Diagnostic] = CrossCheck.findings(results).filter { $0.key != "regions" }
         // Most errors come from the arguments, which are the same for all machines.
-        errorsOfPeers = (results.flatMap(\.diagnostics) + CrossCheck.findings(results)).filter { $0.severity == .error }
+        errorsOfPeers = (results.flatMap(\.diagnostics) + differences).filter { $0.severity == .error }
             .uniqued { [$0.key, $0.message] }
         var check = NodeosConfigCheck()
         check.reportsExposure = reportsExposure
@@ -49,7 +53,8 @@ struct GroupValidation {
             Self(
                 all.map {
                     Files(
-                        name: $0.machine.name, group: $0.text(of: MachineArchive.groupFile) ?? "", nodeos: $0.nodeosText
+                        name: $0.machine.name, group: $0.text(of: MachineArchive.groupFile) ?? "",
+                        nodeos: $0.nodeosText, generated: $0.generated
                     )
                 })
         }

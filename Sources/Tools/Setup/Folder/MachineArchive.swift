@@ -10,12 +10,14 @@ import Vocabulary
 struct MachineArchive {
     static let groupFile = "group.yaml"
     static let nodeosFile = "nodeos.ini"
+    static let tokenFile: String = "operator.token"
+    static let generatedFile: String = GeneratedFile.path(beside: groupFile)
     private static let secretFile = "signer.secret"
 
     /// Without the folder of a named group.
     private(set) var entries: [Tar.Entry]
     private(set) var groupName: String?
-    /// Follows every edit of `group.yaml` that leaves it valid.
+    /// Follows every change of `group.yaml` and its generated file that leaves it valid.
     private(set) var configuration: Configuration
     var machine: GroupPlan.Machine
 
@@ -32,7 +34,7 @@ struct MachineArchive {
         for index in entries.indices { entries[index].name = String(entries[index].name.dropFirst(folder.count)) }
         self.entries = entries.filter { !$0.name.isEmpty }
         guard groupName.map(UsualFile.isGroupName) ?? true, !entries.contains(where: { $0.name.contains("..") }),
-            let configuration = Self.parsed(file.bytes), let peer = configuration.selfPeer
+            let configuration = Self.parsed(self.entries), let peer = configuration.selfPeer
         else { throw foreign }
         self.configuration = configuration
         machine = GroupPlan.Machine(
@@ -40,9 +42,20 @@ struct MachineArchive {
             isWitness: peer.isWitness, joins: configuration.joins)
     }
 
-    private static func parsed(_ bytes: [UInt8]) -> Configuration? {
-        ConfigurationLoader.load(bytes: bytes, file: groupFile, environment: [:], purpose: .tool).configuration
+    private static func parsed(_ entries: [Tar.Entry]) -> Configuration? {
+        guard let group = entries.first(where: { $0.name == groupFile }), let generated = generated(in: entries)
+        else { return nil }
+        return ConfigurationLoader.load(
+            bytes: group.bytes, file: groupFile, generated: generated, environment: [:], purpose: .tool
+        ).configuration
     }
+
+    /// Nil if it is damaged.
+    private static func generated(in entries: [Tar.Entry]) -> GeneratedFile? {
+        GeneratedFile(bytes: entries.first { $0.name == generatedFile }?.bytes ?? Array("{}".utf8))
+    }
+
+    var generated: GeneratedFile { Self.generated(in: entries) ?? GeneratedFile() }
 
     /// Where it is unpacked.
     func folder(in root: String) -> String { root + (groupName.map { "/\($0)" } ?? "") }
@@ -59,7 +72,7 @@ struct MachineArchive {
     private mutating func edit(_ name: String, _ change: (String) -> String) {
         guard let index = entries.firstIndex(where: { $0.name == name }), let old = text(of: name) else { return }
         entries[index].bytes = Array(change(old).utf8)
-        if name == Self.groupFile { configuration = Self.parsed(entries[index].bytes) ?? configuration }
+        if name == Self.groupFile { configuration = Self.parsed(entries) ?? configuration }
     }
 
     var nodeosText: String? { text(of: Self.nodeosFile) }
@@ -75,12 +88,21 @@ struct MachineArchive {
     var signingKeys: [KeyChange.Key] { configuration.nodeos.signer?.keys ?? [] }
     var service: ServiceRecord? { text(of: ServiceRecord.file).flatMap { ServiceRecord.decoded(Array($0.utf8)) } }
 
+    /// Set on a machine that `--add-peer` has made, until the group is known to have finished that change.
+    var join: JoinRecord? {
+        get { text(of: JoinRecord.file).flatMap { JoinRecord.decoded(Array($0.utf8)) } }
+        set { if let newValue { put(newValue.entry) } else { entries.removeAll { $0.name == JoinRecord.file } } }
+    }
+
     func applying(_ change: KeyChange) throws(CommandError) -> Self {
         guard let signer = configuration.nodeos.signer else { return self }
         let keys = try change.applied(to: signer.keys, of: "\(machine.name).tar", in: UsualFile.groupFolder(groupName))
-        let group = try SignerLines.replacing(in: text(of: Self.groupFile) ?? "", of: configuration, with: keys)
-        var new = self
-        new.edit(Self.groupFile) { _ in group }
+        var (new, generated): (Self, GeneratedFile) = (self, generated)
+        generated.changeKeys(from: signer.keys, to: keys)
+        if keys != signer.keys {
+            new.put(.init(name: Self.generatedFile, bytes: Array(generated.text.utf8), access: .everybody))
+            new.configuration = Self.parsed(new.entries) ?? configuration
+        }
         new.edit(Self.nodeosFile) { ProviderLines($0).text(after: change, gate: signer.listen) }
         let unused = signer.keys.filter { !keys.contains($0) }.compactMap(\.file?.lastPathPart)
         new.entries.removeAll { unused.contains($0.name) }
@@ -137,10 +159,11 @@ struct MachineArchive {
     /// its certificate, and `describe`.
     func copy(for new: GroupPlan.Machine) -> MachineArchive {
         var copy = self
-        copy.machine = new
+        copy.join = nil
+        copy.move(to: new)
         guard !new.isWitness else {
             copy.entries.removeAll {
-                ![Self.groupFile, "operator.token", PrometheusFiles.peersToken].contains($0.name)
+                ![Self.groupFile, Self.tokenFile, PrometheusFiles.peersToken].contains($0.name)
                     && !$0.name.hasPrefix("tls/")
             }
             return copy
@@ -150,18 +173,29 @@ struct MachineArchive {
         copy.edit(Self.secretFile) { _ in "\(secret.text)\n" }
         copy.edit(Self.nodeosFile) { text in
             Self.linesWithoutFinalizerKeys(of: text).map { line in
-                guard line.hasPrefix("signature-provider") else { return moved(line, to: new) }
-                let moved = line.replacing(":\(machine.signerPort)/", with: ":\(new.signerPort)/")
-                return String(former.map { moved.replacing($0, with: secret.text) } ?? moved)
+                guard line.hasPrefix("signature-provider"), let former else { return String(line) }
+                return String(line.replacing(former, with: secret.text))
             }.joinedLines
         }
-        copy.edit(Self.groupFile) { text in
+        return copy
+    }
+
+    /// Gives the listeners of nodeos and of its gates another machine's address. It still needs `describe`.
+    mutating func move(to new: GroupPlan.Machine) {
+        let old: Self = self
+        machine = new
+        edit(Self.nodeosFile) { text in
+            text.split(separator: "\n", omittingEmptySubsequences: false).dropLast().map { line in
+                guard line.hasPrefix("signature-provider") else { return old.moved(line, to: new) }
+                return String(line.replacing(":\(old.machine.signerPort)/", with: ":\(new.signerPort)/"))
+            }.joinedLines
+        }
+        edit(Self.groupFile) { text in
             text.split(separator: "\n").map {
-                $0.contains("listen:") || $0.contains("http:") ? moved($0, to: new) : String($0)
+                $0.contains("listen:") || $0.contains("http:") ? old.moved($0, to: new) : String($0)
             }
             .joinedLines
         }
-        return copy
     }
 
     /// Replaces this machine's socket, and its host where that is the whole host of an address.
@@ -181,12 +215,10 @@ struct MachineArchive {
     mutating func describe(in plan: GroupPlan, gates: [HostPort], formerGates: [HostPort], outside: [P2PEndpoint]) {
         var text = plan.configuration(of: machine)
         for file in plan.queue?.files(of: machine) ?? [] { put(file) }
-        if !machine.isWitness, GroupFile(text)["amqp"] == nil,
-            let old = GroupFile(self.text(of: Self.groupFile) ?? "")["amqp"]
-        {
+        if !machine.isWitness, plan.queue?.section(of: machine, in: "") == nil, let old = section("amqp") {
             text += ([""] + old).joinedLines
         }
-        if !machine.isWitness, let section = GroupFile(self.text(of: Self.groupFile) ?? "")["nodeos"] {
+        if !machine.isWitness, let section = section("nodeos") {
             let seeds = configuration.nodeos.p2p?.peers.filter { !formerGates.contains($0.address) } ?? []
             let peers = P2PEndpoint.merged(gates.map { P2PEndpoint($0) } + seeds + outside)
             let before = section.prefix { !$0.hasPrefix("    peers:") }
@@ -195,5 +227,11 @@ struct MachineArchive {
             text += ([""] + before + list + after).joinedLines
         }
         edit(Self.groupFile) { _ in text }
+    }
+
+    /// The lines of a top-level key of `group.yaml`. Only setup writes that copy of the file, so its layout is known.
+    private func section(_ key: String) -> [String]? {
+        let lines: [String] = (text(of: Self.groupFile) ?? "").split(separator: "\n").map(String.init)
+        return lines.firstIndex(of: "\(key):").map { [lines[$0]] + lines[($0 + 1)...].prefix { $0.hasPrefix(" ") } }
     }
 }

@@ -101,7 +101,7 @@ public struct SetupFolder: Sendable {
                 .init(
                     name: "group.yaml", bytes: Array(setup.plan.configuration(of: machine, beside: nodeos).utf8),
                     access: .everybody),
-                .init(name: "operator.token", bytes: Array("operator \(secret)\n".utf8), access: .daemon),
+                .init(name: MachineArchive.tokenFile, bytes: Array("operator \(secret)\n".utf8), access: .daemon),
                 // Without an entry of its own, a strict umask of root would keep the daemon out.
                 .init(name: "tls/", bytes: [], access: .folder),
                 .init(name: "tls/ca.pem", bytes: root, access: .everybody),
@@ -120,7 +120,7 @@ public struct SetupFolder: Sendable {
         }
     }
 
-    private static func newToken() -> String {
+    static func newToken() -> String {
         var random = SystemRandomNumberGenerator()
         return Data((0..<24).map { _ in random.next() as UInt8 }).base64EncodedString()
     }
@@ -160,9 +160,8 @@ public struct SetupFolder: Sendable {
 
     public func renewalSteps(_ peer: String, _ archive: String) -> String {
         let name = archive.lastPathPart
-        let instance = groupName ?? String(peer.split(separator: "-").last ?? "")
         let commands = ShellCommand.lines([
-            "tar -xf \(name) -C \(UsualFile.folder)", "systemctl reload prodha@\(instance)",
+            "tar -xf \(name) -C \(UsualFile.folder)", "systemctl reload \(GroupPlan.unit(ofGroup: groupName))",
         ])
         return (["made \(archive)", "Copy it to the machine of \(peer), and run there as root:"] + commands)
             .printedLines

@@ -21,6 +21,12 @@ public enum ArchiveInstallation {
         }
     }
 
+    /// The machine's copy of these counts, and the archive's changes with the group. So the two may differ.
+    private static let changingFiles: [String] = [
+        MachineArchive.groupFile, MachineArchive.generatedFile, MachineArchive.tokenFile, PrometheusFiles.peersToken,
+        JoinRecord.file,
+    ]
+
     /// - Parameter precedesCopy: `nodeos.ini` may be copied over nodeos's `config.ini` next.
     public static func run(
         _ path: String, _ choices: Choices = Choices(), in root: String = UsualFile.folder, isDryRun: Bool = false,
@@ -41,14 +47,21 @@ public enum ArchiveInstallation {
             entries.insert(Tar.Entry(name: "tls/", bytes: [], access: .folder), at: first)
         }
         for index in entries.indices { entries[index].name = "\(folder)/\(entries[index].name)" }
-        let others = entries.filter {
+        let differing: [Tar.Entry] = entries.filter {
             !$0.name.hasSuffix("/") && access($0.name, F_OK) == 0 && !NewFile.holds($0.name, $0.bytes)
         }
+        // The private key shows that an earlier form of this archive was installed here.
+        let isInstalled: Bool = entries.contains {
+            $0.name.hasSuffix("/tls/peer.key") && NewFile.holds($0.name, $0.bytes)
+        }
+        let kept: [String] = differing.map(\.name).filter { isInstalled && changingFiles.contains($0.lastPathPart) }
+        let others: [Tar.Entry] = differing.filter { !kept.contains($0.name) }
+        entries.removeAll { kept.contains($0.name) }
         guard others.isEmpty else {
             throw .refused(
                 .files,
                 "\(path) differs from \(enumeration(others.map(\.name))); take a change of "
-                    + "members with --update, one of keys with prodha key, or remove the files if no group uses them",
+                    + "keys with prodha key, or remove the files if no group uses them",
                 as: .cannotWrite)
         }
         if precedesCopy, let file = editedConfigFile(of: archive) {
@@ -81,6 +94,12 @@ public enum ArchiveInstallation {
                 due.isEmpty
                     ? "\(folder) has the files of \(name) already" : "installed the files of \(name) in \(folder)"
             ])
+        if !kept.isEmpty { report.summary.append("kept \(enumeration(kept)), although the archive differs") }
+        if !isDryRun, root == UsualFile.folder, geteuid() == 0 {
+            if archive.hasNodeos { try showDisks(of: archive, in: folder) }
+            // This also links prodha.service to the peer's unit. While an image is built, no systemd runs.
+            _ = MachineShell.output(of: "systemctl daemon-reload 2> /dev/null")
+        }
         guard archive.hasNodeos else { return report }
         // None of this counts as a change, after which an operator's automation restarts nodeos.
         if !isDryRun, let file = service.configFile { ConfigBackups.restrict(of: file) }
@@ -95,7 +114,6 @@ public enum ArchiveInstallation {
         if !isDryRun, let entry = exemption(of: service, in: "\(root.parentFolder)/needrestart/conf.d") {
             try put(entry)
         }
-        if !isDryRun, root == UsualFile.folder, geteuid() == 0 { try showDisks(of: archive, in: folder) }
         // Otherwise the operator would learn this at the first crash.
         let nodeos = InputFile(name: service.configFile ?? "", text: "")
         do {
@@ -179,8 +197,6 @@ public enum ArchiveInstallation {
         try put(
             Tar.Entry(
                 name: "\(sandbox.dropIns)/nodeos-disks.conf", bytes: Array(lines.joinedLines.utf8), access: .everybody))
-        // While an image is built, no systemd runs.
-        _ = MachineShell.output(of: "systemctl daemon-reload 2> /dev/null")
     }
 
     /// The `config.ini` of nodeos, if it has the secret of this archive's gate, but is no longer the archive's `nodeos.ini`.

@@ -52,8 +52,10 @@ struct InstallationSteps {
     }
 
     /// - Parameter wait: a command that runs the one that stops nodeos.
+    /// - Parameter replaced: the id of the member that leaves when this machine has its vote.
     func step(
-        for machine: GroupPlan.Machine, heading: String? = nil, wait: ShellCommand = "", then last: [ShellCommand] = []
+        for machine: GroupPlan.Machine, heading: String? = nil, wait: ShellCommand = "", then last: [ShellCommand] = [],
+        replacing replaced: Int? = nil
     ) -> SetupStep {
         let service = services[machine.name]
         // Such an archive has no record that would name the user.
@@ -64,10 +66,15 @@ struct InstallationSteps {
             commands += service.install("\(plan.folder)/nodeos.ini")
             commands += service.restart(after: wait)
         }
-        commands.append("systemctl enable --now \(plan.unit(of: machine))")
+        commands.append("systemctl enable --now \(plan.unit)")
+        if let replaced {
+            commands.append(
+                "prodha member replace \(replaced) \(machine.id) \(machine.address)\(machine.memberOptions)\(plan.configOption)"
+            )
+        }
         let text = [heading ?? "On \(machine.address.host):"] + (service?.remarks ?? [])
         let start: ShellCommand
-        if service?.isCertain ?? services.values.contains(where: \.isCertain) {
+        if service?.isCertain ?? (machine.joins || services.values.contains(where: \.isCertain)) {
             start = "prodha setup --install \(machine.name).tar --start"
         } else if service?.manager == .unknown, service?.configFile != nil {
             // The machine then knows the command for each later restart.

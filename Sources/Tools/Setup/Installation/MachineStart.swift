@@ -49,7 +49,7 @@ public struct MachineStart {
 
     public func run(isDryRun: Bool = false) throws(CommandError) -> SetupReport {
         try ArchiveInstallation.requireWritable(root)
-        let unit = GroupPlan(regions: [], name: archive.groupName).unit(of: archive.machine)
+        let unit = GroupPlan(regions: [], name: archive.groupName).instance(of: archive.machine)
         // The unit is enabled last. From then on nodeos may produce for the group, and must not be restarted here.
         let isFinished = isBehindItsGate ? try MachineShell.succeeds("systemctl is-enabled --quiet \(unit)") : false
         let change = isFinished ? nil : try plannedChange()

@@ -311,12 +311,16 @@ struct GuardedNodeos: Sendable {
             [links.peers.isEmpty ? "    peers: []" : "    peers:"] + links.peers.map { "      - \(quoted("\($0)"))" }
         if let activation { lines += activation.settings.block(finalizerKey: activation.finalizerKey, in: folder) }
         lines += ["  signer:", "    secret_file: \(folder)/\(Self.secretFile)"]
-        let signer = keys.enumerated().map { index, key -> KeyChange.Key in
-            switch key.place {
-            case .file: .init(publicKey: key.publicKey, source: .file("\(folder)/\(Self.keyFile(index))"))
-            case .keosd(let url): .init(publicKey: key.publicKey, source: .keosd(url))
-            }
+        for (index, key) in keys.enumerated() {
+            let source: String =
+                switch key.place {
+                case .file: "key_file: \(folder)/\(Self.keyFile(index))"
+                case .keosd(let url): "keosd_url: \(quoted("\(url)"))"
+                }
+            let name: String = "public_key: \(key.publicKey)"
+            if index == 1 { lines.append("    keys:") }
+            lines += index == 0 ? ["    \(name)", "    \(source)"] : ["      - \(name)", "        \(source)"]
         }
-        return lines + SignerLines.lines(of: signer).map { "    \($0)" }
+        return lines
     }
 }

@@ -11,31 +11,32 @@ import Vocabulary
 struct MachineFiles {
     let peer: PeerFiles
     let signer: NodeosSettings.Signer
-    private let group: InputFile
+    private let generated: GeneratedFile
 
     var configuration: Configuration { peer.configuration }
     var folder: String { peer.folder }
     var nodeos: InputFile { peer.nodeos }
 
     init(group path: String, selfID: Int?, nodeos nodeosPath: String?) throws(CommandError) {
-        group = InputFile(name: path, text: String(decoding: contents(ofFile: path) ?? [], as: UTF8.self))
         let peer = try PeerFiles(group: path, selfID: selfID, nodeos: nodeosPath)
         guard let signer = peer.configuration.nodeos.signer else {
             throw .usage("\(path) has no nodeos.signer; only a machine with a nodeos has signing keys")
         }
-        (self.peer, self.signer) = (peer, signer)
+        (self.peer, self.signer, generated) = (peer, signer, try GeneratedFile(beside: path))
     }
 
     var providers: ProviderLines { ProviderLines(nodeos.text) }
 
     func keys(after change: KeyChange) throws(CommandError) -> [KeyChange.Key] {
-        try change.applied(to: signer.keys, of: group.name, in: folder)
+        try change.applied(to: signer.keys, of: configuration.file, in: folder)
     }
 
     // MARK: - What a change writes. Each list has only the files that differ.
 
-    func groupFile(after change: KeyChange) throws(CommandError) -> [InputFile] {
-        Self.changed(group, to: try SignerLines.replacing(in: group.text, of: configuration, with: keys(after: change)))
+    func generatedFile(after change: KeyChange) throws(CommandError) -> [InputFile] {
+        var new: GeneratedFile = generated
+        new.changeKeys(from: signer.keys, to: try keys(after: change))
+        return new == generated ? [] : [InputFile(name: GeneratedFile.path(beside: configuration.file), text: new.text)]
     }
 
     func nodeosFile(after change: KeyChange) -> [InputFile] {

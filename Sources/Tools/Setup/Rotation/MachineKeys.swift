@@ -52,7 +52,7 @@ public struct MachineKeys {
     public func add(_ key: AddedKey) throws(CommandError) -> KeyReport {
         let lock = try PeerFiles.lock(files.folder)
         defer { close(lock) }
-        let (group, nodeos) = (try files.groupFile(after: .add(key)), files.nodeosFile(after: .add(key)))
+        let (group, nodeos) = (try files.generatedFile(after: .add(key)), files.nodeosFile(after: .add(key)))
         let earlier = contents(ofFile: pendingFile).flatMap { try? JSONDecoder().decode(Pending.self, from: Data($0)) }
         let before = try peer.member()
         let isDue =
@@ -78,6 +78,7 @@ public struct MachineKeys {
                 try files.store(key)
                 try NewFile.edit(nodeos)
                 try restartNodeos(with: commands, unlessNewerThan: former)
+                if !group.isEmpty { try GeneratedFile.prepare(beside: files.configuration.file) }
                 try NewFile.edit(group)
                 try reload { $0.contains(key.publicKey) }
                 try sequence.end(.keyAdd) { $0.hasSigned ? nil : "the key has made no test signature yet" }
@@ -126,13 +127,15 @@ public struct MachineKeys {
         let removed = (files.signer.keys.map(\.publicKey) + running + files.providers.keys).uniqued().filter {
             !kept.contains($0)
         }
+        let generated: [InputFile] = try files.generatedFile(after: change)
         let edits =
-            try files.copies(after: .keep(kept)) { _ in false } + files.nodeosFile(after: .keep(kept))
-            + files.groupFile(after: change)
+            files.copies(after: .keep(kept)) { _ in false } + files.nodeosFile(after: .keep(kept))
+            + generated
         try KeyRetirement(producers: files.providers.producers, kept: kept, removed: removed)
             .wait(atMost: options.wait, ask: peer.chain)
         do throws(CommandError) {
             ConfigBackups.restrict(of: files.nodeos.name)
+            if !generated.isEmpty { try GeneratedFile.prepare(beside: files.configuration.file) }
             try files.peer.editWithoutRestart(edits)
             for file in files.keyFiles(of: removed) where unlink(file) != 0 && errno != ENOENT {
                 throw .cannotWrite(file, number: errno)

@@ -46,7 +46,9 @@ import Vocabulary
         try withGroup(name: name) { folder, _ in
             try change(folder) { try $0.addPeer("10.0.0.30", witnesses: []) }
             let (new, model) = (try archive(folder, "east-4"), try archive(folder, "east-3"))
-            #expect(new.entries.map(\.name) == model.entries.map(\.name) && new.groupName == name)
+            #expect(
+                Set(new.entries.map(\.name)) == Set(model.entries.map(\.name) + [JoinRecord.file])
+                    && new.groupName == name)
             #expect(new.configuration.joins && !new.configuration.isActive && model.configuration.quorumSize == 3)
             #expect(model.configuration.tls?.allowedSubjectNames.last == "east-4")
             let p2p = try #require(new.configuration.nodeos.p2p)
@@ -74,32 +76,35 @@ import Vocabulary
 
     @Test func aRemovedMachineLeavesTheListsAndKeepsItsID() throws {
         try withGroup { folder, _ in
-            #expect(throws: CommandError.self) { try change(folder) { try $0.removePeer("east-3") } }
             try change(folder) { try $0.addPeer("10.0.0.4", witnesses: []) }
-            for _ in 0..<2 { try change(folder) { try $0.removePeer("east-4") } }
-            try change(folder) { try $0.addPeer("10.0.0.5", witnesses: ["10.0.0.5"]) }
+            try change(folder) { try $0.addPeer("10.0.0.5", witnesses: ["10.0.0.5"], replacing: "east-4") }
             #expect(try !archive(folder, "east-5").hasNodeos)
             let file = try archive(folder, "east-1").configuration
             #expect(file.peers.map(\.id) == [1, 2, 3, 5] && file.nodeos.p2p?.peers.count == 3)
+            try change(folder) { try $0.addPeer("10.0.0.5", witnesses: [], replacing: "east-5", isOldRemoved: true) }
+            #expect(try archive(folder, "east-1").configuration.peers.map(\.id) == [1, 2, 3, 6])
         }
     }
 
-    @Test func anUpdateForANewRegionKeepsTheOperatorsEdits() throws {
+    @Test func servicesReachAnInstalledMachineWithoutAnEditOfItsFile() throws {
         try withGroup { folder, scratch in
-            let edited = try #require(archive(folder, "east-2").text(of: "group.yaml"))
-                .replacing("cluster: false", with: "cluster: true")
+            let edited: String = try #require(archive(folder, "east-2").text(of: "group.yaml"))
                 .replacing("api:\n", with: "# mine\napi:\n  host_names: [bp2]\n")
             try edited.write(toFile: "\(scratch)/group.yaml", atomically: true, encoding: .utf8)
+            func install(_ name: String = "east-2") throws -> (report: SetupReport, file: Configuration) {
+                let report: SetupReport = try ServiceInstallation.run("\(folder.path)/\(name).tar", in: scratch)
+                return (report, try PeerFiles.read("\(scratch)/group.yaml", selfID: nil).0)
+            }
             for _ in 0..<2 { try change(folder) { try $0.addRegion("west=10.1.0.1,10.1.0.2,10.1.0.3", witnesses: []) } }
-            #expect(try !archive(folder, "west-1").configuration.joins)
-            #expect(throws: CommandError.self) { try GroupFile.update(from: "\(folder.path)/east-1.tar", in: scratch) }
-            #expect(
-                try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch).text.contains("restart prodha@2"))
-            #expect(try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch).text.contains("up to date"))
-            let loaded = ConfigurationLoader.load(file: "\(scratch)/group.yaml", environment: [:], purpose: .tool)
-            let file = try #require(loaded.configuration)
-            #expect(file.isActive && file.apiHostNames == ["bp2"] && file.apiTLS != nil && file.regions.count == 2)
-            #expect(try String(contentsOfFile: "\(scratch)/group.yaml", encoding: .utf8).contains("# mine"))
+            #expect(throws: CommandError.self) { try install("east-1") }
+            let closed: Configuration = try install().file
+            #expect(closed.readTokenFile != nil && closed.apiListen.isLoopback && !closed.servesRemoteClients)
+            try change(folder) { $0.admitsRemoteClients = true }
+            let (report, open): (SetupReport, Configuration) = try install()
+            #expect(report.steps.flatMap(\.commands) == ["systemctl restart prodha"])
+            #expect(open.servesRemoteClients && open.apiTLS != nil && open.apiHostNames == ["bp2"])
+            #expect(try !install().report.isChanged)
+            #expect(try String(contentsOfFile: "\(scratch)/group.yaml", encoding: .utf8) == edited)
         }
     }
 
@@ -123,7 +128,7 @@ import Vocabulary
             brokers: brokers, name: "trx", password: InputFile(name: "password", text: "s3cret\r\n"), authority: nil)
     }
 
-    @Test func aNewRegionGetsTheQueueAndTheOutsideNodesAndBothRegionsDialEachOther() throws {
+    @Test func aNewRegionGetsTheQueueAndTheOutsideNodes() throws {
         try withGroup { folder, scratch in
             let installed = try #require(archive(folder, "east-2").text(of: "group.yaml"))
             try installed.write(toFile: "\(scratch)/group.yaml", atomically: true, encoding: .utf8)
@@ -140,15 +145,15 @@ import Vocabulary
             #expect(west.text(of: "group.yaml")?.contains("s3cret") == false)
             #expect(try archive(folder, "west-3").text(of: "broker.password") == nil)
 
-            _ = try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch)
+            _ = try ServiceInstallation.run("\(folder.path)/east-2.tar", in: scratch)
             let east = ConfigurationLoader.load(file: "\(scratch)/group.yaml", environment: [:], purpose: .tool)
                 .configuration
-            #expect(east?.nodeos.p2p?.peers.contains { $0.address.host == "10.1.0.1" } == true && east?.amqp != nil)
+            #expect(east?.amqp == west.configuration.amqp)
             let password = "\(scratch)/broker.password"
             #expect(try String(contentsOfFile: password, encoding: .utf8).hasPrefix("s3cret"))
             try "rotated".write(toFile: password, atomically: true, encoding: .utf8)
             #expect(
-                try GroupFile.update(from: "\(folder.path)/east-2.tar", in: scratch).text.contains("kept \(password)"))
+                try ServiceInstallation.run("\(folder.path)/east-2.tar", in: scratch).text.contains("kept \(password)"))
             #expect(try String(contentsOfFile: password, encoding: .utf8) == "rotated")
         }
     }
@@ -160,14 +165,12 @@ import Vocabulary
     }
 
     @Test func aRemovedRegionLeavesEveryListOfTheOthers() throws {
-        try withGroup { folder, scratch in
+        try withGroup { folder, _ in
             #expect(throws: CommandError.self) { try change(folder) { try $0.removeRegion("east") } }
             try change(folder) { try $0.addRegion("west=10.1.0.1,10.1.0.2,10.1.0.3", witnesses: []) }
             let installed = try #require(archive(folder, "west-2").text(of: "group.yaml"))
-            try installed.write(toFile: "\(scratch)/group.yaml", atomically: true, encoding: .utf8)
             for _ in 0..<2 { try change(folder) { try $0.removeRegion("east") } }
-            _ = try GroupFile.update(from: "\(folder.path)/west-2.tar", in: scratch)
-            let text = try String(contentsOfFile: "\(scratch)/group.yaml", encoding: .utf8)
+            let text = try #require(archive(folder, "west-2").text(of: "group.yaml"))
             #expect(installed.contains("10.0.0.") && !text.contains("10.0.0.") && !text.contains("east"), "\(text)")
         }
     }

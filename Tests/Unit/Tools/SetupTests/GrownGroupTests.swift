@@ -62,7 +62,7 @@ private struct Folder {
     /// Without keys, secrets and certificates.
     private func files(of archive: MachineArchive) -> [String: String] {
         let secret = archive.text(of: "signer.secret")?.trimmed ?? "none"
-        let texts = archive.entries.map { entry -> (String, String) in
+        let texts = archive.entries.filter { $0.name != JoinRecord.file }.map { entry -> (String, String) in
             guard !entry.name.hasPrefix("tls/"), !entry.name.hasSuffix(".token"),
                 entry.name != "finalizer-permission.key"
             else { return (entry.name, "") }
@@ -74,15 +74,9 @@ private struct Folder {
 
     @Test func aSecondRegionAdmitsRemoteClientsOnlyOnRequest() throws {
         let group = try Folder()
-        var machine = GroupFile(try #require(try group.archive("east-1").text(of: MachineArchive.groupFile)))
         func isOpenAfter(_ change: (inout FolderChange) throws -> Void) throws -> Set<Bool> {
             try group.change(change)
-            machine.takeSharedKeys(
-                from: GroupFile(try group.archive("east-1").text(of: MachineArchive.groupFile) ?? ""))
-            return Set(
-                try group.archives.map(\.configuration.servesRemoteClients) + [
-                    machine.text.contains("remote_clients: true")
-                ])
+            return Set(try group.archives.map(\.configuration.servesRemoteClients))
         }
         #expect(try isOpenAfter { try $0.addRegion("west=192.0.2.11,192.0.2.12,192.0.2.13", witnesses: []) } == [false])
         #expect(try isOpenAfter { $0.admitsRemoteClients = true } == [true])
@@ -109,7 +103,13 @@ private struct Folder {
                 switch random(4) {
                 case 0 where region.machines.count > 3 && region.machines.count { !$0.isWitness } > 2:
                     history.append(leaving[random(leaving.count)].name)
-                    try change.removePeer(history[step])
+                    let staying: [GroupPlan.Machine] = region.machines.filter { $0.name != history[step] }
+                    try change.addPeer(new[0], witnesses: [], replacing: history[step])
+                    change.follow(
+                        RunningGroup(
+                            members: staying + [
+                                try #require(change.archives.first { $0.machine.address.host == new[0] }).machine
+                            ]))
                 case 1 where region.name != "east":
                     history.append(region.name)
                     try change.removeRegion(region.name)
@@ -182,6 +182,9 @@ private struct Folder {
 
     @Test func theKeysOfANewRegionAreRegisteredBeforeItStarts() throws {
         let report = try Folder().change { try $0.addRegion("west=192.0.2.11,192.0.2.12,192.0.2.13", witnesses: []) }
+        let hosts: String = (11...13).map { "192.0.2.\($0):8988" }.joined(separator: ",")
+        #expect(
+            report.steps.filter { $0.host == "192.0.2.1" }.flatMap(\.commands) == ["prodha region add west=\(hosts)"])
         #expect(
             report.steps.prefix(3).allSatisfy { $0.commands.first?.contains("regfinkey") == true }, "\(report.text)")
     }
@@ -222,58 +225,6 @@ private struct Folder {
         try group.change { try $0.addRegion("west=192.0.2.11,192.0.2.12,192.0.2.13", witnesses: []) }
     }
 
-    private func install(_ edit: (String) -> String = { $0 }) throws {
-        try group.scratch.write("group.yaml", edit(try #require(group.archive("east-2").text(of: "group.yaml"))))
-    }
-
-    private func update(statuses: [StatusDocument] = []) throws -> String {
-        try GroupFile.update(from: "\(group.folder.path)/east-2.tar", in: group.scratch.path) { _ in statuses }.text
-    }
-
-    @Test func anUpdateAddsAndRemovesEntriesAndKeepsEveryEditOfTheOthers() throws {
-        let edits = [
-            (#"  - {id: 3, address: "192.0.2.3:8988"}"#, "  - address: \"bp3.example.org:8988\"   # moved\n    id: 3"),
-            ("https://192.0.2.12:9988", "https://west2.example.org:9988"), (#""east-3""#, #""east-3", "monitor""#),
-        ]
-        try install { edits.reduce($0) { $0.replacing($1.0, with: $1.1) } }
-        try group.change { try $0.addPeer("east=192.0.2.4", witnesses: []) }
-        try group.change { try $0.addPeer("west=192.0.2.14", witnesses: []) }
-        try group.change { try $0.removePeer("west-1") }
-        let said = try update()
-        let text = try group.scratch.read("group.yaml")
-        #expect(edits.allSatisfy { text.contains($0.1) } && text.contains(#""monitor", "east-4"]"#), "\(text)")
-        #expect(
-            said.contains("added east-4 and west-4; removed west-1; changed ") && said.contains("quorum"), "\(said)")
-        #expect(said.contains("kept the entry of peer 3") && said.contains("kept the addresses of west"), "\(said)")
-    }
-
-    @Test func aListInAnotherFormIsNotReplaced() throws {
-        let list = (1...3).map { #"{id: \#($0), address: "192.0.2.\#($0):8988"}"# }
-        try install {
-            $0.replacing(
-                (["\npeers:"] + list).joined(separator: "\n  - "), with: "\npeers: [\(list.joined(separator: ", "))]")
-        }
-        let before = try group.scratch.read("group.yaml")
-        #expect(try !update().contains("changed"))
-        try group.change { try $0.addPeer("east=192.0.2.4", witnesses: []) }
-        #expect(throws: CommandError.self) { try update() }
-        #expect(try group.scratch.read("group.yaml") == before)
-    }
-
-    @Test(arguments: [true, false]) func gatesThatCannotBeEditedAreNamedAndNothingChanges(isAdded: Bool) throws {
-        try install { text in
-            text.replacing(/\s{4}peers:\n((?:      - "[^\n]*\n)+)/) { list in
-                "    peers: [\(list.1.split(separator: "\n").map { $0.dropFirst(8) }.joined(separator: ", "))]\n"
-            }
-        }
-        let before = try group.scratch.read("group.yaml")
-        try group.change { try isAdded ? $0.addPeer("east=192.0.2.4", witnesses: []) : $0.removeRegion("west") }
-        let error = #expect(throws: CommandError.self) { try update() }
-        let remedy = isAdded ? "add 192.0.2.4:9876 to" : "remove 192.0.2.11:9876 from"
-        #expect(error?.description.contains("\(remedy) nodeos.p2p.peers") == true, "\(String(describing: error))")
-        #expect(try group.scratch.read("group.yaml") == before)
-    }
-
     /// Of a peer of east, which has heard that west became active with epoch 5.
     private func status(activeSince epoch: Epoch?) -> StatusDocument {
         let west = RegionReportDocument(
@@ -292,12 +243,20 @@ private struct Folder {
     }
 
     @Test func theActiveRegionIsRemovedOnlyAfterASwitch() throws {
-        try install()
-        let (before, after) = ([status(activeSince: nil)], [status(activeSince: 6)])
-        #expect(throws: CommandError.self) { try group.change { try $0.removeRegion("west", statuses: before) } }
-        try group.change { try $0.removeRegion("west", statuses: after) }
-        #expect(throws: CommandError.self) { try update(statuses: before) }
-        #expect(try update(statuses: after).contains("removed west-1, west-2 and west-3"))
+        func remove(activeSince epoch: Epoch?) throws -> SetupReport {
+            var running: RunningGroup = RunningGroup()
+            running.statuses = [status(activeSince: epoch)]
+            running.statuses[0].raft.role = .follower
+            return try group.change {
+                $0.follow(running)
+                try $0.removeRegion("west")
+            }
+        }
+        #expect(throws: CommandError.self) { try remove(activeSince: nil) }
+        let ofEast: [SetupStep] = try remove(activeSince: 6).steps.filter {
+            ["192.0.2.1", "192.0.2.2", "192.0.2.3"].contains($0.host)
+        }
+        #expect(ofEast.flatMap(\.commands) == ["prodha region remove west"])
     }
 
     @Test func aRepeatedInstallationStopsBeforeAnEditedConfigFileIsReplaced() throws {

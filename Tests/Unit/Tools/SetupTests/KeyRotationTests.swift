@@ -125,6 +125,7 @@ private final class Machine: OwnPeer {
     @Test(arguments: [1, 2]) func theMachineAndItsArchiveStayEqualAndEachStepCanBeRepeated(_ id: Int) throws {
         let machine = try Machine(id)
         let scratch = machine.scratch
+        let operatorsFile: String = try scratch.read("group.yaml")
         func twice(_ step: () throws -> [Bool]) throws {
             #expect(try step() == [true, true])
             let before = try scratch.state()
@@ -135,6 +136,7 @@ private final class Machine: OwnPeer {
                     try scratch.read(name) == archive.text(of: name)?.replacing(UsualFile.folder, with: scratch.path))
             }
             #expect(try scratch.read("n/config.ini") == archive.nodeosText)
+            #expect(try scratch.read("group.yaml") == operatorsFile)
         }
         try twice { try [machine.folderKeys().add("\(scratch.path)/next.key").isChanged, machine.add().isChanged] }
         #expect(machine.events == ["on", "restart", "reload", "off"] && machine.providers.contains(new.publicKey))
@@ -267,29 +269,39 @@ private final class Machine: OwnPeer {
     private static let keosd = "keosd_url: 'http://127.0.0.1:8900/v1/wallet/sign_digest'"
 
     @Test(arguments: [
-        (" # gate\n      public_key: \(publicKey)\n# why\n      listen: 127.0.0.1:7000\n      \(keosd)\n", true),
-        (
-            "\n   keys:\n   - public_key: \(spare.publicKey)\n     key_file: '/a #b'\n\n   public_key: \(publicKey) # why\n   \(keosd)\n   # why\n",
-            true
-        ),
-        (
-            "\r\n    # why\r\n    keys: [{public_key: \(spare.publicKey), key_file: /k}]\r\n    public_key: \(publicKey)\r\n    \(keosd)\r\n",
-            true
-        ),
-        (" {public_key: \(publicKey), \(keosd)}\n", false),
+        " # gate\n      public_key: \(publicKey)\n# why\n      listen: 127.0.0.1:7000\n      \(keosd)\n",
+        " {public_key: \(publicKey), \(keosd)}\n",
+        // As `prodha key add` of 0.6.0 left it.
+        "\n    public_key: \(publicKey)\n    \(keosd)\n    keys:\n      - public_key: \(spare.publicKey)\n        key_file: /k\n",
     ])
-    func aHandWrittenFileIsEditedOrRefused(_ signer: String, _ isEditable: Bool) throws {
+    func theKeysOfAFileInAnyLayoutCanBeChanged(_ signer: String) throws {
         let plan = try GroupPlan(["east=a,b,c"])
-        let start = plan.configuration(of: plan.machines[0])
-        let text = start + "nodeos:\n  signer:\(signer)  http: http://127.0.0.1:8888\n"
-        let loaded = ConfigurationLoader.load(bytes: Array(text.utf8), file: "g.yaml", environment: [:], purpose: .tool)
-        let configuration = try #require(loaded.configuration, "\(loaded.diagnostics)")
-        let keys = try KeyChange.add(AddedKey(friend)).applied(
-            to: configuration.nodeos.signer?.keys ?? [], of: "", in: "")
-        let edited = try? SignerLines.replacing(in: text, of: configuration, with: keys)
+        let text =
+            plan.configuration(of: plan.machines[0]) + "nodeos:\n  signer:\(signer)  http: http://127.0.0.1:8888\n"
+        var generated: GeneratedFile = GeneratedFile()
+        func keys(in text: String) throws -> [KeyChange.Key] {
+            let loaded: LoadResult = ConfigurationLoader.load(
+                bytes: Array(text.utf8), file: "g.yaml",
+                generated: try #require(GeneratedFile(bytes: Array(generated.text.utf8))),
+                environment: [:], purpose: .tool)
+            return try #require(loaded.configuration?.nodeos.signer, "\(loaded.diagnostics)").keys
+        }
+        let (first, added): (AddedKey, AddedKey) = (try AddedKey(publicKey), try AddedKey(friend))
+        for change in [KeyChange.add(added), .keep([added.publicKey]), .add(first)] {
+            let wanted: [KeyChange.Key] = try change.applied(to: keys(in: text), of: "", in: "")
+            generated.changeKeys(from: try keys(in: text), to: wanted)
+            #expect(try keys(in: text) == wanted)
+        }
+        // A key that the operator writes into the file afterwards counts, too.
         #expect(
-            edited.map { $0.hasPrefix(start) && $0.contains(friend) && $0.contains("# why") }
-                == (isEditable ? true : nil))
-        #expect(keys.last?.source == keys.first?.source)
+            try keys(in: text.replacing(publicKey, with: "\(new.publicKey)")).map(\.publicKey) == [
+                new.publicKey, added.publicKey, first.publicKey,
+            ])
+    }
+
+    @Test func aDamagedGeneratedFileBringsNoPrunedKeyBack() throws {
+        let machine = try Machine()
+        try machine.scratch.write("group.generated.json", "{")
+        #expect(exitCode { try machine.files() } == 78)
     }
 }

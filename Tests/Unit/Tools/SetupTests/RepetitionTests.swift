@@ -66,7 +66,7 @@ import Testing
     @Test func theSameChangeOfMembersWritesNothing() throws {
         let changes: [(inout FolderChange) throws -> Void] = [
             { try $0.addPeer("d", witnesses: []) }, { try $0.addRegion("west=e,f,g", witnesses: ["g"]) },
-            { try $0.removePeer("east-2") },
+            { try $0.addPeer("h", witnesses: [], replacing: "east-2") },
         ]
         for body in changes {
             for isFirst in [true, false] {
@@ -76,6 +76,17 @@ import Testing
                 #expect(try change.write().isChanged == isFirst && (scratch.state() != before) == isFirst)
             }
         }
+    }
+
+    @Test func anInstallationCanBeRepeatedAfterTheGroupHasChanged() throws {
+        _ = try ArchiveInstallation.run("\(folder.path)/east-1.tar", in: scratch.path)
+        try scratch.write("wax/operator.token", "operator 0123456789abcdef\n")
+        var change: FolderChange = try FolderChange(folder)
+        try change.addPeer("203.0.113.4", witnesses: [], replacing: "east-3")
+        try change.write()
+        let before: String = try scratch.state()
+        let report: SetupReport = try ArchiveInstallation.run("\(folder.path)/east-1.tar", in: scratch.path)
+        #expect(try !report.isChanged && scratch.state() == before && report.text.contains("kept "))
     }
 
     @Test func anInstallationCompletesItselfAndMixesNoMachines() throws {

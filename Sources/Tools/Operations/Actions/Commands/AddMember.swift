@@ -75,8 +75,7 @@ extension OperationRunner {
                     if outcome.kind == .unchanged, outcome.hasVote { return .done(()) }
                     outcome.kind = .done
                     outcome.message =
-                        "peer \(member.id) of \(outcome.region ?? "the group") has its vote; \(members.text). "
-                        + "If the other peers' files lack it, prodha setup --update adds it, or prodha validate --live prints the lines"
+                        "peer \(member.id) of \(outcome.region ?? "the group") has its vote; \(members.text)"
                     outcome.facts = members.facts.updated(with: ["peer": member.id, "voter": true])
                     return .done(())
                 case false?:
