@@ -173,13 +173,13 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    status|doctor|history|log|find|bundle|console|restart|transfer|maintenance|pause|resume|snapshot|reinit|failover|confirm|discard-loss|survive|rejoin|setup|validate|activate|deactivate|member|key|certificate|demo|bench|run|reload|after-turn|stop-nodeos|help)
+    status|doctor|history|log|find|bundle|console|restart|transfer|maintenance|pause|resume|snapshot|reinit|failover|confirm|discard-loss|survive|rejoin|setup|validate|activate|deactivate|config|member|region|token|key|certificate|demo|bench|run|reload|after-turn|stop-nodeos|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'status doctor history log find bundle console restart transfer maintenance pause resume snapshot reinit failover confirm discard-loss survive rejoin setup validate activate deactivate member key certificate demo bench run reload after-turn stop-nodeos help' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'status doctor history log find bundle console restart transfer maintenance pause resume snapshot reinit failover confirm discard-loss survive rejoin setup validate activate deactivate config member region token key certificate demo bench run reload after-turn stop-nodeos help' -- "${cur}"))
         ;;
     esac
 }
@@ -1405,6 +1405,222 @@ _prodha_deactivate() {
     esac
 }
 
+_prodha_config() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=()
+    __prodha_offer_flags_options 0
+
+    # Offer subcommand / subcommand argument completions
+    local -r subcommand="${unparsed_words[0]}"
+    unset 'unparsed_words[0]'
+    unparsed_words=("${unparsed_words[@]}")
+    case "${subcommand}" in
+    show|set|unset|edit)
+        # Offer subcommand argument completions
+        "_prodha_config_${subcommand}"
+        ;;
+    *)
+        # Offer subcommand completions
+        COMPREPLY+=($(compgen -W 'show set unset edit' -- "${cur}"))
+        ;;
+    esac
+}
+
+_prodha_config_show() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion config show -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+}
+
+_prodha_config_set() {
+    repeating_flags=()
+    non_repeating_flags=(--dry-run --no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options -1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion config set -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion config set -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    *)
+        __prodha_add_completions -W 'logging_level'$'\n''heart_beat_interval_ms'$'\n''leadership_expiry_ms'$'\n''election_timeout_lower_bound_ms'$'\n''election_timeout_upper_bound_ms'$'\n''snapshot_distance'$'\n''preferred_site'$'\n''return_home_after_ms'$'\n''max_clock_drift'$'\n''return_gate_ms'$'\n''nodeos.p2p.peers'$'\n''nodeos.finalizer.delay_s'$'\n''amqp.queue_size'$'\n''amqp.ack_mode'$'\n''amqp.retry_interval_us'$'\n''amqp.retry_timeout_us'$'\n''amqp.heartbeat_s'$'\n''amqp.reply_format'
+        return
+        ;;
+    esac
+}
+
+_prodha_config_unset() {
+    repeating_flags=()
+    non_repeating_flags=(--dry-run --no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options -1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion config unset -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion config unset -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    *)
+        __prodha_add_completions -W 'logging_level'$'\n''heart_beat_interval_ms'$'\n''leadership_expiry_ms'$'\n''election_timeout_lower_bound_ms'$'\n''election_timeout_upper_bound_ms'$'\n''snapshot_distance'$'\n''preferred_site'$'\n''return_home_after_ms'$'\n''max_clock_drift'$'\n''return_gate_ms'$'\n''nodeos.p2p.peers'$'\n''nodeos.finalizer.delay_s'$'\n''amqp.queue_size'$'\n''amqp.ack_mode'$'\n''amqp.retry_interval_us'$'\n''amqp.retry_timeout_us'$'\n''amqp.heartbeat_s'$'\n''amqp.reply_format'
+        return
+        ;;
+    esac
+}
+
+_prodha_config_edit() {
+    repeating_flags=()
+    non_repeating_flags=(--dry-run --no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion config edit -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion config edit -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
 _prodha_member() {
     repeating_flags=()
     non_repeating_flags=(--version -h --help)
@@ -1475,7 +1691,7 @@ _prodha_member_add() {
     repeating_flags=()
     non_repeating_flags=(--witness --force --no-color --yes -y --version -h --help)
     repeating_options=(--peer)
-    non_repeating_options=(--api --site --wait --config --cacert --cert --key --timeout --output -o --region --reason)
+    non_repeating_options=(--api --site --certificate-name --wait --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 2
 
     # Offer option value completions
@@ -1485,6 +1701,9 @@ _prodha_member_add() {
         ;;
     '--site')
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion member add -- --site "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--certificate-name')
         return
         ;;
     '--wait')
@@ -1585,7 +1804,7 @@ _prodha_member_replace() {
     repeating_flags=()
     non_repeating_flags=(--witness --force --now --no-color --yes -y --version -h --help)
     repeating_options=(--peer)
-    non_repeating_options=(--api --site --wait --config --cacert --cert --key --timeout --output -o --region --reason)
+    non_repeating_options=(--api --site --certificate-name --wait --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 3
 
     # Offer option value completions
@@ -1595,6 +1814,9 @@ _prodha_member_replace() {
         ;;
     '--site')
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion member replace -- --site "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--certificate-name')
         return
         ;;
     '--wait')
@@ -1649,13 +1871,19 @@ _prodha_member_set() {
     repeating_flags=()
     non_repeating_flags=(--witness --no-witness --force --now --no-color --yes -y --version -h --help)
     repeating_options=(--peer)
-    non_repeating_options=(--site --config --cacert --cert --key --timeout --output -o --region --reason)
+    non_repeating_options=(--site --address --api --config --cacert --cert --key --timeout --output -o --region --reason)
     __prodha_offer_flags_options 1
 
     # Offer option value completions
     case "${prev}" in
     '--site')
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion member set -- --site "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--address')
+        return
+        ;;
+    '--api')
         return
         ;;
     '--config')
@@ -1698,6 +1926,286 @@ _prodha_member_set() {
     case "${positional_number}" in
     1)
         __prodha_add_completions -W "$(__prodha_custom_complete ---completion member set -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_region() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=()
+    __prodha_offer_flags_options 0
+
+    # Offer subcommand / subcommand argument completions
+    local -r subcommand="${unparsed_words[0]}"
+    unset 'unparsed_words[0]'
+    unparsed_words=("${unparsed_words[@]}")
+    case "${subcommand}" in
+    add|remove)
+        # Offer subcommand argument completions
+        "_prodha_region_${subcommand}"
+        ;;
+    *)
+        # Offer subcommand completions
+        COMPREPLY+=($(compgen -W 'add remove' -- "${cur}"))
+        ;;
+    esac
+}
+
+_prodha_region_add() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=(--api --peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--api')
+        return
+        ;;
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion region add -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion region add -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_region_remove() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion region remove -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion region remove -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion region remove -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
+}
+
+_prodha_token() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=()
+    __prodha_offer_flags_options 0
+
+    # Offer subcommand / subcommand argument completions
+    local -r subcommand="${unparsed_words[0]}"
+    unset 'unparsed_words[0]'
+    unparsed_words=("${unparsed_words[@]}")
+    case "${subcommand}" in
+    list|add|revoke)
+        # Offer subcommand argument completions
+        "_prodha_token_${subcommand}"
+        ;;
+    *)
+        # Offer subcommand completions
+        COMPREPLY+=($(compgen -W 'list add revoke' -- "${cur}"))
+        ;;
+    esac
+}
+
+_prodha_token_list() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 0
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion token list -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+}
+
+_prodha_token_add() {
+    repeating_flags=()
+    non_repeating_flags=(--read-only --no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion token add -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion token add -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
+        return
+        ;;
+    esac
+}
+
+_prodha_token_revoke() {
+    repeating_flags=()
+    non_repeating_flags=(--no-color --yes -y --version -h --help)
+    repeating_options=(--peer)
+    non_repeating_options=(--config --cacert --cert --key --timeout --output -o --region --reason)
+    __prodha_offer_flags_options 1
+
+    # Offer option value completions
+    case "${prev}" in
+    '--config')
+        __prodha_add_completions -o plusdirs -fX '!*.@(json|yaml|yml)'
+        return
+        ;;
+    '--peer')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion token revoke -- --peer "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--cacert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--cert')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|crt)'
+        return
+        ;;
+    '--key')
+        __prodha_add_completions -o plusdirs -fX '!*.@(pem|key)'
+        return
+        ;;
+    '--timeout')
+        return
+        ;;
+    '--output'|'-o')
+        __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion token revoke -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    '--reason')
         return
         ;;
     esac

@@ -9,6 +9,7 @@ extension Check {
     public static let ofGroup: [Check] =
         [oneGroup, oneProcess] + ofAllAnswers + chain + redundancy + [
             lostTransactions, regionLoss, replicationLag, snapshots, snapshotRuns, queueSize,
+            sharedConfiguration,
         ]
 
     /// Peers that lose their data begin a group of their own if they are a quorum and reach nobody who has it.

@@ -10,7 +10,7 @@ extension Check {
         "queue_size", .warning, about: .group, label: "queue sizes differ",
         promise: "all peers have the same amqp.queue_size",
         remedy:
-            "write the same amqp.queue_size into every file, and restart the peers; lower it only while the queue is empty",
+            "take amqp.queue_size out of the files, set it with prodha config, and restart the peers; lower it only while the queue is empty",
         alert: nil
     ) { facts in
         let sizes = facts.peersByQueueSize

@@ -78,7 +78,8 @@ public enum CommitAnswer: Hashable, Sendable {
 public enum Change: Hashable, Sendable {
     case region(RegionChange)
     case record(Record)
-    case member(MemberRequest, OperatorAct)
+    /// - Parameter entries: what other regions must know of it. They are appended just before the change.
+    case member(MemberRequest, OperatorAct, entries: [SharedConfiguration.Entry] = [])
     case refusals(RefusedMessages)
 }
 

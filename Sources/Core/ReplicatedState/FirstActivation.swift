@@ -47,7 +47,7 @@ extension GroupState {
         guard region.epoch == .first, region.activity == .standby, members == nil else { return false }
         let last: History.Item? = history.items.last {
             switch $0.event {
-            case .leads, .transfer, .maintenance: false
+            case .leads, .transfer, .maintenance, .configuration: false
             case .region, .confirm, .switches, .leftBehind, .member: true
             }
         }

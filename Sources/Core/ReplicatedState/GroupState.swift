@@ -89,6 +89,7 @@ public struct GroupState: Hashable, Sendable {
     /// The entry of the last membership change, or 0.
     public internal(set) var membersAt: LogIndex = 0
     public internal(set) var refusedMessages = RefusedMessages()
+    public internal(set) var configuration: SharedConfiguration = SharedConfiguration()
 
     public static let refusedKept = 64
     public static let mostInMaintenance = 64

@@ -17,6 +17,8 @@ public struct History: Hashable, Sendable {
         /// Another region, activated at `epoch`, continued from block `fork` after this one had stopped.
         case leftBehind(by: String, epoch: Epoch, fork: UInt32)
         case member(PeerID, GroupMembers.Step)
+        /// What one command has changed in the shared configuration, in this region or another.
+        case configuration(String)
     }
 
     /// Fills in the result of a transfer or a switch.
@@ -167,6 +169,9 @@ extension History.Event: BinaryCodable {
             out.byte(9)
             out.value(peer)
             out.byte(step.rawValue)
+        case .configuration(let summary):
+            out.byte(10)
+            out.text(summary)
         }
     }
 
@@ -185,6 +190,7 @@ extension History.Event: BinaryCodable {
         case 7: self = try .switches(input.value())
         case 8: self = try .leftBehind(by: input.text(), epoch: input.value(), fork: input.height())
         case 9: self = try .member(input.value(), require(GroupMembers.Step(rawValue: input.byte())))
+        case 10: self = try .configuration(input.text())
         default: throw MalformedBytes()
         }
     }

@@ -43,7 +43,8 @@ extension Replica {
     public var groupMembers: GroupMembers { state.members ?? options.members }
 
     mutating func proposeMembers(
-        _ request: MemberRequest, _ act: OperatorAct, at now: Instant, _ reply: @escaping Reply<ChangeAnswer>
+        _ request: MemberRequest, _ act: OperatorAct, with entries: [SharedConfiguration.Entry], at now: Instant,
+        _ reply: @escaping Reply<ChangeAnswer>
     ) -> ChangeRefusal? {
         let members = groupMembers
         guard members.departing == nil else { return .busy }
@@ -52,7 +53,7 @@ extension Replica {
             if let learner = members.members.first(where: \.isLearner) { return .member(.unfinished(learner.id)) }
             guard new.id > members.highestID else { return .member(.idTooLow(highest: members.highestID)) }
             guard members.members.count < GroupMembers.most else { return .member(.tooMany) }
-            return propose(.join, of: new, act, at: now, reply)
+            return propose(.join, of: new, act, with: entries, at: now, reply)
         case .remove(let peer, let isForced):
             guard let old = members[peer] else { return .member(.unknownPeer) }
             if peer == raft.id { return .member(.leads) }
@@ -61,25 +62,25 @@ extension Replica {
             guard isForced || answering >= next.quorum else {
                 return .member(.noQuorum(answering: answering, needed: next.quorum))
             }
-            return propose(.leave, of: old, act, at: now, reply)
+            return propose(.leave, of: old, act, with: entries, at: now, reply)
         case .place(let peer, let site, let isWitness):
             guard members[peer] != nil else { return .member(.unknownPeer) }
             if isWitness, peer == raft.id { return .member(.leads) }
             let next = members.placing(peer, site: site, isWitness: isWitness)
-            return propose(.vote, of: peer, leaving: next, act, at: now, reply)
+            return propose(.vote, of: peer, leaving: next, act, with: entries, at: now, reply)
         }
     }
 
     private mutating func propose(
-        _ step: GroupMembers.Step, of member: GroupMembers.Member, _ act: OperatorAct?, at now: Instant,
-        _ reply: @escaping Reply<ChangeAnswer>
+        _ step: GroupMembers.Step, of member: GroupMembers.Member, _ act: OperatorAct?,
+        with entries: [SharedConfiguration.Entry] = [], at now: Instant, _ reply: @escaping Reply<ChangeAnswer>
     ) -> ChangeRefusal? {
-        propose(step, of: member.id, leaving: groupMembers.after(step, of: member), act, at: now, reply)
+        propose(step, of: member.id, leaving: groupMembers.after(step, of: member), act, with: entries, at: now, reply)
     }
 
     private mutating func propose(
         _ step: GroupMembers.Step, of peer: PeerID, leaving members: GroupMembers?, _ act: OperatorAct?,
-        at now: Instant, _ reply: @escaping Reply<ChangeAnswer>
+        with entries: [SharedConfiguration.Entry], at now: Instant, _ reply: @escaping Reply<ChangeAnswer>
     ) -> ChangeRefusal? {
         guard let next = proposed else { return .termNotApplied }
         // A leader that has been replaced without knowing it must not start a second change.
@@ -89,6 +90,11 @@ extension Replica {
         let isLastChangeApplied = next.membersAt == state.membersAt
         guard isSoleLeader, isLastChangeApplied else { return .busy }
         guard let members, members.raft.overlaps(raft.members) else { return .busy }
+        // They go first, so that no member is ever committed whose certificate the others do not admit.
+        if !entries.isEmpty {
+            let record: Record = .configuration(ConfigurationChange(entries, isInHistory: false))
+            if let refusal = propose(Proposal(kind: .operation, payload: record.encoded()), at: now) { return refusal }
+        }
         let change = MemberChange(
             expects: state.membersAt, step: step, peer: peer, members: members, at: regions.wall(at: now), act: act
         )

@@ -120,7 +120,8 @@ extension Replica {
         let proposal: Proposal
         let isUnderWay: Bool
         switch change {
-        case .member(let request, let act): return proposeMembers(request, act, at: now, reply)
+        case .member(let request, let act, let entries):
+            return proposeMembers(request, act, with: entries, at: now, reply)
         case .region(var change):
             // A deactivation must end the wait of a new group, although its region is standby already.
             if change.activity == .standby, next.awaitsFirstActivation { change.renews = true }

@@ -22,13 +22,15 @@ public enum Record: Hashable, Sendable {
     case switchEnds(SwitchEnd)
     /// Another region continued without the last blocks of this inactive one. See `Superseded.orphanedFrom`.
     case leftBehind(by: RegionReport, orphanedFrom: UInt32, at: Int64)
+    /// Needs wire version 9.
+    case configuration(ConfigurationChange)
 
     /// Whether uncommitted entries have changed the part of the state that decides if this record is accepted.
     func isAffected(byPending pending: GroupState, over committed: GroupState) -> Bool {
         switch self {
         case .maintenance: pending.maintenance != committed.maintenance
         case .confirm, .switchBegins, .switchEnds, .leftBehind: pending.region != committed.region
-        case .leads, .transfer, .transferFailed: false
+        case .leads, .transfer, .transferFailed, .configuration: false
         }
     }
 }
@@ -91,6 +93,7 @@ extension GroupState {
             let event = History.Event.leftBehind(
                 by: report.name, epoch: report.activatedEpoch, fork: fork.blockNumber)
             addToHistory(event, entry, at: at)
+        case .configuration(let change): apply(change, entry)
         }
         return .accepted
     }
@@ -101,7 +104,7 @@ extension GroupState {
 extension Record: BinaryCodable {
     private enum Tag: UInt8 {
         case leads = 1
-        case transfer, transferFailed, maintenance, confirm, switchBegins, switchEnds, leftBehind
+        case transfer, transferFailed, maintenance, confirm, switchBegins, switchEnds, leftBehind, configuration
     }
 
     private static let version: UInt8 = 1
@@ -146,6 +149,9 @@ extension Record: BinaryCodable {
             out.value(report)
             out.number(UInt64(first))
             out.value(at)
+        case .configuration(let change):
+            out.byte(Tag.configuration.rawValue)
+            out.value(change)
         }
     }
 
@@ -164,6 +170,7 @@ extension Record: BinaryCodable {
                 at: input.value())
             self = .switchEnds(end)
         case .leftBehind: self = try .leftBehind(by: input.value(), orphanedFrom: input.height(), at: input.value())
+        case .configuration: self = try .configuration(input.value())
         }
     }
 }

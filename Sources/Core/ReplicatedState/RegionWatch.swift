@@ -33,7 +33,7 @@ public struct RegionWatch: Sendable {
         var onlyInTerm: Term?
     }
 
-    public let others: [String]
+    public private(set) var others: [String]
     /// For how long the region may be without a leader, and still produce without asking the other regions; nil: it never
     /// asks.
     public let returnGate: Duration?
@@ -61,6 +61,26 @@ public struct RegionWatch: Sendable {
         lastEntryOfAbsence = logEnd
         self.others = others
         self.returnGate = returnGate
+    }
+
+    /// Rule "first other region": a region that gets its first other region need not ask that one, if the entry came while
+    /// this peer was present. Until then nobody could have taken over, and the new region may not even run yet. An older
+    /// entry proves nothing. Say peer 2 is down while west is added, all of east then fails, and west is forced from block
+    /// 50. When east returns, peer 2 applies the entry for the first time. If it took that for a confirmation and passed it
+    /// to its leader, east would sign 51 again.
+    mutating func setOthers(_ names: [String], changedAt index: LogIndex?, in region: RegionState, term: Term) {
+        guard names != others else { return }
+        if others.isEmpty {
+            let isRecent: Bool = index.map { $0 > lastEntryOfAbsence } ?? false
+            confirmed = isRecent ? Confirmation(activation: region.activatedEpoch, onlyInTerm: term) : nil
+        }
+        setOthers(names)
+    }
+
+    /// Forgets the reports of the regions that are gone.
+    public mutating func setOthers(_ names: [String]) {
+        others = names
+        heard = heard.filter { names.contains($0.key) }
     }
 
     /// Records a report that was made at the given instant. Epochs only grow, so a report with a lower one is stale.

@@ -19,6 +19,8 @@ public struct Replica: Sendable {
         public var producers = ChainProducers.sole
         /// A new group waits for `bootstrap`: a nodeos has to say where its chain is.
         public var awaitsBootstrap = false
+        public var region: String = ""
+        /// Those of the configuration file. The shared configuration adds and removes regions.
         public var otherRegions: [String] = []
         /// As in `RegionWatch`.
         public var returnGate: Duration?
@@ -129,7 +131,8 @@ public struct Replica: Sendable {
         watermarkWriter = WatermarkWriter(stored: raft.watermarks)
         membersInCore = state.membersAt
         self.options = options
-        regions = RegionWatch(others: options.otherRegions, returnGate: options.returnGate, logEnd: raft.lastIndex)
+        regions = RegionWatch(
+            others: state.otherRegions(options), returnGate: options.returnGate, logEnd: raft.lastIndex)
         flags = FileFlags(flag)
         flags.follow(state)
         setPriority()
@@ -431,6 +434,7 @@ public struct Replica: Sendable {
         bytesSinceSnapshot += entry.payload.count
         retention.sizes.append(entry.index, bytes: entry.payload.count)
         if entry.kind == .operation || entry.kind == .members { setPriority() }
+        if entry.kind == .operation { followConfiguredRegions(changedAt: entry.index) }
         if entry.kind == .region { flags.follow(state) }
         returnCheck.follow(state)
         if entry.kind == .operation || entry.kind == .region, currentAt != nil { regions.forgetStart() }
@@ -523,6 +527,7 @@ public struct Replica: Sendable {
             impossible("the leader's snapshot at \(snapshot.index) is of a kind this version does not know")
         }
         state = restored
+        followConfiguredRegions(changedAt: nil)
         returnCheck.follow(state)
         flags.follow(state)
         setPriority()

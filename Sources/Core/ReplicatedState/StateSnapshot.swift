@@ -10,12 +10,14 @@ import Vocabulary
 //   5  those, and the members
 //   6  those of 4, the region's `Authorship`, and the members if there are any
 //   7  those of 6, with a provisional block before the members
-//   8  the `RefusedMessages`, followed by a whole snapshot of a lower version
+//   8  the `RefusedMessages`, followed by a whole snapshot of another version
+//   9  the `SharedConfiguration`, followed by a whole snapshot of version 4 to 7
 //
 // A state is written in the lowest version that holds it, because peers of wire version 8 refuse any other.
 
 extension Snapshot {
     fileprivate static let versionWithRefusals: UInt8 = 8
+    fileprivate static let versionWithConfiguration: UInt8 = 9
 
     /// The two parts that the store keeps in a table each. The first is empty below version 8.
     public func splittingOffRefusals() -> (refusals: [UInt8], rest: Snapshot) {
@@ -47,6 +49,10 @@ extension GroupState: BinaryCodable {
         if !refusedMessages.isEmpty {
             out.byte(Snapshot.versionWithRefusals)
             out.bytes(refusedMessages.encoded())
+        }
+        if !configuration.isEmpty {
+            out.byte(Snapshot.versionWithConfiguration)
+            out.value(configuration)
         }
         let version = lowestVersion
         out.byte(version)
@@ -87,6 +93,11 @@ extension GroupState: BinaryCodable {
             refusedMessages = try require(RefusedMessages(encoded: input.bytes()))
             version = try input.byte()
             try require(!refusedMessages.isEmpty)
+        }
+        if version == Snapshot.versionWithConfiguration {
+            configuration = try input.value()
+            version = try input.byte()
+            try require(!configuration.isEmpty)
         }
         try require(Self.snapshotVersions.contains(version))
         let group = try input.bytes()

@@ -13,7 +13,7 @@ public enum Endpoints {
     static let reads: [any AnyEndpoint] = [
         status, group, members, history, log, events, region, loss, orphanedBlocks, transaction, configuration,
         daemonLog,
-        metrics, regionRefusals,
+        metrics, regionRefusals, settings, tokens, regionConfiguration,
     ]
 
     public static let status: ReadEndpoint<StatusDocument> = .read("/v1/prodha/status")
@@ -32,6 +32,12 @@ public enum Endpoints {
     public static let transaction: ReadEndpoint<TransactionDocument> = .read("/v1/prodha/transaction")
     public static let configuration: ReadEndpoint<ConfigurationDocument> = .read(
         "/v1/prodha/configuration", needs: .inspecting)
+    public static let settings: ReadEndpoint<SettingsDocument> = .read("/v1/prodha/config", needs: .inspecting)
+    /// The hash of a weak token could be guessed, so those of the files are for operators only.
+    public static let tokens: ReadEndpoint<TokensDocument> = .read("/v1/prodha/tokens", needs: .operating)
+    /// The shared configuration in its binary form. It has the hashes of random and of revoked tokens only.
+    public static let regionConfiguration: ReadEndpoint<OtherContent> = ReadEndpoint(
+        [.get], "/v1/prodha/region/configuration", needs: .peering)
     public static let daemonLog: ReadEndpoint<DaemonLogDocument> = .read("/v1/prodha/daemon_log", needs: .inspecting)
     public static let metrics: ReadEndpoint<OtherContent> = .read("/metrics")
 

@@ -67,6 +67,8 @@ extension ErrorKind {
     public static let baseRefused: Self = refusal("base_refused", 409, "The region cannot continue from that block")
     public static let transferRefused: Self = refusal("transfer_refused", 409, "That peer cannot take over")
     public static let memberRefused: Self = refusal("member_refused", 409, "The members cannot change in this way")
+    public static let configurationRefused: Self = refusal(
+        "configuration_refused", 409, "The shared configuration cannot change in this way")
     public static let maintenanceRefused: Self = refusal(
         "maintenance_refused", 409, "No other peer could lead", remedy: "make one available first")
     public static let snapshotRefused: Self = refusal(
@@ -98,7 +100,8 @@ extension ErrorKind {
             malformedRequest, malformedBlock, unauthorized, forbidden, misdirected, notFound, blockNotFound,
             methodNotAllowed, requestTimeout, waitTimeout, transactionUnknown, bodyTooLarge, headersTooLarge, notLeader,
             noQuorum, epochChanged, busy, switchRunning, noSuchSwitch, otherRegionActive, otherRegionSilent,
-            blocksArrive, baseRefused, transferRefused, maintenanceRefused, memberRefused, snapshotRefused,
+            blocksArrive, baseRefused, transferRefused, maintenanceRefused, memberRefused, configurationRefused,
+            snapshotRefused,
             transferFailed,
             unknownPeer,
             outcomeUnknown, internalError, overloaded, tooManyConnections, noActiveRegion, unhealthy, peerUnreachable,

@@ -70,6 +70,8 @@ public struct EventType: Word {
     public static let peer: Self = "peer"
     /// A peer joined the group, got its vote, or was removed.
     public static let member: Self = "member"
+    /// The shared configuration has changed.
+    public static let configuration: Self = "configuration"
     /// The local nodeos.
     public static let nodeos: Self = "nodeos"
     /// A root cause has begun or ended. One peer sends it for the whole group.
@@ -80,6 +82,7 @@ public struct EventType: Word {
     public static let missed: Self = "missed"
 
     public static let known: [Self] = [
-        .role, .lease, .commit, .region, .maintenance, .transfer, .peer, .member, .nodeos, .check, .turn, .missed,
+        .role, .lease, .commit, .region, .maintenance, .transfer, .peer, .member, .configuration, .nodeos, .check,
+        .turn, .missed,
     ]
 }

@@ -113,9 +113,11 @@ public struct HistoryEvent: Word {
     public static let memberAdded: Self = "member_added"
     /// A new member has caught up and became a voter.
     public static let memberVotes: Self = "member_votes"
-    /// A member's site or witness has changed.
+    /// A member's address, site or witness has changed.
     public static let memberChanged: Self = "member_changed"
     public static let memberRemoved: Self = "member_removed"
+    /// A setting, a token, a region or a peer of another region has changed. `about` says how.
+    public static let configuration: Self = "configuration"
     /// Only in the log: a removed peer may stop.
     public static let memberReleased: Self = "member_released"
 }

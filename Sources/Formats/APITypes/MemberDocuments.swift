@@ -12,6 +12,8 @@ public struct MemberAddRequest: Codable, Hashable, Sendable {
     public var api: String?
     public var site: String?
     public var witness: Bool?
+    /// The name in its certificate. Defaults to `REGION-ID`.
+    public var certificateName: String?
 
     public init(id: Int, address: String, api: String? = nil, site: String? = nil, witness: Bool? = nil) {
         self.id = id
@@ -40,6 +42,10 @@ public struct MemberSetRequest: Codable, Hashable, Sendable {
     /// Empty for no site.
     public var site: String?
     public var witness: Bool?
+    /// Where the others connect from now on: `host:port`.
+    public var address: String?
+    /// With `address`. Defaults to the new host, with the API's present port.
+    public var api: String?
 
     public init(id: Int, site: String? = nil, witness: Bool? = nil) {
         self.id = id

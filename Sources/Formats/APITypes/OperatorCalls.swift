@@ -7,7 +7,8 @@ import Vocabulary
 extension Endpoints {
     static let ofOperators: [any AnyEndpoint] = [
         transfer, maintenance, addMember, removeMember, setMember, survive, rejoin, pause, resume, deactivate, activate,
-        rebase, confirm, beginSwitch, endSwitch, discardLoss, createSnapshot, reportReinit,
+        rebase, confirm, beginSwitch, endSwitch, discardLoss, createSnapshot, reportReinit, checkSettings, setSettings,
+        addToken, revokeToken, addRegion, removeRegion,
     ]
 
     public static let transfer = OperatorEndpoint<TransferRequest, TransferDocument>("transfer")
@@ -18,6 +19,14 @@ extension Endpoints {
     public static let setMember = OperatorEndpoint<MemberSetRequest, MembersDocument>("member/set")
     public static let survive = OperatorEndpoint<OwnPeerRequest, MembersDocument>("survive")
     public static let rejoin = OperatorEndpoint<OwnPeerRequest, MembersDocument>("rejoin")
+
+    /// Any peer answers, and changes nothing.
+    public static let checkSettings: OperatorEndpoint<SettingsRequest, SettingsDocument> = .init("config/check")
+    public static let setSettings: ConfigurationEndpoint<SettingsRequest> = .init("config/set")
+    public static let addToken: ConfigurationEndpoint<TokenAddRequest> = .init("token/add")
+    public static let revokeToken: ConfigurationEndpoint<TokenRevokeRequest> = .init("token/revoke")
+    public static let addRegion: ConfigurationEndpoint<RegionAddRequest> = .init("region/add")
+    public static let removeRegion: ConfigurationEndpoint<RegionRemoveRequest> = .init("region/remove")
 
     public static let pause = RegionEndpoint("region/pause")
     public static let resume = RegionEndpoint("region/resume")
@@ -36,6 +45,7 @@ extension Endpoints {
 
 /// A request whose body has the members of `Change` and of `RequestMetadata`.
 public typealias OperatorEndpoint<Change: DocumentPart, Answer> = Endpoint<OperatorRequest<Change>, Answer>
+public typealias ConfigurationEndpoint<Change: DocumentPart> = OperatorEndpoint<Change, ConfigurationChangeDocument>
 public typealias RegionEndpoint = OperatorEndpoint<RegionRequest, RegionDocument>
 
 extension Endpoint {

@@ -6,6 +6,8 @@ public enum Permission: String, Codable, CaseIterable, Sendable {
     case nothing
     /// For reading the chain, which may be private, and for transactions.
     case chain
+    /// For the shared configuration, which the peers of other regions read with their certificates.
+    case peering
     /// For reading the state.
     case reading
     /// For the log and the configuration, which not every local user may read.

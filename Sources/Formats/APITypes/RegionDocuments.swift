@@ -32,6 +32,10 @@ public struct RegionReportDocument: Document {
     public var survivedAt: UTCInstant?
     /// The chain in the region's log. Absent without nodeos.
     public var chainID: String?
+    /// Only present once the peer knows of a change to the shared configuration: see `SharedState.digest`.
+    public var configurationDigest: String?
+    /// The port at which the peers of all regions reach this peer's p2p gate. Absent without one, and in a second-hand report.
+    public var gatePort: Int?
 
     public init(
         region: String, peer: Int, epoch: Epoch, state: RegionActivity, paused: Bool, activatedEpoch: Epoch,

@@ -17,6 +17,8 @@ public struct StatusDocument: Document {
     @Nullable public var nodeos: Nodeos?
     @Nullable public var transactions: Transactions?
     public var evidence: Evidence
+    /// Only present once this peer knows of a change to the shared configuration.
+    public var shared: SharedState?
     /// The last known status of the other peers. Null unless requested with `group=true`.
     @Nullable public var group: [KnownStatus]?
 
@@ -105,15 +107,12 @@ public struct StatusDocument: Document {
         @Nullable public var preferredSite: String?
         /// The entry that changed the members last; 0: they are still those of the files.
         public var membersIndex: UInt64
-        /// How the members in this peer's configuration file differ from the group's; null if they do not.
-        @Nullable public var outdatedFile: String?
 
         public init(
             role: RaftRole, term: UInt64, leaderID: Int, commitIndex: UInt64, appliedIndex: UInt64,
             lastIndex: UInt64, snapshotIndex: UInt64, quorumSize: Int, lease: Lease, preferredSite: String? = nil,
-            membersIndex: UInt64 = 0, outdatedFile: String? = nil
+            membersIndex: UInt64 = 0
         ) {
-            self.outdatedFile = outdatedFile
             self.membersIndex = membersIndex
             self.preferredSite = preferredSite
             self.role = role

@@ -84,7 +84,15 @@ public enum ConfigurationLoader {
         }
         findings.isTaurusFile = KnownKeys.isTaurusFile(document)
         findings.checksFiles = purpose == .peer
-        var configuration = Configuration(file: file, isTaurusFile: findings.isTaurusFile)
+        return load(document, findings: findings, overrides: overrides, environment: environment, tlsCheck: tlsCheck)
+    }
+
+    static func load(
+        _ document: DocumentNode, findings: Findings, overrides: Overrides, environment: [String: String],
+        tlsCheck: TLSCheck? = nil
+    ) -> LoadResult {
+        var configuration = Configuration(file: findings.file, isTaurusFile: findings.isTaurusFile)
+        configuration.source = Configuration.Source(document: document, environment: environment)
         Field(node: document, path: "", findings: findings).read(Configuration.keys, into: &configuration)
         if let id = overrides.selfID {
             if overrides.refusesOtherSelf, findings.hasValid("self"), id != configuration.selfID {

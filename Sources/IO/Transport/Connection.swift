@@ -161,11 +161,20 @@ final class Connection: ChannelInboundHandler {
             return false
         }
         let names = CertificateNames(certificate)
-        guard names.isAllowed(by: security.allowedSubjectNames) else {
+        if role == .accepted, !isUp, let invitation = names.invitation { links.owner?.received(invitation) }
+        guard links.memberCertificates.mayGreet(names, listed: security.allowedSubjectNames) else {
             refuse("the certificate of \(names) is not among the allowed subjects of peer \(links.settings.id)")
             return false
         }
         return true
+    }
+
+    /// Nil unless the other side has the certificate of a removed peer.
+    private var refusalOfRemovedCertificate: String? {
+        guard let names = tls?.peerCertificate.map(CertificateNames.init),
+            links.memberCertificates.isOfRemovedPeer(names)
+        else { return nil }
+        return "the certificate of \(names) is that of a peer which was removed"
     }
 
     /// Returns whether the other side's account may have a link without TLS, and refuses it if not. Ask when it has sent
@@ -205,13 +214,14 @@ final class Connection: ChannelInboundHandler {
         if theirs.receiver == links.settings.id, let refusal = links.owner?.refusal(of: theirs) {
             return refuse(refusal)
         }
+        // A peer of another group must not be stopped, so the groups are compared first.
+        if role == .accepted, links.settings.wasRemoved(theirs.sender), let group = theirs.group,
+            group == links.owner?.makeGreeting(to: theirs.sender).group
+        {
+            return refuse(.removed(theirs.sender))
+        }
+        if let reason = refusalOfRemovedCertificate { return refuse(reason) }
         if role == .accepted {
-            // A peer of another group must not be stopped, so the groups are compared first.
-            if links.settings.wasRemoved(theirs.sender), let group = theirs.group,
-                group == links.owner?.makeGreeting(to: theirs.sender).group
-            {
-                return refuse(.removed(theirs.sender))
-            }
             // A peer that does not belong here gets no greeting. The groups are compared below.
             if let mismatch = links.settings.mismatch(with: theirs, role: role, group: nil) {
                 links.turnedAway(self, greeting: theirs)
@@ -300,6 +310,7 @@ final class Connection: ChannelInboundHandler {
         guard links.settings.tls != nil || source.map(links.isOfMember) == true else {
             return refuse("without enable_ssl, only the machines of the peers may ask")
         }
+        if let reason = refusalOfRemovedCertificate { return refuse(reason) }
         guard let status = links.owner?.statusForInquiry() else { return refuse("it is asked too often") }
         write(.frame(.callAnswer) { $0.writeBytes(status) })
         flush()

@@ -54,7 +54,7 @@ public struct LinkSettings: Sendable {
         return peers.values.allSatisfy(\.isLoopback) ? own : HostPort(host: "::", port: own.port)
     }
 
-    func wasRemoved(_ peer: PeerID) -> Bool { peers[peer] == nil && highestID.map { peer <= $0 } ?? false }
+    public func wasRemoved(_ peer: PeerID) -> Bool { peers[peer] == nil && highestID.map { peer <= $0 } ?? false }
 }
 
 /// The bounds of everything that the links keep, wait for or send.

@@ -10,6 +10,8 @@ public enum PeerCall: Hashable, Sendable {
     case handOver(record: [UInt8])
     /// An API call that this peer forwards: a `ForwardedCall`.
     case request([UInt8])
+    /// Asks for the shared configuration, unless it has the caller's digest. The response is empty then.
+    case configuration(digest: String)
 
     private static let transactionCode: UInt8 = 1
     private static let statusCode: UInt8 = 2
@@ -17,6 +19,7 @@ public enum PeerCall: Hashable, Sendable {
     private static let requestCode: UInt8 = 4
     /// The first byte of the response to `request`.
     private static let answerCode: UInt8 = 6
+    private static let configurationCode: UInt8 = 7
 
     public func encoded() -> [UInt8] {
         switch self {
@@ -24,6 +27,7 @@ public enum PeerCall: Hashable, Sendable {
         case .status: [Self.statusCode]
         case .handOver(let record): [Self.handOverCode] + record
         case .request(let call): [Self.requestCode] + call
+        case .configuration(let digest): [Self.configurationCode] + digest.utf8
         }
     }
 
@@ -35,6 +39,8 @@ public enum PeerCall: Hashable, Sendable {
         case Self.statusCode where encoded.count == 1: self = .status
         case Self.handOverCode where encoded.count > 1: self = .handOver(record: Array(encoded.dropFirst()))
         case Self.requestCode: self = .request(Array(encoded.dropFirst()))
+        case Self.configurationCode:
+            self = .configuration(digest: String(decoding: encoded.dropFirst(), as: UTF8.self))
         default: return nil
         }
     }

@@ -13,6 +13,7 @@ public struct CertificateNames: CustomStringConvertible {
     private(set) var commonNames: [String] = []
     /// DNS names and addresses.
     private(set) var alternativeNames: [String] = []
+    private var uris: [String] = []
 
     public init(_ certificate: NIOSSLCertificate) {
         let attributes = certificate.subjectName
@@ -27,8 +28,18 @@ public struct CertificateNames: CustomStringConvertible {
                 if let address = try? SocketAddress(packedIPAddress: ByteBuffer(bytes: bytes), port: 0).ipAddress {
                     alternativeNames.append(address)
                 }
+            case .uri: uris.append(String(decoding: bytes, as: UTF8.self))
             default: break
             }
+        }
+    }
+
+    /// Only one for the peer that the certificate itself names counts.
+    var invitation: PeerInvitation? {
+        uris.lazy.compactMap(PeerInvitation.init).first { invitation in
+            commonNames == [
+                SharedConfiguration.PeerKey(region: invitation.region, id: invitation.id).usualCertificateName
+            ]
         }
     }
 

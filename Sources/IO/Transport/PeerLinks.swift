@@ -37,6 +37,8 @@ public protocol PeerLinksOwner: AnyObject {
     func failedToReach(_ peer: PeerID, after length: Duration)
     /// The answer to a `StatusInquiry`; nil declines it.
     func statusForInquiry() -> [UInt8]?
+    /// A peer has connected with this in its certificate, which the group's CA has signed.
+    func received(_ invitation: PeerInvitation)
 }
 
 extension PeerLinksOwner {
@@ -44,6 +46,7 @@ extension PeerLinksOwner {
     public func refused(by _: PeerID, with _: LinkRefusal) {}
     public func failedToReach(_: PeerID, after _: Duration) {}
     public func statusForInquiry() -> [UInt8]? { nil }
+    public func received(_: PeerInvitation) {}
 }
 
 /// The links from one peer to all others of its group. It connects again by itself. Used only on one event loop.
@@ -71,6 +74,7 @@ public final class PeerLinks {
     private var listenerPlace: HostPort?
     /// The members' hosts, as linked peers name them. A member that is not in this peer's log yet may lead.
     public var reportedHosts: [PeerID: String] = [:]
+    public var memberCertificates: MemberCertificates = MemberCertificates()
     var connections: [ObjectIdentifier: Connection] = [:]
     /// Incoming connections that have not greeted or were refused, the oldest first.
     var unauthenticated: [Connection] = []

@@ -16,8 +16,11 @@ public struct WireFormat: Sendable {
     package var write: @Sendable (_ message: Message, _ version: UInt16, _ body: inout ByteBuffer) -> Void
     package var read: @Sendable (_ type: FrameType, _ body: ByteBuffer, _ version: UInt16) throws(FrameError) -> Message
 
+    /// The first version whose peers know the shared configuration. Its messages are those of version 8.
+    public static let withSharedConfiguration: UInt16 = 9
+
     public static let current = WireFormat(
-        versions: 8...8, write: { message, _, body in body.write(message) },
+        versions: 8...9, write: { message, _, body in body.write(message) },
         read: { (type, body, _) throws(FrameError) in try Message(type: type, body: body) })
 }
 

@@ -49,6 +49,12 @@ extension Session {
                     + "it first")
         }
         if case .switch(let request) = confirmation { return try confirmAndSwitch(request, command, ask) }
+        if case .byCommand = confirmation {
+            var invocation: Invocation = Invocation.current
+            // The permission may expire while the question is open.
+            invocation.ask = { [self] question in ask(question).flatMap { isEnabled ? $0 : nil } }
+            return Invocation.$current.withValue(invocation, operation: command.runInSession)
+        }
         let view = state.withLockedValue { $0.view }
         let region = try regionName(of: command.namedPeer, given: givenRegion) ?? ""
         let pinned = givenRegion == nil ? try pin(words, to: region) : command

@@ -29,23 +29,13 @@ struct Pager {
     /// Blocks until the operator has left the pager. Returns false if it has failed, and so may have shown nothing.
     func show(_ text: String) -> Bool {
         guard let input = try? makePipe() else { return false }
-        // ^C is meant for the pager. If the console caught it, a busy machine could let it act after the pager's end.
-        var handling = sigaction()
-        sigaction(SIGINT, nil, &handling)
-        signal(SIGINT, SIG_IGN)
-        defer { sigaction(SIGINT, &handling, nil) }
-        // Without the trap, ^C would end the shell and leave the pager on the terminal. A pager warns on standard error,
-        // and `more` reads its keys there.
-        let process = try? spawn(
-            ["/bin/sh", "-c", "trap : INT; " + command], environment: environment, isolation: .none,
-            input: .descriptor(input.read), output: .descriptor(STDOUT_FILENO), errors: .descriptor(STDERR_FILENO)
-        )
-        close(input.read)
-        // It fails if the operator quits early.
-        try? StandardOutput.write(text, to: input.write)
-        close(input.write)
-        guard let process else { return false }
+        let ending: Child.Ending? = TerminalProgram(command, environment: environment).run(input: input.read) {
+            close(input.read)
+            // It fails if the operator quits early.
+            try? StandardOutput.write(text, to: input.write)
+            close(input.write)
+        }
         // The last two are a pager that the operator has left with ^C.
-        return [.exit(0), .unknown, .signal(SIGINT), .exit(128 + SIGINT)].contains(process.wait())
+        return [.exit(0), .unknown, .signal(SIGINT), .exit(128 + SIGINT)].contains(ending)
     }
 }

@@ -60,6 +60,8 @@ public enum Confirmation: Hashable, Sendable {
     case question(ConfirmationPrompt)
     /// A change that concerns no region, but the machine on which the session runs.
     case ofThisMachine(ConfirmationPrompt)
+    /// A change for all regions, whose command asks by itself, after it has shown what would change.
+    case byCommand
     /// A switch between regions. It continues after ^C, and the peers finish it if the session ends.
     case `switch`(FailoverRequest)
 }

@@ -172,17 +172,8 @@ public struct GroupPlan: Hashable, Sendable {
 
     /// The port may be left out.
     public static func address(_ text: String, usualPort: Int = usualPort) throws(CommandError) -> HostPort {
-        let colons = text.count { $0 == ":" }
-        let full: String
-        switch (text.hasPrefix("["), colons) {
-        case (true, _): full = text.hasSuffix("]") ? "\(text):\(usualPort)" : text
-        case (false, 0): full = "\(text):\(usualPort)"
-        case (false, 1): full = text
-        // An IPv6 address without brackets has no port.
-        case (false, _): full = "[\(text)]:\(usualPort)"
-        }
         do throws(Malformed) {
-            return try HostPort(parsing: full)
+            return try HostPort(parsing: text, usualPort: usualPort)
         } catch {
             throw .usage("\(error)")
         }

@@ -16,8 +16,8 @@ struct MemberCommand: SessionCommand {
         abstract: "Show, add, remove, replace or change the peers of a group.",
         discussion: """
             The members change while the group produces, one at a time. With the first change they become part of the \
-            replicated log, and `peers` and `leader_election_quorum_size` in the files are ignored. Each command can \
-            safely be repeated. A change needs --force if the group would no longer survive the loss of any one \
+            replicated log. The peers of all regions follow a change by themselves, so no file needs an edit. Each \
+            command can safely be repeated. A change needs --force if the group would no longer survive the loss of any one \
             machine, or if its files would be invalid.
 
             Examples:
@@ -26,6 +26,7 @@ struct MemberCommand: SessionCommand {
               prodha member remove 1 --reason "bp1 is sold"
               prodha member replace 2 5 10.0.0.5
               prodha member set 3 --site oslo --witness
+              prodha member set 3 --address 10.0.1.3
 
             \(exitCodes)
             """,
@@ -82,6 +83,9 @@ struct NewMemberOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The new peer's site.", valueName: "site"), completion: .sites)
     var site: String?
 
+    @Option(help: ArgumentHelp("The name in the new peer's certificate. Default: REGION-ID.", valueName: "name"))
+    var certificateName: String?
+
     @Flag(help: "Add a witness, which votes and stores blocks and has no nodeos.")
     var witness = false
 
@@ -100,9 +104,11 @@ struct NewMemberOptions: ParsableArguments {
         get throws {
             guard (0...Int(Int32.max)).contains(id) else { throw ValidationError("the id is not 0 to 2147483647") }
             do throws(CommandError) {
-                return MemberAddRequest(
+                var request: MemberAddRequest = MemberAddRequest(
                     id: id, address: try GroupPlan.address(address).description, api: api, site: site,
                     witness: witness ? true : nil)
+                request.certificateName = certificateName
+                return request
             } catch {
                 throw ValidationError("\(error)")
             }
@@ -218,7 +224,7 @@ struct MemberReplaceCommand: OperationCommand {
 struct MemberSetCommand: OperationCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",
-        abstract: "Change a peer's site, or whether it is a witness.",
+        abstract: "Change a peer's address or site, or whether it is a witness.",
         discussion: "The peer keeps its id, its data and its vote. A leader hands over before it becomes a witness.")
 
     @Argument(help: ArgumentHelp("The peer: 2, west/2, west-2 or an address.", valueName: "peer"), completion: .peers)
@@ -226,6 +232,14 @@ struct MemberSetCommand: OperationCommand {
 
     @Option(help: ArgumentHelp("The peer's site; '' for none.", valueName: "site"), completion: .sites)
     var site: String?
+
+    @Option(help: ArgumentHelp("The peer's new host. Its port stays, unless you give one.", valueName: "address"))
+    var address: String?
+
+    @Option(
+        help: ArgumentHelp("With --address: its API. Default: the new host, and the same port.", valueName: "host:port")
+    )
+    var api: String?
 
     @Flag(help: "The peer only votes and stores blocks from now on.")
     var witness = false
@@ -243,7 +257,10 @@ struct MemberSetCommand: OperationCommand {
 
     func validate() throws {
         if witness, noWitness { throw ValidationError("--witness and --no-witness exclude each other") }
-        if site == nil, !witness, !noWitness { throw ValidationError("give --site, --witness or --no-witness") }
+        if api != nil, address == nil { throw ValidationError("--api needs --address") }
+        if address == nil, site == nil, !witness, !noWitness {
+            throw ValidationError("give --address, --site, --witness or --no-witness")
+        }
     }
 
     var namedPeer: PeerName? { peer }
@@ -251,7 +268,8 @@ struct MemberSetCommand: OperationCommand {
 
     func execute() throws {
         try options.conclude("member-set", isNow: now, skipsChecks: force) { runner, request, _ in
-            runner.setMember(peer, site: site, isWitness: witness || noWitness ? witness : nil, request)
+            runner.setMember(
+                peer, site: site, isWitness: witness || noWitness ? witness : nil, address: address, api: api, request)
         }
     }
 }

@@ -19,6 +19,16 @@ extension OperationCommand {
     func confirmation(region: String) -> Confirmation? { question(region: region).map(Confirmation.question) }
 }
 
+/// A subcommand that changes the shared configuration, and so all regions.
+protocol ConfigurationCommand: ClientCommand, SessionCommand {
+    var options: OperationOptions { get }
+}
+
+extension ConfigurationCommand {
+    var target: TargetOptions { options.target }
+    func confirmation(region _: String) -> Confirmation? { .byCommand }
+}
+
 /// The options of every command that changes something.
 struct OperationOptions: ParsableArguments {
     static let exitCodes: String = OutcomeKind.help([
@@ -47,8 +57,10 @@ struct OperationOptions: ParsableArguments {
     }
 
     /// A command typed at a terminal asks for confirmation; one in a shell script does not. Only an interactive shell
-    /// makes the command the leader of its process group.
-    private var ask: (@Sendable (String) -> String?)? { yes || getpgrp() != getpid() ? nil : Invocation.current.ask }
+    /// makes the command the leader of its process group. The console decides for itself.
+    private var ask: (@Sendable (String) -> String?)? {
+        Invocation.current.ownsProcess && (yes || getpgrp() != getpid()) ? nil : Invocation.current.ask
+    }
 
     /// Whether the command can neither ask for confirmation nor has `--yes`.
     var isUnconfirmed: Bool { !yes && ask == nil && Invocation.current.ownsProcess }
@@ -56,9 +68,10 @@ struct OperationOptions: ParsableArguments {
     /// Runs a command, prints its result, and throws the exit code.
     /// - Parameters:
     ///   - name: the prefix of the operation id.
+    ///   - token: one that the command makes. It is the only text on standard output, or a fact of the document.
     ///   - body: does the work. It can print intermediate text through the closure that it receives.
     func conclude(
-        _ name: String, isNow: Bool = false, skipsChecks: Bool = false,
+        _ name: String, isNow: Bool = false, skipsChecks: Bool = false, token: String? = nil,
         _ body: (OperationRunner, OperationRequest, _ show: (String) -> Void) throws -> CommandResult
     ) throws {
         let progress = ProgressLine()
@@ -86,8 +99,21 @@ struct OperationOptions: ParsableArguments {
             // A result in JSON or YAML is one document.
             if isPlain { try? invocation.sink.write(text) } else { target.note(text) }
         }
-        let outcome: CommandResult = try runner.denial(of: request) ?? body(runner, request, show)
+        var outcome: CommandResult = try runner.denial(of: request) ?? body(runner, request, show)
         progress.clear()
+        // After an unknown outcome, the group may have it.
+        if let token, outcome.kind == .done || outcome.kind == .unknown {
+            if !invocation.ownsProcess {
+                // The console's transcript leaves this kind of output out.
+                invocation.sink.show(token + "\n")
+            } else if isPlain {
+                try target.print(token + "\n")
+                target.note(outcome.message)
+                throw ExitCode(outcome.kind.exitCode)
+            } else {
+                outcome.facts = outcome.facts.updated(with: ["token": token])
+            }
+        }
         let isError: Bool = invocation.isStopped || isPlain && !outcome.kind.isSuccess
         let line = (isError ? "prodha: " : "") + outcome.message
         let text = target.output.text(

@@ -43,7 +43,8 @@ struct Prodha: ParsableCommand {
                 name: "Setup",
                 subcommands: [
                     SetupCommand.self, ValidateCommand.self, ActivateCommand.self, DeactivateCommand.self,
-                    MemberCommand.self, KeyCommand.self, CertificateCommand.self,
+                    ConfigCommand.self, MemberCommand.self, RegionCommand.self, TokenCommand.self, KeyCommand.self,
+                    CertificateCommand.self,
                 ]),
             CommandGroup(name: "Evaluation", subcommands: [DemoCommand.self, BenchCommand.self]),
             CommandGroup(

@@ -197,10 +197,7 @@ struct ValidateCommand: Command, SessionCommand {
         for (file, result) in zip(files, results) {
             let forTools = ConfigurationLoader.load(file: file, environment: environment, purpose: .tool)
             guard let directory = result.directory ?? forTools.directory else { continue }
-            if let known = checks.firstIndex(where: { $0.region == directory.regionName }) {
-                checks[known].compareMembers(directory)
-                continue
-            }
+            guard !checks.contains(where: { $0.region == directory.regionName }) else { continue }
             let inspector = try Invocation.current.inspector(
                 .directory(directory, result.configuration, environment: environment), timeout: timeout.duration,
                 credentials.choice)
@@ -251,15 +248,11 @@ struct ValidateCommand: Command, SessionCommand {
     private func show(_ check: LiveCheck) throws {
         for line in check.lines { try print(line) }
         if !check.isReachable { return try print("\(check.region): no peer gave a status") }
-        for file in check.outdated {
-            try print("\(file.file): older than the members of the group (\(file.difference)); write instead:")
-            try Invocation.current.print(file.lines, isJSON: false)
-        }
         if !check.uncompared.isEmpty {
             try print(
                 "\(check.region): the settings of \(peerNames(check.uncompared)) were not compared; "
                     + "run this as root (sudo), or give an operator's token")
-        } else if check.findings.isEmpty, check.outdated.isEmpty {
+        } else if check.findings.isEmpty {
             try print("\(check.region): what runs is what the file says")
         }
         if let timings = check.timings, !timings.isUrgent { try print("\(check.region): \(timings.text)") }

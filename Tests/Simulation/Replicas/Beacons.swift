@@ -66,6 +66,10 @@ extension TwoRegions {
         else { return }
         checkers.claims(report, region, world, host: asker.asks, at: time)
         carry(.report(report, to: asker), from: region, to: asker.region)
+        let asked = worlds[asker.region].hosts[asker.host].replica?.inPlace { $0.state.configuration }
+        if replica.state.configuration != asked {
+            carry(.configuration(replica.state.configuration, to: asker), from: region, to: asker.region)
+        }
         guard !report.isOfFollower,
             let document = RegionReportDocument(of: replica, named: report.name, at: host.clock.reading(at: time))
         else { return }

@@ -337,7 +337,7 @@ struct RegionModel {
             case .switchBegins(let note): if openSwitch == nil { openSwitch = note }
             case .switchEnds(let end): if openSwitch?.id == end.id { openSwitch = nil }
             case .leftBehind(let report, _, _): superseder = report
-            case .leads, .transfer, .transferFailed, nil: break
+            case .leads, .transfer, .transferFailed, .configuration, nil: break
             }
         default: return
         }

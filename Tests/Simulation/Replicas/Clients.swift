@@ -23,6 +23,10 @@ extension World {
         if plan.spares > 0, !isCalm, random.chance(1, in: 20), let leader = newestLeader, running.contains(leader) {
             changeMembers(leader)
         }
+        if program == nil, plan.spares > 0 || plan.region != nil, random.chance(1, in: 12) {
+            checkSharedConfiguration()
+            if !isCalm, let leader = newestLeader, running.contains(leader) { changeSharedSetting(leader) }
+        }
         let region = leading.last.flatMap { hosts[$0].replica?.state.region }
         let isOut = plan.region == nil && region.map { $0.activity != .active || $0.isPaused } ?? false
         if program?.keepsRegionStandby == true { return }
@@ -94,6 +98,7 @@ extension World {
     func changed(_ ticket: Ticket, _ answer: ChangeAnswer, _ host: Int) {
         trace.add(time, host) { "answers \(ticket): \(answer)" }
         onChanged(ticket, answer)
+        settingChanged(ticket, answer)
         guard case .applied(let index, let term) = answer else { return }
         report.changesAnswered += 1
         checkers.answersChange(host, index: index, term: term, hosts: hosts)

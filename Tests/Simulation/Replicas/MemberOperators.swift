@@ -30,7 +30,8 @@ extension World {
         }
         trace.add(time, host) { "is asked for \(request)" }
         let act = OperatorAct(operation: "\(tickets)", who: "simulator", from: "here", reason: "", at: time)
-        hand(.member(request, act), to: host, at: hosts[host].clock.reading(at: time))
+        let entries = program == nil ? announcement(of: request, by: replica, act) : []
+        hand(.member(request, act, entries: entries), to: host, at: hosts[host].clock.reading(at: time))
     }
 
     /// Updates the machines when a peer applies a change of the members.

@@ -193,6 +193,12 @@ extension TwoRegions {
     func finish() {
         guard isCalm else { return }
         agenda.add(.finish, at: time + 300_000_000)
+        let hasLeaders = worlds.allSatisfy { $0.newestLeader != nil }
+        if hasLeaders, !isConfigurationSpread {
+            return checkers.check(
+                time - calmSince < Self.recoveryBound, "regions share one configuration",
+                "long after all faults were healed, the regions differ, or lack a change that was reported done")
+        }
         checkers.check(
             time - calmSince < Self.recoveryBound, "recovery",
             "\(Self.recoveryBound / 1_000_000_000) s after all faults were healed there is not one active region: \(checkers.standings(worlds))"

@@ -125,7 +125,7 @@ final class RegionCheckers {
             case .switchEnds(let end): ended(end, region)
             case .confirm(let expects, _): confirmed(region, expects, at: time)
             case .leftBehind(let report, _, _): leftBehind(region, report, worlds)
-            case .leads, .transfer, .transferFailed, .maintenance, .switchBegins, nil: break
+            case .leads, .transfer, .transferFailed, .maintenance, .switchBegins, .configuration, nil: break
             }
         default: break
         }

@@ -38,6 +38,8 @@ public struct Report: Sendable {
     public var regionChanges = 0
     /// Members that joined, got their vote or left.
     public var memberChanges = 0
+    /// Changes of the shared configuration that were reported done.
+    public var sharedSettingsChanged = 0
     /// Changes by operators that were reported done.
     public var changesAnswered = 0
     public var recoveries = 0
@@ -79,6 +81,7 @@ public struct Report: Sendable {
         sum.votesRegained += b.votesRegained
         sum.regionChanges += b.regionChanges
         sum.memberChanges += b.memberChanges
+        sum.sharedSettingsChanged += b.sharedSettingsChanged
         sum.changesAnswered += b.changesAnswered
         sum.recoveries += b.recoveries
         sum.slowestRecovery = max(a.slowestRecovery, b.slowestRecovery)
@@ -101,7 +104,7 @@ extension Report {
         ("full disks", \.fullDisks, 0.15), ("failed syncs", \.failedSyncs, 0.3),
         ("old copies put back", \.copiesPutBack, 0.1),
         ("votes regained", \.votesRegained, 0.5), ("region changes", \.regionChanges, 2),
-        ("member changes", \.memberChanges, 0.5),
+        ("member changes", \.memberChanges, 0.5), ("shared settings changed", \.sharedSettingsChanged, 0.5),
         ("changes answered", \.changesAnswered, 2),
         ("recoveries", \.recoveries, 1),
     ]
@@ -126,7 +129,7 @@ extension Report: CustomStringConvertible {
         disks: \(stalls) stalls, \(fullDisks) full, \(failedSyncs) failed syncs, \(disksReplaced) replaced, \
         \(copiesPutBack) old copies put back, \(lossesNoticed) losses noticed, \(votesRegained) votes gained
         \(snapshotsKept) snapshots kept, \(snapshotsInstalled) installed
-        \(transfersStarted) transfers, \(transfersDone) done, \(transfersFailed) failed; \(regionChanges) region changes, \(memberChanges) member changes, \(changesAnswered) answered
+        \(transfersStarted) transfers, \(transfersDone) done, \(transfersFailed) failed; \(regionChanges) region changes, \(memberChanges) member changes, \(sharedSettingsChanged) shared settings, \(changesAnswered) answered
         \(recoveries) recoveries, the slowest in \(Int(slowestRecovery.inMilliseconds)) ms
         refused: \(refusals.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }.joined(separator: ", "))
         """

@@ -85,6 +85,7 @@ public final class TwoRegions {
         case secondHandReport(RegionReport, to: Asker)
         case confirmation(Epoch, to: Asker)
         case document(RegionReportDocument, to: Asker)
+        case configuration(SharedConfiguration, to: Asker)
         // Injected faults.
         case fault
         case heal(from: Int, to: Int)
@@ -237,6 +238,7 @@ public final class TwoRegions {
         case .secondHandReport(let report, let asker): hear(report.asSecondHand, asker)
         case .confirmation(let activation, let asker): hear(confirmed: activation, asker)
         case .document(let report, let asker): hear(document: report, asker)
+        case .configuration(let configuration, let asker): hear(configuration: configuration, asker)
         case .fault: nextFault()
         case .heal(let from, let to): heal(from, to)
         case .crashLeader(let region): crashLeader(region)

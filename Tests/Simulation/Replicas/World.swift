@@ -42,6 +42,7 @@ public final class World {
     // The state of Clients. The number of submissions so far.
     var tickets: Ticket = 0
     var slot: UInt32 = 1000
+    var settingChanges = SettingChanges()
     /// No block is produced before this time.
     var quietUntil: TrueTime = 0
 

@@ -74,8 +74,12 @@ extension Acceptance {
                     }
                     try await load.advances(by: 20)
                 }
-                try await members[0].says("file is older than the members of the group")
-                #expect(try await members[0].status()["raft.outdated_file"]?.string?.contains("and \(new.id)") == true)
+                // The group now has a shared configuration, which the released program would ignore.
+                let returning: Peer = try #require(try await cluster.followers().first { $0 !== new })
+                try #require(try await returning.terminate() == .exit(0))
+                try returning.wipe()
+                try await Release.start([returning])
+                try await returning.says("runs a version without the shared configuration: upgrade prodha")
             }
         }
 

@@ -7,6 +7,7 @@ import CommandKit
 import Foundation
 import Raft
 import Testing
+import Vocabulary
 
 @testable import Configuration
 @testable import Console
@@ -39,6 +40,8 @@ enum RecordKind: String, CaseIterable {
     case productionTest = "production-test"
     case lastGoodCopy = ".last-good"
     case watermarks = "watermarks.sql"
+    case sharedConfiguration = "shared-configuration"
+    case snapshotWithConfiguration = "snapshot-9"
 
     init?(path: String) {
         guard let kind = Self.allCases.first(where: { path.hasSuffix($0.rawValue) }) else { return nil }
@@ -73,10 +76,34 @@ enum RecordKind: String, CaseIterable {
             let copy: LastGoodCopy = try JSONDecoder().decode(LastGoodCopy.self, from: Data(contentsOf: file))
             return try json(LastGoodCopy(copy.settings(of: "group.yaml") { $0 }))
         case .watermarks: return try Self.watermarks(from: file, in: folder)
+        case .sharedConfiguration:
+            return Self.describe(try #require(SharedConfigurationFile(dataDirectory: folder).read()))
+        case .snapshotWithConfiguration:
+            let state: GroupState = try #require(GroupState(encoded: Array(try Data(contentsOf: file))))
+            let history: [String] = state.history.items.compactMap {
+                if case .configuration(let summary) = $0.event { summary } else { nil }
+            }
+            return ["configuration": Self.describe(state.configuration), "history": try json(history)]
         }
     }
 
     private func json(_ value: some Encodable) throws -> JSON { try JSON(parsing: Array(JSONEncoder().encode(value))) }
+
+    private static func describe(_ shared: SharedConfiguration) -> JSON {
+        .array(
+            shared.entries.map { entry in
+                let details: [String] =
+                    switch entry.item {
+                    case .token(let hash, _, let state): [hash, state.rawValue]
+                    case .rootToken(let peer, let hash): ["\(peer)", hash]
+                    case .peer(_, let place, let name):
+                        [name] + (place.map { ["\($0.api)"] + $0.former.map(\.description) } ?? [])
+                    case .setting, .region: []
+                    }
+                let parts: [String?] = [entry.item.summary] + details + ["\(entry.version)", entry.act.operation]
+                return .string(parts.compactMap(\.self).joined(separator: ", "))
+            })
+    }
 
     private static func describe(_ archive: MachineArchive) -> JSON {
         var files: [String: JSON] = [:]

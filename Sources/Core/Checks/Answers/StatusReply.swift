@@ -151,10 +151,19 @@ public struct Inspection: Hashable, Sendable {
     /// The peers whose peer ports the command has asked.
     package var triedPorts: [PeerTarget] = []
 
-    /// Peers that were removed from their group are left out, unless they still answer.
+    /// Peers that were removed from their group are left out, unless they still answer. So are regions that were removed.
     public init(reports: [StatusReply], quorumInFile: [String: Int] = [:]) {
         let members = Dictionary(grouping: reports, by: \.target.region).compactMapValues(\.changedMembers)
+        let shared: StatusDocument.SharedState? = reports.latestShared?.shared
         self.reports = reports.filter { report in
+            if let shared, let region = report.target.region {
+                if shared.removedRegions.contains(region), region != reports.first?.target.region { return false }
+                let isRemoved: Bool = report.target.id.map { shared.removedPeers.contains("\(region)/\($0)") } ?? false
+                // A region's own log knows best, if any of its peers answers.
+                if isRemoved, !reports.contains(where: { $0.target.region == region && $0.answer != nil }) {
+                    return false
+                }
+            }
             guard report.answer == nil, let id = report.target.id, let members = members[report.target.region] else {
                 return true
             }
@@ -169,6 +178,9 @@ extension StatusDocument {
 }
 
 extension [StatusReply] {
+    /// The status of a peer that knows the latest change of the shared configuration. Nil if there was none.
+    package var latestShared: StatusDocument? { compactMap(\.answer?.status).latestShared }
+
     /// The members after the latest change that any peer has applied. Nil if they never changed.
     package var changedMembers: MembersDocument? {
         compactMap(\.answer?.status).filter(\.hasChangedMembers)

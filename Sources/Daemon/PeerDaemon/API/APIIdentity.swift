@@ -11,7 +11,7 @@ import Vocabulary
 struct APIIdentity: Sendable {
     let tls: TLSIdentity
     /// The hosts of all regions' APIs. Empty unless peers have to show a certificate.
-    private let peerHosts: [String]
+    private var peerHosts: [String] = []
     /// Nil if TLS accepts no other authority than the operators'.
     private let operatorIssuers: [[SSLCertificateName]]?
 
@@ -22,13 +22,17 @@ struct APIIdentity: Sendable {
         tls = try TLSIdentity(
             files.certificateFile, key: files.keyFile, authorities: [files.clientCAFile, ofPeers].compactMap(\.self),
             verification: .optionalVerification)
-        peerHosts = ofPeers == nil ? [] : configuration.regions.flatMap(\.peers).map(\.api.host)
         operatorIssuers = try ofPeers.map { file in
             // TLS does not say which authority has signed, so the issuer's name must tell them apart.
             let operators: [NIOSSLCertificate] = try files.clientCAFile.map(NIOSSLCertificate.fromPEMFile) ?? []
             let others: [NIOSSLCertificate] = try NIOSSLCertificate.fromPEMFile(file).filter { !operators.contains($0) }
             return operators.map(\.subjectName).filter { !others.map(\.subjectName).contains($0) }
         }
+        admitPeers(of: configuration)
+    }
+
+    mutating func admitPeers(of configuration: Configuration) {
+        peerHosts = operatorIssuers == nil ? [] : configuration.regions.flatMap(\.peers).map(\.api.host)
     }
 
     /// Adds TLS to a new connection. The result tells who its client is, once the handshake has ended.
@@ -38,7 +42,7 @@ struct APIIdentity: Sendable {
         return { handler.peerCertificate.flatMap(caller) }
     }
 
-    /// - Parameter certificate: one that TLS has verified. That of a machine which has left the files proves nothing.
+    /// - Parameter certificate: one that TLS has verified. That of a machine which has left the group proves nothing.
     func caller(with certificate: NIOSSLCertificate) -> Access.Caller? {
         if operatorIssuers?.contains(certificate.issuerName) ?? true {
             return .certificate(subject: CertificateNames(certificate).description)

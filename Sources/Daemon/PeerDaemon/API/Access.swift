@@ -70,6 +70,9 @@ struct Access {
 
     var operators: TokenList?
     var readers: TokenList?
+    var groupTokens: GroupTokens = GroupTokens()
+    /// The hash of this machine's `RootToken`, which works here even before the group knows it.
+    var rootTokenHash: String?
     /// Operators can authenticate by a client certificate or by the unix socket.
     var hasOtherAuthentication = false
 
@@ -87,9 +90,15 @@ struct Access {
                     + "who may read could also operate")
         }
         return Access(
-            operators: operators, readers: readers,
+            operators: operators, readers: readers, rootTokenHash: rootTokenHash(of: configuration),
             hasOtherAuthentication: configuration.apiTLS?.clientCAFile != nil || configuration.apiUnixSocket != nil,
             servesRemoteClients: configuration.servesRemoteClients)
+    }
+
+    static func rootTokenHash(of configuration: Configuration) -> String? {
+        RootToken(tokenFile: configuration.tokenFile, secretFile: configuration.rootSecretFile).map {
+            tokenHash($0.text.utf8)
+        }
     }
 
     func verdict(_ need: Permission, _ request: Request) -> Verdict {
@@ -103,19 +112,22 @@ struct Access {
         if need == .chain, servesRemoteClients || request.origin.isLocal || certified == .peer {
             return .permitted(.nobody)
         }
+        if need == .peering, request.origin.isLocal || certified == .peer { return .permitted(.nobody) }
         if request.origin == .unixSocket { return .permitted(.user(request.clientAccount)) }
         if let certified, certified != .peer { return .permitted(certified) }
+        let authorization = request.headers["authorization"]
         if !hasCredentials, request.origin.isLocal {
             if let account = request.clientAccount, account.isPrivileged { return .permitted(.account(account)) }
-            return need == .reading ? .permitted(.nobody) : .wrongAccount
+            if need == .reading { return .permitted(.nobody) }
+            // Only a token of the group can be valid here.
+            if authorization.first.flatMap(caller) == nil { return .wrongAccount }
         }
-        let authorization = request.headers["authorization"]
         guard let header = authorization.first else {
             // Local callers may read without a token.
             if case .reading = need, request.origin.isLocal { return .permitted(.nobody) }
             return .tokenMissing
         }
-        guard authorization.count == 1, let caller = caller(header) else { return .tokenWrong }
+        guard authorization.count == 1, let caller = caller(header) ?? root(of: request) else { return .tokenWrong }
         if case .operating = need, case .reader = caller { return .forbidden }
         return .permitted(caller)
     }
@@ -154,7 +166,18 @@ struct Access {
         let presented: ArraySlice<UInt8> = Array(authorization.utf8).dropFirst(scheme.utf8.count)
         // Always compare with both lists, so that the timing reveals nothing.
         let (asOperator, asReader) = (operators?.owner(of: presented), readers?.owner(of: presented))
-        return asOperator.map { .operator(name: $0.name) } ?? asReader.map { .reader(name: $0.name) }
+        let ofFiles: Caller? = asOperator.map { .operator(name: $0.name) } ?? asReader.map { .reader(name: $0.name) }
+        return groupTokens.caller(with: presented, ofFiles: ofFiles)
+    }
+
+    /// Each peer that root's commands call sees that token. So it counts only from the group's own machines, and is of no
+    /// use to whoever holds a machine that has been removed.
+    private func root(of request: Request) -> Caller? {
+        guard let hash = request.headers.first(name: RootToken.header).map({ tokenHash($0.utf8) }),
+            request.origin.isLocal || request.certified as? Caller == .peer
+                || request.remoteAddress.map(groupTokens.isOfPeer) == true
+        else { return nil }
+        return hash == rootTokenHash ? .operator(name: "root") : groupTokens.root(withHash: hash)
     }
 }
 

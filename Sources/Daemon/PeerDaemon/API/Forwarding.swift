@@ -160,7 +160,9 @@ extension RegionBeacon {
             if let value = request.headers.first(name: name) { headers.add(name: name, value: value) }
         }
         if url.keepsSecrets {
-            for value in request.headers["authorization"] { headers.add(name: "authorization", value: value) }
+            for name in ["authorization", RootToken.header] {
+                for value in request.headers[name] { headers.add(name: name, value: value) }
+            }
         }
         let call = HTTPCall(
             request.method, url.appending(prefix + request.path + request.query.suffix), headers: headers,

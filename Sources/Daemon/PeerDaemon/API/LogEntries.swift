@@ -79,6 +79,11 @@ extension LogEntryDocument.Operation {
                 outcome: "\(end.isDone ? "done" : "rolled back"): \(end.summary)")
         case .leftBehind(let report, _, let at):
             self.init(event: .leftBehind, about: report.forkText, at: time(at))
+        case .configuration(let change):
+            let act: OperatorAct? = change.entries.last?.act
+            let text: String = change.summaries.map(\.text).joined(separator: "; ")
+            self.init(
+                event: .configuration, about: text.isEmpty ? "tokens of root" : text, at: act?.at ?? time(0), act: act)
         }
     }
 }
@@ -136,6 +141,7 @@ extension HistoryEntry {
             case .member(let peer, let step):
                 entry.event = HistoryEvent(step, act: item.act)
                 entry.peer = peer.value
+            case .configuration(let summary): (entry.event, entry.about) = (.configuration, summary)
             case .leftBehind(let name, let epoch, let fork):
                 entry.event = .leftBehind
                 entry.about = RegionReport.forkText(name, from: fork, epoch: epoch)

@@ -51,32 +51,66 @@ struct MemberAPI: APISection {
             throw Rejection.malformed("site is not one line of at most 255 bytes")
         }
         let site = body.site.map { $0.isEmpty ? nil : $0 } ?? old.site
-        return try change(.place(peer, site: site, isWitness: body.witness ?? old.isWitness), act)
+        let move: SharedConfiguration.Item? = try body.address.map { try self.move(old, to: $0, api: body.api) }
+        return try change(of: peer, act) {
+            membership.change(.place(peer, site: site, isWitness: body.witness ?? old.isWitness), announcing: move, act)
+        }
+    }
+
+    private func move(_ member: GroupMembers.Member, to address: String, api: String?) throws
+        -> SharedConfiguration.Item
+    {
+        if let outdated = membership.outdatedPeer { throw memberRefused(ConfigurationSync.upgradeAdvice(outdated)) }
+        let old: Peer = live.configuration.peer(member)
+        // Other regions may call the API at another address than this region does.
+        let oldAPI: ServiceURL =
+            live.configuration.regions.first { $0.name == group.settings.region }?.peers.first { $0.id == old.id }?.api
+            ?? old.api
+        var new: Peer = old
+        new.address = try HostPort(parsing: address)
+        let usual: HostPort = HostPort(host: new.address.host, port: oldAPI.port)
+        new.api = try ServiceURL(
+            api ?? "\(usual)", hasTLS: oldAPI.scheme == .https || live.configuration.opensAPIToRegions)
+        if let why = membership.conflict(of: new) { throw memberRefused(why) }
+        let former: [HostPort] =
+            (known(old.id)?.place?.former ?? []) + [old.address, old.api.endpoint, oldAPI.endpoint]
+        return item(of: old.id, at: .init(address: new.address, api: new.api, former: former.uniqued()))
+    }
+
+    private func known(_ id: Int) -> SharedConfiguration.ChangedPeer? {
+        live.shared.peers(of: group.settings.region).first { $0.id == id }
+    }
+
+    private func item(of id: Int, at place: SharedConfiguration.Place?) -> SharedConfiguration.Item {
+        let key: SharedConfiguration.PeerKey = .init(region: group.settings.region, id: id)
+        return .peer(key, place, certificateName: known(id)?.certificateName ?? key.usualCertificateName)
     }
 
     private func addMember(_ body: MemberAddRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
-        let peer = try Peer(body, hasTLS: live.configuration.apiTLS != nil)
-        if let other = group.replica.groupMembers.members.first(where: { $0.address == peer.address.description }) {
-            throw memberRefused(
-                """
-                peer \(other.id) has the address \(peer.address): give the new peer another port, or change the site or \
-                witness of peer \(other.id) in place, with prodha member set
-                """)
+        let peer = try Peer(body, hasTLS: live.configuration.tlsForRegions != nil)
+        guard body.certificateName.map({ !$0.isEmpty && $0.isLine(ofAtMost: 255) }) ?? true else {
+            throw Rejection.malformed("certificate_name is not 1 to 255 bytes of one line")
         }
-        return try change(.add(.init(peer)), act)
+        if let why = membership.conflict(of: peer) { throw memberRefused(why) }
+        return try change(of: PeerID(peer.id), act) { membership.add(peer, certificateName: body.certificateName, act) }
     }
 
     private func removeMember(_ body: MemberRemoveRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
-        try change(.remove(PeerID(body.id), isForced: body.force == true), act)
+        try change(of: PeerID(body.id), act) {
+            membership.change(
+                .remove(PeerID(body.id), isForced: body.force == true), announcing: item(of: body.id, at: nil), act)
+        }
     }
 
-    private func change(_ request: MemberRequest, _ act: OperatorAct) throws -> Answer<MembersDocument> {
+    private func change(of peer: PeerID, _ act: OperatorAct, propose: () -> EventLoopFuture<ChangeAnswer>) throws
+        -> Answer<MembersDocument>
+    {
         try requireLeadership()
         if earlier(act) != nil { return answer(members) }
-        return group.change(.member(request, act)).assumeIsolated().map { result in
+        return propose().assumeIsolated().map { result in
             switch result {
             case .applied: members
-            case .refused(.member(let why)): .rejected(memberRefused(why.message(about: request.peer)))
+            case .refused(.member(let why)): .rejected(memberRefused(why.message(about: peer)))
             case .refused(let refusal): .rejected(rejection(for: refusal))
             case .leadershipLost: outcomeUnknown(act)
             }
@@ -101,8 +135,8 @@ extension MemberRefusal {
 }
 
 extension Peer {
-    /// - Parameter hasTLS: whether this group's APIs use TLS, which sets the default scheme of the new one.
-    fileprivate init(_ request: MemberAddRequest, hasTLS: Bool) throws {
+    /// - Parameter hasTLS: whether its API uses TLS, unless the request names a scheme.
+    init(_ request: MemberAddRequest, hasTLS: Bool) throws {
         self.init()
         guard (0...Int(Int32.max)).contains(request.id) else {
             throw Rejection.malformed("id is not 0 to 2147483647")
@@ -110,11 +144,17 @@ extension Peer {
         id = request.id
         address = try HostPort(parsing: request.address)
         let text = request.api ?? HostPort(host: address.host, port: address.port + 1000).description
-        api = try ServiceURL(parsing: text.contains("://") ? text : "\(hasTLS ? "https" : "http")://\(text)")
+        api = try ServiceURL(text, hasTLS: hasTLS)
         if let site = request.site, site.isEmpty || !site.isLine(ofAtMost: 255) {
             throw Rejection.malformed("site is not 1 to 255 bytes of one line")
         }
         site = request.site
         isWitness = request.witness ?? false
+    }
+}
+
+extension ServiceURL {
+    fileprivate init(_ text: String, hasTLS: Bool) throws {
+        try self.init(parsing: text.contains("://") ? text : "\(hasTLS ? "https" : "http")://\(text)")
     }
 }

@@ -14,6 +14,8 @@ import Vocabulary
 struct RegionAPI: APISection {
     let group: any Group
     let calls: RegionCalls
+    let sync: ConfigurationSync
+    let gatePort: Int?
 
     var routes: [ServedEndpoint] {
         [
@@ -27,9 +29,10 @@ struct RegionAPI: APISection {
     private var region: RegionState { group.replica.state.region }
 
     private func regionReport() -> APIReply<RegionReportDocument> {
-        guard let report = RegionReportDocument(of: group.replica, named: group.settings.region, at: Clock.now()) else {
+        guard var report = RegionReportDocument(of: group.replica, named: group.settings.region, at: Clock.now()) else {
             return .error(.busy, message: "the group has not begun yet")
         }
+        (report.configurationDigest, report.gatePort) = (sync.digest.isEmpty ? nil : sync.digest, gatePort)
         return .document(report)
     }
 

@@ -48,6 +48,8 @@ final class RegionRelay {
 
     init(_ group: any Group, beacon: RegionBeacon) { (self.group, self.beacon) = (group, beacon) }
 
+    var hasOtherRegions: Bool { !group.replica.regions.others.isEmpty }
+
     private func readFacts() -> TransactionRoute.Facts {
         let region = group.replica.state.region
         var facts = TransactionRoute.Facts()

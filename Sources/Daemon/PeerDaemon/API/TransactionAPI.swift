@@ -52,7 +52,7 @@ struct TransactionAPI: APISection {
             transactions.handIn(call, body, from: request.origin, wait: wait, by: deadline, over: request.over)
                 .map { Response($0) }
         }
-        guard let relay else { return handIn().map { .other($0) } }
+        guard let relay, relay.hasOtherRegions else { return handIn().map { .other($0) } }
         // The region that has taken over does not know the blocks before the switch.
         let isKnownHere =
             group.replica.state.region.activity == .active
@@ -67,7 +67,9 @@ struct TransactionAPI: APISection {
             throw Rejection.malformed("give id=, a transaction's id of 64 hex digits")
         }
         let own = transactions.tracker.lookUp(id)
-        guard let relay, own.state != .committed, own.state != .expired else { return answer(.document(own)) }
+        guard let relay, relay.hasOtherRegions, own.state != .committed, own.state != .expired else {
+            return answer(.document(own))
+        }
         return relay.lookUp(request).map { $0.map { .other($0) } ?? .document(own) }
     }
 

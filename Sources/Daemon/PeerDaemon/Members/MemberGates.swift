@@ -1,38 +1,59 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import Configuration
-import Raft
 import Vocabulary
 
-/// Corrects `nodeos.p2p.peers` for the changes of members that the file does not show yet.
+/// Decides which nodes the p2p gate dials: the gates of the other peers, and the outside nodes. `nodeos.p2p.peers` of the
+/// file has both, as they were when it was written.
 struct MemberGates {
-    /// Everybody who is or was a member, as far as this process knows. Bounded by the changes during its life.
-    private var hosts: [PeerID: String] = [:]
-    private var ports: [PeerID: Int] = [:]
+    struct Machine: Hashable {
+        var peer: SharedConfiguration.PeerKey
+        var host: String
+    }
 
-    mutating func note(_ peers: [Peer]) { for peer in peers { hosts[PeerID(peer.id)] = peer.address.host } }
+    /// Every place at which a peer is or was, as far as this process knows. Bounded by the changes of the group.
+    private var known: Set<Machine> = []
+    private var ports: [SharedConfiguration.PeerKey: Int] = [:]
 
-    mutating func note(gatePort: Int?, of peer: PeerID) { ports[peer] = gatePort }
+    mutating func note(_ machines: [Machine]) { known.formUnion(machines) }
 
-    /// - Parameter members: all of them, with this peer.
-    func peers(listed: [P2PEndpoint], members: Set<PeerID>, own: PeerID) -> [P2PEndpoint] {
-        let former = hosts.keys.filter { !members.contains($0) }
-        let kept = listed.filter { entry in
-            !former.contains { isGate(entry.address, of: $0) } || members.contains { isGate(entry.address, of: $0) }
+    mutating func note(gatePort: Int?, of peer: SharedConfiguration.PeerKey) { ports[peer] = gatePort }
+
+    /// - Parameters:
+    ///   - listed: the file's list. Its gates of former peers are left out.
+    ///   - outside: the group's list, which replaces the file's outside nodes except for those on this machine.
+    ///   - present: the peers of all regions.
+    ///   - dialled: those of them whose gates are dialled even if the file lacks them.
+    func peers(listed: [P2PEndpoint], outside: [P2PEndpoint]?, present: [Machine], dialled: [Machine]) -> [P2PEndpoint]
+    {
+        let kept: [P2PEndpoint] = listed.filter { entry in
+            if present.contains(where: { isGate(entry.address, of: $0) }) { return true }
+            return !known.contains { isGate(entry.address, of: $0) } && (outside == nil || entry.address.isLoopback)
         }
-        let unlisted = members.sorted().filter { peer in peer != own && !kept.contains { isGate($0.address, of: peer) }
-        }
-        return kept
-            + unlisted.compactMap { peer in
-                hosts[peer].flatMap { host in ports[peer].map { P2PEndpoint(HostPort(host: host, port: $0)) } }
+        let unlisted: [P2PEndpoint] = dialled.compactMap { machine in
+            guard let port = ports[machine.peer], !kept.contains(where: { isGate($0.address, of: machine) }) else {
+                return nil
             }
+            return P2PEndpoint(HostPort(host: machine.host, port: port))
+        }
+        return P2PEndpoint.merged(kept + unlisted + (outside ?? []))
     }
 
     /// Without a reported port, the host decides, unless it is loopback, which all peers may share.
-    private func isGate(_ address: HostPort, of peer: PeerID) -> Bool {
-        guard let host = hosts[peer],
-            HostPort(host: host, port: address.port).inUsualSpelling == address.inUsualSpelling
-        else { return false }
-        return ports[peer].map { $0 == address.port } ?? !address.isLoopback
+    private func isGate(_ address: HostPort, of machine: Machine) -> Bool {
+        guard HostPort(host: machine.host, port: address.port).inUsualSpelling == address.inUsualSpelling else {
+            return false
+        }
+        return ports[machine.peer].map { $0 == address.port } ?? !address.isLoopback
+    }
+}
+
+extension Configuration {
+    /// The machines of these peers of this region, and those of the other regions.
+    func machines(with own: [Peer]) -> [MemberGates.Machine] {
+        own.map { .init(peer: .init(region: regionName, id: $0.id), host: $0.address.host) }
+            + otherRegions.flatMap { region in
+                region.peers.map { .init(peer: .init(region: region.name, id: $0.id), host: $0.api.host) }
+            }
     }
 }

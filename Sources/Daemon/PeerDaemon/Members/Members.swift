@@ -22,8 +22,8 @@ extension GroupMembers.Member {
 }
 
 extension Peer {
-    /// - Parameter file: the member's entry in the configuration file. Its addresses take precedence, so that operators
-    ///   can move a peer by editing all files.
+    /// - Parameter file: the member's entry in the configuration, whose addresses take precedence. The log's members keep
+    ///   the addresses with which they were added.
     init(_ member: GroupMembers.Member, file: Peer?) {
         self = file ?? Peer()
         id = member.id.value
@@ -49,5 +49,7 @@ extension Configuration {
     /// - Parameter members: those of the log; nil until they change.
     func peers(among members: GroupMembers?) -> [Peer] { members?.members.map(peer) ?? peers }
 
-    func peer(_ member: GroupMembers.Member) -> Peer { Peer(member, file: peers.first { $0.id == member.id.value }) }
+    func peer(_ member: GroupMembers.Member) -> Peer {
+        Peer(member, file: (peers + addedPeers).first { $0.id == member.id.value })
+    }
 }

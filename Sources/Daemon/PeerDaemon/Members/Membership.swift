@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Configuration
 import Gate
 import Glibc
@@ -16,6 +17,7 @@ import Vocabulary
 final class Membership {
     private let group: any Group
     private let live: LiveSettings
+    private let sync: ConfigurationSync
     private let attachment: NodeosAttachment?
     private let transfers: Transfers
     private let bootstrap: ActivationWaiters?
@@ -24,23 +26,31 @@ final class Membership {
     private var news: [PeerID: MemberNews] = [:]
     private var gates = MemberGates()
     private var renewal = TermRenewal()
+    /// The addition of an invited peer is under way. That peer connects several times a second.
+    private var isInviting: Bool = false
     /// The last term that a standby leader ended for a member's vote.
     private var endedTerm: Term?
 
     init(
-        _ group: any Group, live: LiveSettings, attachment: NodeosAttachment?, transfers: Transfers,
-        bootstrap: ActivationWaiters?
+        _ group: any Group, live: LiveSettings, sync: ConfigurationSync, attachment: NodeosAttachment?,
+        transfers: Transfers, bootstrap: ActivationWaiters?
     ) {
         self.group = group
         self.live = live
+        self.sync = sync
         self.attachment = attachment
         self.transfers = transfers
         self.bootstrap = bootstrap
-        gates.note(live.configuration.peers)
     }
 
     /// The present members, with this peer.
     var peers: [Peer] { live.configuration.peers(among: group.replica.state.members) }
+
+    /// Where the other peers reach this peer's p2p gate.
+    var gatePort: Int? {
+        let p2p: NodeosSettings.P2P? = attachment?.settings.p2p
+        return (p2p?.groupListen ?? p2p?.listeners.first { $0.traffic == .all }?.address)?.port
+    }
 
     /// Updates the peer links to match the current members.
     /// - Parameter change: the change that has just been applied.
@@ -61,6 +71,7 @@ final class Membership {
         }
         group.links?.take(
             addresses, quorum: group.quorum, highestID: members.highestID, at: group.replica.state.membersAt)
+        admitCertificates()
     }
 
     func removedFromGroup() {
@@ -71,10 +82,8 @@ final class Membership {
     }
 
     func runPeriodicTasks(_ now: Instant) {
-        let p2p = attachment?.settings.p2p
-        let listener = p2p?.groupListen ?? p2p?.listeners.first { $0.traffic == .all }?.address
         let own = MemberNews(
-            isClearedByFiles: group.replica.isClearedByFiles, gatePort: listener?.port,
+            isClearedByFiles: group.replica.isClearedByFiles, gatePort: gatePort,
             linked: Set(group.others.filter(group.isLinked)),
             hosts: live.configuration.tls == nil
                 ? Dictionary(peers.map { (PeerID($0.id), $0.address.host) }) { $1 } : [:])
@@ -95,7 +104,7 @@ final class Membership {
     func heard(_ new: MemberNews, from peer: PeerID) {
         news[peer] = new
         group.links?.reportedHosts.merge(new.hosts) { $1 }
-        gates.note(gatePort: new.gatePort, of: peer)
+        note(gatePort: new.gatePort, of: .init(region: group.settings.region, id: peer.value))
         guard new.isClearedByFiles else { return }
         group.perform { replica, _ in
             replica.hearThatFilesPermit(from: peer)
@@ -103,17 +112,83 @@ final class Membership {
         }
     }
 
-    /// Lets the links and the gate follow the addresses of a reloaded file.
-    func follow(reloaded file: Configuration) {
-        // A file that has caught up with the group's log describes what runs, so its list needs no restart.
-        if group.replica.state.members != nil, Set(file.peers.map(\.id)) == Set(peers.map(\.id)),
-            file.selfPeer?.listeningPort == live.configuration.selfPeer?.listeningPort
-        {
-            (live.configuration.peers, live.configuration.quorumSize) = (file.peers, file.quorumSize)
-            live.configuration.findMemberHosts()
-        }
+    /// Lets the links and the gate follow a reload, or a change of the shared configuration.
+    func followConfiguration() {
+        admitCertificates()
         group.links?.setAddresses(Dictionary(peers.map { (PeerID($0.id), $0.address) }) { $1 })
         followWithGate()
+    }
+
+    /// A removal counts only once this peer's own log has it, because the departing peer's vote may be needed until then.
+    private func admitCertificates() {
+        var names: MemberCertificates = MemberCertificates()
+        for (id, _, name) in live.shared.peers(of: group.settings.region) {
+            let wasRemoved: Bool = group.links?.settings.wasRemoved(PeerID(id)) == true
+            if wasRemoved { names.removed.append(name) } else { names.added.append(name) }
+        }
+        group.links?.memberCertificates = names
+    }
+
+    // MARK: - Changes
+
+    /// Proposes a change of the members, with the entry by which all regions learn of it. While a peer of an earlier
+    /// version is linked there is no entry, and only the files tell the other peers.
+    /// - Parameter item: nil if the change concerns this region alone.
+    func change(_ request: MemberRequest, announcing item: SharedConfiguration.Item?, _ act: OperatorAct)
+        -> EventLoopFuture<ChangeAnswer>
+    {
+        let items: [SharedConfiguration.Item] = sync.outdatedPeers.isEmpty ? [item].compactMap(\.self) : []
+        return group.change(.member(request, act, entries: sync.entries(for: items, act)))
+    }
+
+    var outdatedPeer: PeerID? { sync.outdatedPeers.min() }
+
+    /// Adds a peer, as `prodha member add` does.
+    func add(_ peer: Peer, certificateName: String?, _ act: OperatorAct) -> EventLoopFuture<ChangeAnswer> {
+        let key: SharedConfiguration.PeerKey = .init(region: group.settings.region, id: peer.id)
+        let item: SharedConfiguration.Item = .peer(
+            key, .init(address: peer.address, api: peer.api),
+            certificateName: certificateName ?? key.usualCertificateName)
+        return change(.add(.init(peer)), announcing: item, act)
+    }
+
+    /// Lets the leader add the peer whose certificate has the operator's invitation. Only a group whose own certificates
+    /// are named as `prodha setup` names them takes one, because another CA may also sign for people who are no operators.
+    func accept(_ invitation: PeerInvitation) {
+        let own: SharedConfiguration.PeerKey = .init(region: group.settings.region, id: group.id.value)
+        guard group.isLeader, invitation.region == own.region,
+            PeerID(invitation.id) > group.replica.groupMembers.highestID,
+            live.configuration.tls?.allowedSubjectNames.contains(own.usualCertificateName) == true, !isInviting
+        else { return }
+        func refuse(_ why: String) {
+            group.problems.log(.invitation, at: Clock.now(), "peer \(invitation.id) cannot join yet: \(why)")
+        }
+        let request: MemberAddRequest = MemberAddRequest(
+            id: invitation.id, address: "\(invitation.address)", site: invitation.site, witness: invitation.isWitness)
+        guard let peer = try? Peer(request, hasTLS: live.configuration.tlsForRegions != nil) else {
+            return refuse("its certificate has an invalid address or site")
+        }
+        if let outdated = outdatedPeer { return refuse(ConfigurationSync.upgradeAdvice(outdated)) }
+        if let why = conflict(of: peer) { return refuse(why) }
+        let act: OperatorAct = OperatorAct(
+            operation: "invitation-\(invitation.id)", who: "prodha setup",
+            from: "the certificate of peer \(invitation.id)",
+            reason: "", at: Clock.unixMilliseconds())
+        isInviting = true
+        add(peer, certificateName: nil, act).assumeIsolated().whenSuccess { [self] answer in
+            isInviting = false
+            if case .refused(.member(let why)) = answer { refuse(why.message(about: PeerID(invitation.id))) }
+        }
+    }
+
+    /// Why the peer cannot have its address.
+    func conflict(of peer: Peer) -> String? {
+        peers.first { $0.id != peer.id && $0.address == peer.address }.map { other in
+            """
+            peer \(other.id) has the address \(peer.address): give peer \(peer.id) another port, or change the site or \
+            witness of peer \(other.id) in place, with prodha member set
+            """
+        }
     }
 
     // MARK: - Votes
@@ -156,16 +231,25 @@ final class Membership {
 
     // MARK: - The p2p gate
 
+    func note(gatePort: Int?, of peer: SharedConfiguration.PeerKey) { gates.note(gatePort: gatePort, of: peer) }
+
     private func followWithGate() {
         guard let gate = attachment?.p2p, let file = live.configuration.nodeos.p2p else { return }
-        guard group.replica.state.members != nil else {
+        let shared: SharedConfiguration = live.shared
+        guard group.replica.state.members != nil || !shared.isEmpty else {
             return gate.setPeers(file.peers, memberHosts: file.memberHosts)
         }
-        let members = peers
-        gates.note(members)
-        let abroad = live.configuration.otherRegions.flatMap(\.peers).map(\.api.host)
+        let others: [Peer] = peers.filter { $0.id != group.id.value }
+        let present: [MemberGates.Machine] = live.configuration.machines(with: others)
+        gates.note(present + live.running.machines(with: live.running.peers.filter { $0.id != group.id.value }))
+        let outside: [P2PEndpoint]? = SharedSettings.outsideNodes(in: shared.settings)
+        // A file may leave out the gates of another region on purpose, because a relay lies between the regions.
+        let dialled: [MemberGates.Machine] = present.filter { machine in
+            outside != nil || shared.peers(of: machine.peer.region).contains { $0.id == machine.peer.id }
+                || machine.peer.region == group.settings.region && group.replica.state.members != nil
+        }
         gate.setPeers(
-            gates.peers(listed: file.peers, members: Set(members.map { PeerID($0.id) }), own: group.id),
-            memberHosts: members.filter { $0.id != group.id.value && !$0.isWitness }.map(\.address.host) + abroad)
+            gates.peers(listed: file.peers, outside: outside, present: present, dialled: dialled),
+            memberHosts: live.configuration.machines(with: others.filter { !$0.isWitness }).map(\.host))
     }
 }

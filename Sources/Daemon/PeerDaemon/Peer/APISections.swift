@@ -14,11 +14,12 @@ extension RunningPeer {
                 group: node, attachment: attachment, beacon: regions.beacon, head: head, traffic: apiTraffic,
                 losses: losses),
             TransactionAPI(
-                group: node, transactions: transactions, relay: regions.beacon.map { RegionRelay(node, beacon: $0) }),
+                group: node, transactions: transactions, relay: RegionRelay(node, beacon: regions.beacon)),
             OperatorAPI(group: node, transfers: transfers, membership: membership, leaders: leaders, slots: slots),
             members,
             SurvivorAPI(group: node, regions: regions, survivors: survivors, members: { members.members }),
-            RegionAPI(group: node, calls: regionCalls),
+            RegionAPI(group: node, calls: regionCalls, sync: sync, gatePort: membership.gatePort),
+            ConfigurationAPI(group: node, live: live, sync: sync),
             LossAPI(group: node, losses: losses),
             SnapshotAPI(group: node, attachment: attachment, live: live),
         ]

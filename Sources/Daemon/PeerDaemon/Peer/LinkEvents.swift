@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Configuration
 import Gate
 import Guard
 import NIOCore
@@ -24,12 +25,14 @@ extension RunningPeer: PeerLinksOwner {
 
     func linkUp(_ peer: PeerID, greeting: Greeting) {
         node.events.emit(.peer, "the link to peer \(peer) is up", ["peer": JSONValue(peer), "connected": true])
+        sync.linkUp(peer, greeting: greeting)
         node.handle(.linkUp(peer, emptyDisk: greeting.emptyDisk, group: greeting.group, remembers: greeting.remembers))
     }
 
     func linkDown(_ peer: PeerID, reason: String) {
         node.events.emit(
             .peer, "the link to peer \(peer) is down: \(reason)", ["peer": JSONValue(peer), "connected": false])
+        sync.linkDown(peer)
         node.keep(nil, of: peer)
         attachment?.handle(.group(.heard(nil, from: peer)))
         node.handle(.linkDown(peer))
@@ -80,6 +83,7 @@ extension RunningPeer: PeerLinksOwner {
         case .status: node.eventLoop.makeSucceededFuture(snapshot().status.json())
         case .handOver(let record): transfers.handOver(to: peer, asRecorded: record).map { $0.encoded() }
         case .request(let call): api.forwarding.received(call)
+        case .configuration(let digest): node.eventLoop.makeSucceededFuture(sync.answer(peer, withDigest: digest))
         case nil: refuseUnknownCall()
         }
     }
@@ -91,7 +95,11 @@ extension RunningPeer: PeerLinksOwner {
 
     func removedFromGroup() { membership.removedFromGroup() }
 
-    func refusal(of greeting: Greeting) -> LinkRefusal? { survivors.refusal(of: greeting) }
+    func refusal(of greeting: Greeting) -> LinkRefusal? {
+        survivors.refusal(of: greeting) ?? sync.refusal(of: greeting)
+    }
+
+    func received(_ invitation: PeerInvitation) { membership.accept(invitation) }
 
     func refused(by peer: PeerID, with refusal: LinkRefusal) { survivors.refused(by: peer, with: refusal) }
 

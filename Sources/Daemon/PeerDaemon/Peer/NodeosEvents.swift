@@ -22,7 +22,7 @@ extension RunningPeer: NodeosObserver {
     }
 
     func askRegion(_ question: BranchComparison.Question) {
-        regions.beacon?.blockID(for: question)?.assumeIsolated().whenSuccess { [weak self] id in
+        regions.beacon.blockID(for: question)?.assumeIsolated().whenSuccess { [weak self] id in
             self?.attachment?.handle(.group(.answeredByRegion(question, id)))
         }
     }

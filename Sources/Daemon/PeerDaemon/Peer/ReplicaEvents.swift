@@ -43,6 +43,7 @@ extension RunningPeer: NodeObserver {
     func restored() {
         slots.restored()
         headChanged(appliedAt: nil)
+        sync.followLog()
         membership.followMembers()
         node.logger.notice("took over the leader's snapshot", metadata: ["index": "\(node.replica.state.index)"])
     }
@@ -57,7 +58,7 @@ extension RunningPeer: NodeObserver {
             if node.replica.state.head?.index == entry.index { headChanged(appliedAt: Clock.unixMilliseconds()) }
             guard let change = RegionChange(encoded: entry.payload) else { break }
             // The first block waits for the other regions' answers.
-            if node.replica.isRegionUnconfirmed { regions.beacon?.ask() }
+            if node.replica.isRegionUnconfirmed { regions.beacon.ask() }
             node.announce(.of(change, at: entry.index, in: node.settings.region))
         case .noop: leaders.recordLeadership(of: entry.term)
         case .members:
@@ -67,6 +68,7 @@ extension RunningPeer: NodeObserver {
             }
         case .operation:
             guard let record = Record(encoded: entry.payload) else { break }
+            if case .configuration = record { sync.followLog() }
             if case .maintenance(node.id, _, _) = record { handOvers.sawOperatorChange() }
             if let announcement = Announcement.of(record, in: node.settings.region) { node.announce(announcement) }
         case .settings:

@@ -23,6 +23,7 @@ final class RunningPeer {
     let leaders: LeaderHistory
     let transfers: Transfers
     let regions: RegionService
+    let sync: ConfigurationSync
     let losses: LossKeeper
     let reports: PeerReports
     let survivors: SurvivorWatch
@@ -40,21 +41,22 @@ final class RunningPeer {
     private(set) lazy var api = makeAPI()
 
     /// Fails if another process on this machine uses the same nodeos.
-    init(_ node: Node, security: Security, nodeos: AttachmentSettings?, origin: FileProbe.Origin) throws {
-        let configuration = node.settings.atStart
+    init(
+        _ node: Node, start: StartingConfiguration, security: Security, nodeos: AttachmentSettings?,
+        origin: FileProbe.Origin
+    ) throws {
+        live = LiveSettings(start.running, file: start.file, shared: start.shared, security: security)
+        let configuration = live.configuration
         let halt = DebugHalt(origin.environment["PRODHA_HALT_AT"])
         let attachment = try nodeos.map { try NodeosAttachment($0, group: node, halt: halt) }
-        let beacon =
-            configuration.otherRegions.isEmpty
-            ? nil
-            : RegionBeacon(
-                configuration, security: security.regions, fetchesHeads: attachment == nil, group: node)
+        let beacon = RegionBeacon(
+            configuration, security: security.api.regions, fetchesHeads: attachment == nil, group: node)
         self.node = node
-        live = LiveSettings(configuration, security: security)
         self.attachment = attachment
         leaders = LeaderHistory(node)
         transfers = Transfers(node, attachment: attachment)
         regions = RegionService(node, attachment: attachment, transfers: transfers, beacon: beacon, live: live)
+        sync = ConfigurationSync(node, live: live, beacon: beacon)
         losses = LossKeeper(node, beacon: beacon, attachment: attachment)
         reports = PeerReports(node, attachment: attachment, beacon: beacon, leaders: leaders)
         survivors = SurvivorWatch(node, attachment: attachment)
@@ -67,13 +69,15 @@ final class RunningPeer {
         handOvers = HandOvers(
             node, attachment: attachment, transfers: transfers, leaders: leaders)
         flags = FlagFollower(node, regions: regions, bootstrap: bootstrap, handOvers: handOvers)
-        membership = Membership(node, live: live, attachment: attachment, transfers: transfers, bootstrap: bootstrap)
+        membership = Membership(
+            node, live: live, sync: sync, attachment: attachment, transfers: transfers, bootstrap: bootstrap)
         transactions = TransactionService(node, attachment: attachment, queue: configuration.amqp, beacon: beacon)
         slots = SlotCounter(node, attachment: attachment, leaders: leaders)
         problems = ProblemWatch(node, attachment: attachment)
         readiness = Readiness(node, live: live, attachment: attachment, reports: reports, head: head, origin: origin)
         messages = MessageService(node)
         attachment?.observer = self
+        beacon.onGatePort = { [membership] in membership.note(gatePort: $0, of: $1) }
         slots.onTurn = { [messages] in messages.settled($0, isSoleProducer: attachment?.isAmongOthers != true) }
         readiness.onRound = { [weak self] in
             guard let self else { return }
@@ -83,9 +87,11 @@ final class RunningPeer {
 
     func start(links: PeerLinks) {
         node.connect(links: links, observer: self)
+        sync.followLog()
         membership.followMembers()
+        membership.followConfiguration()
         node.readClocks()
-        regions.beacon?.start()
+        regions.beacon.start()
         node.startTimer()
         let peer = NIOLoopBound(self, eventLoop: node.eventLoop)
         node.eventLoop.scheduleRepeatedTask(initialDelay: .milliseconds(200), delay: .seconds(1)) { _ in
@@ -109,11 +115,11 @@ final class RunningPeer {
             node.logger.notice("is_active_raft_cluster is \(configuration.isActive), as before")
         }
         flags.readFlag(configuration.isActive)
-        problems.fileWasRead(members: GroupMembers(configuration))
         // The others need not wait for the next second.
         runPeriodicTasks()
-        if live.configuration.reloaded(from: configuration) != configuration {
-            node.logger.warning("other settings of the file have changed too; they take effect at the next start")
+        let written: Configuration = (try? configuration.applying(live.shared.settings)) ?? configuration
+        if live.running.reloaded(from: written) != written {
+            node.logger.warning("other settings have changed too; they take effect at the next start")
         }
     }
 
@@ -133,6 +139,7 @@ final class RunningPeer {
         problems.logExpiry(of: live.certificates, at: now)
         problems.warnOfDistantPeers(at: now)
         problems.logStandstill(at: now)
+        sync.runPeriodicTasks()
         membership.runPeriodicTasks(now)
         survivors.runPeriodicTasks(now)
         problems.logLastingProblems(at: now)

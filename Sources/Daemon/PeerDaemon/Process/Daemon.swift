@@ -33,24 +33,26 @@ public struct Daemon {
 
     /// - Parameters:
     ///   - versions: those of this build. Others are only for tests.
-    ///   - overrides: those with which `configuration` was loaded.
+    ///   - overrides: those with which `file` was loaded.
     ///   - service: reads nodeos's unit. It may block.
     ///   - reload: reads the configuration file again. Returns nil if it has errors, after reporting them.
     public static func run(
-        _ configuration: Configuration, environment: [String: String], versions: Versions = .current,
+        _ file: Configuration, environment: [String: String], versions: Versions = .current,
         overrides: ConfigurationLoader.Overrides = .init(),
         service: @escaping @Sendable () -> NodeosServiceFacts = { NodeosServiceFacts() },
         reload: () -> Configuration?
     ) -> Int32 {
+        let start: StartingConfiguration = StartingConfiguration(file)
+        let configuration: Configuration = start.withTopology
         let logger = makeLogger(configuration)
         umask(0o027)
         preventCoreDumps()
         raiseOpenFileLimit()
         raisePriority()
         let signals = blockSignals()
-        var settings = NodeSettings(configuration, versions: versions)
+        var settings = NodeSettings(configuration, listedRegions: file.otherRegions, versions: versions)
         let attachment: AttachmentSettings?
-        let security: Security
+        var security: Security
         do {
             security = try Security(configuration)
             attachment = try AttachmentSettings(configuration)
@@ -69,6 +71,8 @@ public struct Daemon {
             }
             let marks = MarkerFiles(directory: directory.path)
             try marks.setDataAsideIfMarked()
+            try start.makeRootSecret()
+            security.access.rootTokenHash = Access.rootTokenHash(of: configuration)
             if marks.mustJoin { settings.raft.joins = true }
             settings.replica.supersededBy = marks.supersededBy
             let shape = GroupShape(id: settings.raft.id, peers: settings.raft.peers, quorum: settings.raft.quorum)
@@ -98,13 +102,13 @@ public struct Daemon {
             // The store's thread reports to the node, which can only be created after it.
             let receiver = NIOLoopBoundBox.makeEmptyBox(valueType: Node.self, eventLoop: eventLoop)
             let thread = StoreThread(store: store) { report in eventLoop.execute { receiver.value?.stored(report) } }
-            let services = try eventLoop.submit { [settings] in
+            let services = try eventLoop.submit { [settings, security] in
                 let node = Node(
                     eventLoop: eventLoop, settings: settings, replica: recovery.replica,
                     store: thread, logger: logger)
                 receiver.value = node
                 let origin = FileProbe.Origin(overrides: overrides, environment: environment, service: service)
-                let services = try Services(node, security: security, nodeos: attachment, origin: origin)
+                let services = try Services(node, start: start, security: security, nodeos: attachment, origin: origin)
                 return NIOLoopBound(services, eventLoop: eventLoop)
             }.wait()
             return try Daemon(services: services, signals: signals, logger: logger).serve(thread, reload)
@@ -123,13 +127,13 @@ public struct Daemon {
             }
             releasePagesOfStart()
             handleSignalsUntilShutdown(reload)
-            // For systemd, a peer that rejoins keeps running.
-            if try !onEventLoop({ $0.peer.survivors.isRejoining }) { try onEventLoop { $0.systemd }.stopping() }
+            // For systemd, a peer that starts again keeps running.
+            if try !onEventLoop({ $0.startsAgain }) { try onEventLoop { $0.systemd }.stopping() }
             logger.notice("shutting down")
             try onEventLoop { $0.stop() }.wait()
         }
         logger.notice("stopped")
-        if try onEventLoop({ $0.peer.survivors.isRejoining }) { throw Self.startAgain() }
+        if try onEventLoop({ $0.startsAgain }) { throw Self.startAgain() }
         // After this exit code, systemd does not start the peer again.
         return try onEventLoop { $0.peer.membership.wasRemoved } ? Exit.badConfiguration : 0
     }
@@ -194,7 +198,7 @@ public struct Daemon {
         }
         logger.notice("reloaded \(configuration.file)")
         do {
-            let security = try Security(configuration)
+            let security = try Security(configuration.withTopology(of: onEventLoop { $0.peer.live.shared }))
             services.eventLoop.execute { [services] in services.value.renew(security, configuration) }
         } catch {
             logger.error("\(error); the previous tokens and certificates remain in force")

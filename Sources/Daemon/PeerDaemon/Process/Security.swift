@@ -14,19 +14,36 @@ struct Security: Sendable {
     var access: Access
     /// For links between peers; nil: no TLS.
     var links: TLSIdentity?
-    /// For the API; nil: no TLS.
-    var api: APIIdentity?
-    /// For calls to other regions; nil: no TLS.
-    var regions: ClientSecurity?
+    var api: APISecurity
 
     /// Fails with `PlainError` and `TransportError.tlsFiles`.
     init(_ configuration: Configuration) throws {
         access = try Access.load(configuration)
         links = try configuration.tls.map { try TLSIdentity($0) }
-        api = try configuration.apiTLS.map { try APIIdentity($0, of: configuration) }
-        regions = try ClientSecurity.forRegions(
-            of: configuration, showing: api?.tls.certificate.isForClients == true ? configuration.apiTLS : nil)
+        api = try APISecurity(configuration)
     }
+}
+
+/// The part of `Security` that depends on whether the group has other regions.
+struct APISecurity: Sendable {
+    /// For the API; nil: no TLS.
+    var identity: APIIdentity?
+    /// For calls to other regions; nil: no TLS.
+    var regions: ClientSecurity?
+    /// Whether the configuration had a region that is called with TLS.
+    let isForRegions: Bool
+
+    init(_ configuration: Configuration) throws {
+        let files: APITLS? = configuration.tlsForRegions
+        identity = try files.map { try APIIdentity($0, of: configuration) }
+        regions = try ClientSecurity.forRegions(
+            of: configuration, showing: identity?.tls.certificate.isForClients == true ? files : nil)
+        isForRegions = configuration.callsRegionsWithTLS
+    }
+}
+
+extension Configuration {
+    var callsRegionsWithTLS: Bool { otherRegions.flatMap(\.peers).contains { $0.api.scheme == .https } }
 }
 
 extension Daemon {
@@ -82,7 +99,7 @@ struct OwnCertificates {
     }
 
     init(_ security: Security) {
-        self.init([(.peers, security.links?.certificate), (.api, security.api?.tls.certificate)])
+        self.init([(.peers, security.links?.certificate), (.api, security.api.identity?.tls.certificate)])
     }
 
     func warnings(atUnixSeconds now: Int64) -> [(use: Use, text: String)] {

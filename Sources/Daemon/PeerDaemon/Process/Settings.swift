@@ -22,7 +22,8 @@ struct NodeSettings: Sendable {
 
     var region: String { atStart.regionName }
 
-    init(_ configuration: Configuration, versions: Versions) {
+    /// - Parameter listedRegions: the other regions of the file, if the shared configuration has changed them.
+    init(_ configuration: Configuration, listedRegions: [Region]? = nil, versions: Versions) {
         self.versions = versions
         raft = Settings(
             id: PeerID(configuration.selfID), peers: configuration.peers.map { PeerID($0.id) },
@@ -43,7 +44,8 @@ struct NodeSettings: Sendable {
         if case .only = configuration.nodeos.producers { replica.producers = .several }
         replica.checksReturn = true
         replica.listensToChain = configuration.nodeos.p2p != nil
-        replica.otherRegions = configuration.otherRegions.map(\.name)
+        replica.region = configuration.regionName
+        replica.otherRegions = (listedRegions ?? configuration.otherRegions).map(\.name)
         replica.returnGate = configuration.returnGate
         atStart = configuration
         var addresses: [PeerID: HostPort] = [:]

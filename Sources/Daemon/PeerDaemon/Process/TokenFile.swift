@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Configuration
 import Keys
 import Vocabulary
 
@@ -15,6 +16,8 @@ struct Token: Hashable, Sendable {
         guard Self.length.contains(text.count), text.isAlphanumeric(or: "-._~+/=") else { return nil }
         bytes = Array(text)
     }
+
+    var hash: String { tokenHash(bytes) }
 
     /// The time does not depend on where the first difference is. It may reveal only whether the lengths are equal.
     func matches(_ presented: some Collection<UInt8>) -> Bool {
@@ -55,6 +58,10 @@ struct TokenList: Hashable, Sendable {
         owners.reduce(nil as Owner?) { found, owner in owner.token.matches(presented) ? owner : found }
     }
 
+    static func isName(_ name: String) -> Bool {
+        name.utf8.count <= longestName && name.utf8.isAlphanumeric(or: "-._@")
+    }
+
     func sharesToken(_ other: TokenList) -> Bool {
         !Set(owners.map(\.token)).isDisjoint(with: other.owners.map(\.token))
     }
@@ -80,8 +87,7 @@ struct TokenList: Hashable, Sendable {
             let fields = line.split { $0 == UInt8(ascii: " ") || $0 == UInt8(ascii: "\t") }
             guard let last = fields.last else { continue }
             let name = fields.count == 2 ? String(decoding: fields[0], as: UTF8.self) : ""
-            let isName = name.utf8.count <= Self.longestName && name.utf8.isAlphanumeric(or: "-._@")
-            guard fields.count <= 2, isName, let token = Token(last) else {
+            guard fields.count <= 2, Self.isName(name), let token = Token(last) else {
                 throw PlainError(
                     "line \(number) is no token: \(Token.length.lowerBound) to \(Token.length.upperBound) "
                         + "letters, digits and -._~+/=, and a name of letters, digits and -._@ before it or none; \(advice)"

@@ -22,6 +22,8 @@ struct FileProbe: Sendable {
 
     struct Input: Hashable, Sendable {
         var running: Configuration
+        /// The group's settings, which the peer would start with, too.
+        var sharedSettings: [String: String] = [:]
         /// The log lists the members, so the file's list does not count.
         var hasChangedMembers: Bool
         /// Grows whenever the peer has read its tokens and certificates again.
@@ -133,12 +135,13 @@ struct FileProbe: Sendable {
         let result = ConfigurationLoader.load(
             file: running.file, overrides: origin.overrides, environment: origin.environment)
         let scrubber = Scrubber(known: running.secrets)
-        guard let written = result.configuration else {
+        guard let file = result.configuration else {
             // The error may be about a file that is yet to come, so the next round looks again.
             stamps[running.file] = [-1]
             files.problem = scrubber.scrubbed(result.diagnostics.first { $0.severity == .error }.map { "\($0)" } ?? "")
             return files
         }
+        let written: Configuration = (try? file.applying(input.sharedSettings)) ?? file
         for file in written.namedFiles where stamps[file.path] == nil { stamps[file.path] = Self.stamp(file.path) }
         files.problem = Daemon.refusals(of: written).first.map(scrubber.scrubbed)
         let rewritten = running.namedFiles.filter { $0.isCompared && Self.digest($0.path) != loaded[$0.key] }

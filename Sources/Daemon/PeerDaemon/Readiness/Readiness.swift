@@ -122,7 +122,8 @@ final class Readiness {
 
     private var fileInput: FileProbe.Input {
         FileProbe.Input(
-            running: live.configuration, hasChangedMembers: group.replica.state.members != nil, reloads: reloads)
+            running: live.running, sharedSettings: live.shared.settings,
+            hasChangedMembers: group.replica.state.members != nil, reloads: reloads)
     }
 
     /// Begins a round, unless one is in progress.

@@ -8,6 +8,7 @@ import Logging
 import NIOCore
 import NIOHTTP1
 import NIOSSL
+import Networking
 import Raft
 import RegionRules
 import ReplicatedState
@@ -19,10 +20,7 @@ final class RegionBeacon {
     static let interval = TimeAmount.seconds(1)
     static let maxReportBytes = 64 << 10
 
-    private struct Member: Hashable {
-        var region: String
-        var id: Int
-    }
+    private typealias Member = SharedConfiguration.PeerKey
 
     let group: any Group
     /// Where a nodeos is attached, it has the last blocks of the other regions. Only the block of a hand-over is fetched then.
@@ -30,8 +28,11 @@ final class RegionBeacon {
     /// Called for each answer, with the peer that gave it.
     var onReport: (RegionReport, PeerID, _ age: Duration) -> Void = { _, _, _ in }
     var onDocument: (RegionReportDocument, _ askedAt: Instant) -> Void = { _, _ in }
-    /// With this peer's own. A reload changes their addresses.
-    var allRegions: [Region]
+    /// Called with the digest of a peer's shared configuration, which is empty if it has none.
+    var onDigest: (String, SharedConfiguration.PeerKey, ServiceURL) -> Void = { _, _, _ in }
+    var onGatePort: (Int?, SharedConfiguration.PeerKey) -> Void = { _, _ in }
+    /// With this peer's own. A reload and the shared configuration change them.
+    var allRegions: [Region] { didSet { watch.setOthers(regions.map(\.name)) } }
     var regions: [Region] { allRegions.filter { $0.name != group.settings.region } }
     private var client: HTTPClient
     /// On the API's loop, because callers choose how many TLS handshakes it makes.
@@ -86,6 +87,41 @@ final class RegionBeacon {
         }.map(\.api)
     }
 
+    /// The peers of all other regions, and whether the last poll of each has succeeded.
+    var peersWithContact: [(peer: SharedConfiguration.PeerKey, answers: Bool)] {
+        regions.flatMap { region in region.peers.map { Member(region: region.name, id: $0.id) } }.map {
+            ($0, polls[$0]?.isAnswering(at: Clock.now()) == true)
+        }
+    }
+
+    /// The shared configuration has tokens, so it is taken only from a peer that has proved who it is: by its
+    /// certificate, or on this machine by its account, as the end of a tunnel does.
+    func fetchConfiguration(at api: ServiceURL) -> EventLoopFuture<SharedConfiguration> {
+        let isOwnAccount: Bool =
+            api.endpoint.isLoopback && LocalAccount.listening(at: api.endpoint)?.isPrivileged == true
+        guard api.scheme == .https || isOwnAccount else {
+            return group.eventLoop.makeFailedFuture(
+                PlainError("\(api) needs https, or a listener on loopback of \(LocalAccount.privilegedText)"))
+        }
+        let request: HTTPCall = call(
+            api, Endpoints.regionConfiguration.path, accept: "application/octet-stream",
+            maxBytes: SharedConfiguration.maxBytes)
+        return client.send(request).flatMapThrowing { answer in
+            guard let shared = SharedConfiguration(encoded: Array(try Self.body(of: answer))) else {
+                throw PlainError("it has a form that this version cannot read: upgrade prodha")
+            }
+            return shared
+        }
+    }
+
+    private static func body(of answer: HTTPAnswer) throws -> ByteBufferView {
+        let body: ByteBufferView = answer.body.readableBytesView
+        guard answer.status == .ok else {
+            throw PlainError((try? ErrorDocument(json: body))?.error.name ?? "HTTP \(answer.status.code)")
+        }
+        return body
+    }
+
     /// For each peer of that region: when it last answered, and why the last request failed.
     func contacts(with region: String, at now: Instant) -> [StatusDocument.OtherRegion.Contact] {
         (regions.first { $0.name == region }?.peers ?? []).map { peer in
@@ -130,11 +166,7 @@ final class RegionBeacon {
 
     /// A report is as old as its question: it may have waited in a socket while this process was frozen.
     private func receive(_ answer: HTTPAnswer, from member: Member, at api: ServiceURL, askedAt: Instant) throws {
-        let body = answer.body.readableBytesView
-        guard answer.status == .ok else {
-            throw PlainError((try? ErrorDocument(json: body))?.error.name ?? "HTTP \(answer.status.code)")
-        }
-        let document = try RegionReportDocument(json: body)
+        let document = try RegionReportDocument(json: Self.body(of: answer))
         guard document.region == member.region else {
             throw PlainError("a peer of \(printable(document.region)) answers there")
         }
@@ -146,6 +178,8 @@ final class RegionBeacon {
         watch.hear(report, from: PeerID(member.id), at: askedAt)
         onReport(report, PeerID(member.id), Clock.now() - askedAt)
         onDocument(document, askedAt)
+        onGatePort(document.gatePort, member)
+        onDigest(document.configurationDigest ?? "", member, api)
         fetchHead(of: report, at: api)
     }
 
@@ -183,9 +217,7 @@ extension ClientSecurity {
     /// `TransportError.tlsFiles`.
     /// - Parameter identity: the certificate with which this peer may read the chain there.
     static func forRegions(of configuration: Configuration, showing identity: APITLS?) throws -> ClientSecurity? {
-        guard configuration.otherRegions.contains(where: { $0.peers.contains { $0.api.scheme == .https } }),
-            let authority = configuration.apiAuthorityFile
-        else { return nil }
+        guard configuration.callsRegionsWithTLS, let authority = configuration.apiAuthorityFile else { return nil }
         var tls = TLSConfiguration.makeClientConfiguration()
         tls.minimumTLSVersion = .tlsv12
         let dialer: TLSDialer

@@ -27,7 +27,7 @@ final class RegionCalls {
 
     init(_ group: any Group, regions: RegionService, bootstrap: ActivationWaiters?) {
         (self.group, self.regions, self.bootstrap) = (group, regions, bootstrap)
-        regions.beacon?.onDocument = { [weak self] report, askedAt in
+        regions.beacon.onDocument = { [weak self] report, askedAt in
             self?.finisher.hear(report, askedAt: askedAt)
             if report.switch != nil { self?.lookSoon() }
         }
@@ -42,7 +42,8 @@ final class RegionCalls {
 
     /// Call this once a second.
     func finishSwitch() {
-        guard let beacon = regions.beacon else { return }
+        let beacon: RegionBeacon = regions.beacon
+        guard !beacon.regions.isEmpty else { return }
         let step = finisher.next(regions.rules, wallClock: Clock.unixMilliseconds(), fetched: beacon.block)
         if finisher.needsReports(at: Clock.now()) { beacon.ask() }
         if finisher.isWatching { lookSoon() }

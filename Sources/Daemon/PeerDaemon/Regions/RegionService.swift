@@ -18,13 +18,12 @@ final class RegionService {
     private let attachment: NodeosAttachment?
     private let transfers: Transfers
     private let live: LiveSettings
-    /// nil when no other region is configured.
-    let beacon: RegionBeacon?
+    let beacon: RegionBeacon
     /// The alarm about another active region was raised.
     private var isInConflict = false
 
     init(
-        _ group: any Group, attachment: NodeosAttachment?, transfers: Transfers, beacon: RegionBeacon?,
+        _ group: any Group, attachment: NodeosAttachment?, transfers: Transfers, beacon: RegionBeacon,
         live: LiveSettings
     ) {
         self.group = group
@@ -32,7 +31,7 @@ final class RegionService {
         self.transfers = transfers
         self.beacon = beacon
         self.live = live
-        beacon?.onReport = { [weak self] report, peer, age in self?.hear(report, from: peer, age: age) }
+        beacon.onReport = { [weak self] report, peer, age in self?.hear(report, from: peer, age: age) }
     }
 
     // MARK: - This region
@@ -57,7 +56,7 @@ final class RegionService {
 
     private var chain: ChainSource {
         guard let attachment else {
-            return .logs(hasExternalControl: live.configuration.hasExternalControl) { [beacon] in beacon?.block($0) }
+            return .logs(hasExternalControl: live.configuration.hasExternalControl) { [beacon] in beacon.block($0) }
         }
         return .guarded(attachment.nodeosGuard.chainEvidence(attachment.facts))
     }
@@ -89,9 +88,9 @@ final class RegionService {
     func documents(at now: Instant) -> [StatusDocument.OtherRegion] {
         group.replica.regions.others.map { name in
             var document = StatusDocument.OtherRegion(name, asHeardBy: group.replica, at: now)
-            document.held = beacon?.held(of: name).map { BlockReference($0) }
-            document.peers = beacon?.contacts(with: name, at: now) ?? []
-            let (region, heardAt) = (beacon?.regions.first { $0.name == name }, group.replica.regions.heard[name]?.at)
+            document.held = beacon.held(of: name).map { BlockReference($0) }
+            document.peers = beacon.contacts(with: name, at: now)
+            let (region, heardAt) = (beacon.regions.first { $0.name == name }, group.replica.regions.heard[name]?.at)
             let forks = attachment?.p2p?.linkEvidence.forkPeriods ?? [:]
             if region?.hasForked(forks, heardAt: heardAt) == true { document.forked = true }
             return document

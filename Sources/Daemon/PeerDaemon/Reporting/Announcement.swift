@@ -92,7 +92,8 @@ struct Announcement {
         let what =
             switch change.step {
             case .join: "joins the group, and has no vote yet"
-            case .vote: change.act == nil ? "has caught up, and its vote counts" : "has another site or witness"
+            case .vote:
+                change.act == nil ? "has caught up, and its vote counts" : "has another address, site or witness"
             case .leave: "is removed from the group"
             case .release: "is no longer needed, and stops"
             }
@@ -125,7 +126,8 @@ struct Announcement {
             Self(
                 .region, "region \(region) was superseded: \(report.forkText)",
                 ["by": .string(report.name), "their_epoch": JSONValue(report.activatedEpoch)])
-        case .leads, .transferFailed: nil
+        // `ConfigurationSync` announces a change when the peer first hears of it.
+        case .leads, .transferFailed, .configuration: nil
         }
     }
 }

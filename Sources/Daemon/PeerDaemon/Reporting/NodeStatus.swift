@@ -30,7 +30,7 @@ extension PeerSnapshot {
             case .preCandidate, .candidate: .candidate
             }
         let me = peers.first { $0.id == raft.id.value }
-        return StatusDocument(
+        var status: StatusDocument = StatusDocument(
             peer: .init(
                 id: id.value, region: settings.region, address: me?.address.description ?? "",
                 api: me?.api.description ?? "", version: settings.versions.software,
@@ -41,12 +41,13 @@ extension PeerSnapshot {
                 role: role, term: raft.term, leaderID: Int(replica.leaderID), commitIndex: raft.commitIndex,
                 appliedIndex: replica.state.index, lastIndex: raft.lastIndex, snapshotIndex: replica.snapshotIndex,
                 quorumSize: raft.members.quorum, lease: lease, preferredSite: configuration.preferredSite,
-                membersIndex: replica.state.membersAt,
-                outdatedFile: membersInFile.outdatedFile(beside: replica.state.members)),
+                membersIndex: replica.state.membersAt),
             peers: peers.filter { $0.id != id.value }.map { other($0) },
             production: production,
             maintenance: maintenanceDocuments, regions: otherRegions, nodeos: nodeos?.document,
             transactions: transactions.document, evidence: evidence)
+        status.shared = shared
+        return status
     }
 
     private var production: StatusDocument.Production {

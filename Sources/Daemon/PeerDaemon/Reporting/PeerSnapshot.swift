@@ -60,7 +60,7 @@ struct PeerSnapshot {
     /// In milliseconds since 1970.
     let headAppliedAt: Int64?
     let missedSlots: SlotLedger?
-    let membersInFile: GroupMembers
+    let shared: StatusDocument.SharedState?
     let otherRegions: [StatusDocument.OtherRegion]
     let keptLosses: [Epoch]
     let lostTransactions: [LostTransactions]
@@ -92,7 +92,7 @@ extension RunningPeer {
             links: node.links?.links ?? [:], clockLead: ClockLead.of(node.otherClocks),
             lastContact: reports.lastContact,
             obstacle: visibleObstacle(at: now),
-            headAppliedAt: head.appliedAt, missedSlots: slots.informedLedger, membersInFile: problems.membersInFile,
+            headAppliedAt: head.appliedAt, missedSlots: slots.informedLedger, shared: sync.state,
             otherRegions: regions.documents(at: now), keptLosses: losses.savedEpochs,
             lostTransactions: losses.lostTransactions,
             nodeos: attachment.map(snapshot(of:)),

@@ -7,7 +7,8 @@ import Raft
 /// Logs the problems that last. Each part of a peer says regularly whether its problem holds, and keeps no timer for that.
 final class ProblemLog {
     enum Problem: Hashable {
-        case standstill, distantPeers, outdatedFile, diskBacklog, forbiddenByFile, waitsForGroup, superseded
+        case standstill, distantPeers, diskBacklog, forbiddenByFile, waitsForGroup, superseded
+        case sharedConfigurationCopy, sharedConfigurationFetch, invitation
         case newGroupIsStandby, startHindered, unexpectedProducers, pausedByOthers
         /// By `StatusDocument.Stay.reason`.
         case leaderStays(String)

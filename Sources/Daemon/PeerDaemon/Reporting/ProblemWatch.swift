@@ -15,14 +15,11 @@ import Vocabulary
 final class ProblemWatch {
     private let group: any Group
     private let attachment: NodeosAttachment?
-    /// As the configuration file had them when it was last read.
-    private(set) var membersInFile: GroupMembers
     private var lastNodeosText = ""
 
     init(_ group: any Group, attachment: NodeosAttachment?) {
         self.group = group
         self.attachment = attachment
-        membersInFile = group.replica.options.members
     }
 
     // MARK: - nodeos
@@ -59,18 +56,9 @@ final class ProblemWatch {
         if let attachment, !attachment.isHealthy { announceNodeos(attachment.status) }
     }
 
-    // MARK: - The file and the disk
-
-    func fileWasRead(members: GroupMembers) { membersInFile = members }
+    // MARK: - The disk and the certificates
 
     func logLastingProblems(at now: Instant) {
-        let difference = membersInFile.outdatedFile(beside: group.replica.state.members)
-        group.problems.log(
-            .outdatedFile, if: difference != nil, at: now,
-            """
-            the configuration file is older than the members of the group (\(difference ?? "")): peers that lose their data \
-            and start with such files can begin a second group; write the lines of prodha validate --live, and reload
-            """)
         guard group.replica.raft.isBacklogged else { return }
         group.problems.log(
             .diskBacklog, at: now,

@@ -50,8 +50,9 @@ final class InheritedRefusals {
         let own = beacon.group.replica.state.region
         guard own.activity == .active, own.activatedEpoch != activation else { return }
         let sources = beacon.regions.flatMap { region in region.peers.map { Source(region: region.name, peer: $0) } }
-        guard !sources.isEmpty else { return }
+        // A region that is added after the activation has refused nothing.
         (activation, answeredRegions) = (own.activatedEpoch, [])
+        guard !sources.isEmpty else { return }
         inquiry = RefusalInquiry(sources, at: Clock.now())
         timer.wake(by: Clock.now() + Self.interval)
         for source in sources { ask(source) }

@@ -7,7 +7,8 @@ import Vocabulary
 
 /// The settings that commands need to find a group, as its peer on this machine last had them in force.
 ///
-/// The peer writes the copy, and commands read it in place of a file with errors. The copy's place follows from the
+/// The peer writes the copy, and commands read it in place of a file with errors, and for the peers and regions that were
+/// added or removed after the file was written. The copy's place follows from the
 /// file's path alone, because the error may be in any key.
 public struct LastGoodCopy: Codable, Equatable, Sendable {
     private struct OwnPeer: Codable, Equatable {
@@ -50,12 +51,15 @@ public struct LastGoodCopy: Codable, Equatable, Sendable {
     private var regions: [ListedRegion]
     private var api: API
     private var tls: Links?
+    /// Only present if the shared configuration has changed the peers or the regions.
+    private var hasSharedTopology: Bool?
 
     /// Paths become absolute, because commands run in other folders than the peer.
     public init(_ settings: Configuration) {
         let folder: String = FileManager.default.currentDirectoryPath
         (region, peer, quorum) = (settings.regionName, settings.selfID, settings.quorumSize)
-        peers = settings.peers.map {
+        hasSharedTopology = settings.hasSharedTopology ? true : nil
+        peers = settings.presentPeers.map {
             OwnPeer(id: $0.id, address: "\($0.address)", api: "\($0.api)", site: $0.site, witness: $0.isWitness)
         }
         regions = settings.regions.map { region in
@@ -78,6 +82,7 @@ public struct LastGoodCopy: Codable, Equatable, Sendable {
     func settings(of file: String, permitted: (String) -> String?) throws -> Configuration {
         var settings: Configuration = Configuration(file: file)
         (settings.regionName, settings.selfID, settings.quorumSize) = (region, peer, quorum)
+        settings.hasSharedTopology = hasSharedTopology == true
         settings.peers = try peers.map { stored in
             var peer: Peer = Peer()
             (peer.id, peer.site, peer.isWitness) = (stored.id, stored.site, stored.witness)
@@ -154,6 +159,16 @@ extension LastGoodCopy.Place {
         let authors: [uid_t?] = [0, geteuid(), Self.owner(of: file), Self.owner(of: file.parentFolder)]
         if authors.contains(owner) { return try? copy.settings(of: file) { $0 } }
         return isOfService ? try? copy.settings(of: file, permitted: UserRights(of: owner).fixedPath(ofReadable:)) : nil
+    }
+
+    /// The file's settings with the peers and regions of the copy. Nil unless the group has changed those.
+    public func withPresentTopology(_ file: Configuration) -> Configuration? {
+        guard let copy = settings(), copy.hasSharedTopology, copy.regionName == file.regionName,
+            copy.selfID == file.selfID
+        else { return nil }
+        var present: Configuration = file
+        (present.peers, present.regions) = (copy.peers, copy.regions)
+        return present
     }
 
     /// Follows no link, and does not wait for a pipe.

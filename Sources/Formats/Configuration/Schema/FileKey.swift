@@ -18,6 +18,8 @@ struct KeyTraits: OptionSet, Sendable {
     static let taurus = KeyTraits(rawValue: 1)
     /// SIGHUP applies a new value. Other keys need a restart.
     static let reloaded = KeyTraits(rawValue: 2)
+    /// `prodha config` can set it for all peers. Such a value must be no secret, and name nothing on a machine.
+    static let shared: KeyTraits = KeyTraits(rawValue: 4)
 }
 
 /// A key of the configuration file.
@@ -58,6 +60,7 @@ struct FileKey<Object: FileObject>: Sendable {
             }
         known = KnownKey(
             name: name, isTaurus: traits.contains(.taurus), isReloaded: traits.contains(.reloaded),
+            isShared: traits.contains(.shared),
             type: kind.name + (kind.bounds.map { ", \($0)" } ?? ""), absence: absence, help: help,
             isList: kind.isList, members: kind.members)
         read = { given, object, value in

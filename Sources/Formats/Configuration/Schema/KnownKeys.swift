@@ -14,6 +14,7 @@ struct KnownKey: Sendable {
     let name: String
     let isTaurus: Bool
     let isReloaded: Bool
+    let isShared: Bool
     /// The kind of value, with its bounds.
     let type: String
     let absence: Absence

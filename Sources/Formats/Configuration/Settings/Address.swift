@@ -59,6 +59,19 @@ extension HostPort {
     static let unknown = HostPort(host: "", port: 0)
 
     /// Whether only this machine reaches it: `localhost`, 127.0.0.0/8, ::1.
+    /// The port may be left out.
+    public init(parsing text: String, usualPort: Int) throws(Malformed) {
+        let full: String =
+            switch (text.hasPrefix("["), text.count { $0 == ":" }) {
+            case (true, _): text.hasSuffix("]") ? "\(text):\(usualPort)" : text
+            case (false, 0): "\(text):\(usualPort)"
+            case (false, 1): text
+            // An IPv6 address without brackets has no port.
+            case (false, _): "[\(text)]:\(usualPort)"
+            }
+        try self.init(parsing: full)
+    }
+
     public var isLoopback: Bool { Host.canonical(host) == "localhost" }
     /// Whether it stands for every address of this machine: 0.0.0.0 and ::.
     public var isWildcard: Bool { ["0.0.0.0", "::"].contains(Host.canonical(host)) }

@@ -9,6 +9,7 @@ public struct Configuration: FileObject, Hashable, Sendable {
     public var file = ""
     /// Whether the file has none of prodha's own keys.
     public var isTaurusFile = false
+    var source: Source = Source()
 
     // MARK: Group
 
@@ -24,6 +25,16 @@ public struct Configuration: FileObject, Hashable, Sendable {
     public var regionName = "default"
     /// All regions, this one included. Empty when the file has none.
     public var regions: [Region] = []
+
+    /// The peers of this region that the shared configuration has and the file lacks.
+    public var addedPeers: [Peer] = []
+    /// The ids in `peers` that the shared configuration has removed.
+    var removedPeers: Set<Int> = []
+    /// The shared configuration has changed the peers or the regions.
+    var hasSharedTopology: Bool = false
+    /// The file has no TLS for the API, and the group has got another region since. The API is then also served on the
+    /// network, with the peer's certificate.
+    public var opensAPIToRegions: Bool = false
 
     public var joins = false
     public var preferredSite: String?
@@ -67,8 +78,9 @@ public struct Configuration: FileObject, Hashable, Sendable {
 
     public var directory: PeerDirectory {
         PeerDirectory(
-            file: file, regionName: regionName, quorumSize: quorumSize, peers: peers, regions: regions,
-            apiAuthorityFile: apiAuthorityFile, apiTokenFile: tokenFile, apiReadTokenFile: readTokenFile)
+            file: file, regionName: regionName, quorumSize: quorumSize, peers: presentPeers, regions: regions,
+            apiAuthorityFile: apiAuthorityFile, apiTokenFile: tokenFile, apiReadTokenFile: readTokenFile,
+            rootSecretFile: rootSecretFile)
     }
 
     /// The settings by key, with defaults filled in and secrets masked.
@@ -116,18 +128,18 @@ public struct Configuration: FileObject, Hashable, Sendable {
             to another id.
             """),
         FileKey(
-            "logging_level", \.loggingLevel, .loggingLevel, is: .taurus,
+            "logging_level", \.loggingLevel, .loggingLevel, is: [.taurus, .shared],
             """
             What the peer logs. 2 and less: errors; 3: warnings, and who leads; 4: info; 5: debug; 6 and more: all.
             """),
         FileKey(
-            "heart_beat_interval_ms", \.heartbeat, .milliseconds(1...largestNumber), is: .taurus,
+            "heart_beat_interval_ms", \.heartbeat, .milliseconds(1...largestNumber), is: [.taurus, .shared],
             """
             The time between two messages to an idle peer. It must be less than `leadership_expiry_ms`, and gets a \
             warning if it is more than a third of that.
             """),
         FileKey(
-            "leadership_expiry_ms", \.leadershipExpiry, .milliseconds(1...longestLease), is: .taurus,
+            "leadership_expiry_ms", \.leadershipExpiry, .milliseconds(1...longestLease), is: [.taurus, .shared],
             defaultText: "750, or 3 heartbeats if that is more",
             // A lease must outlive a lost heartbeat.
             from: { min(.milliseconds(longestLease), max(.milliseconds(750), $0.heartbeat * 3)) },
@@ -137,18 +149,21 @@ public struct Configuration: FileObject, Hashable, Sendable {
             whose peers answer fast takes a shorter lease: 300 ms, or 6 heartbeats if that is more.
             """),
         FileKey(
-            "election_timeout_lower_bound_ms", \.electionLower, .milliseconds(1...largestNumber), is: .taurus,
+            "election_timeout_lower_bound_ms", \.electionLower, .milliseconds(1...largestNumber),
+            is: [.taurus, .shared],
             defaultText: "250, or 5 heartbeats if that is more", from: \.defaultElectionLower,
             """
             The shortest time that a peer waits without a leader before it starts an election. It must be less than \
             the upper bound, and gets a warning below 3 heartbeats. It may be shorter than `leadership_expiry_ms`.
             """),
         FileKey(
-            "election_timeout_upper_bound_ms", \.electionUpper, .milliseconds(1...largestNumber), is: .taurus,
+            "election_timeout_upper_bound_ms", \.electionUpper, .milliseconds(1...largestNumber),
+            is: [.taurus, .shared],
             defaultText: "twice the lower bound", from: { $0.electionLower * 2 },
             "The longest time that a peer waits without a leader before it starts an election."),
         FileKey(
-            "snapshot_distance", \.snapshotDistance, .integer(1...largestNumber, isLimitOfTaurus: true), is: .taurus,
+            "snapshot_distance", \.snapshotDistance, .integer(1...largestNumber, isLimitOfTaurus: true),
+            is: [.taurus, .shared],
             """
             The number of committed entries between two snapshots of the Raft log, and of those kept behind a \
             snapshot. 7200 blocks are an hour. A snapshot is also made after 64 MiB of entries, so that a start \
@@ -183,7 +198,8 @@ public struct Configuration: FileObject, Hashable, Sendable {
             """
             The peers that may connect, by their certificates: common names, alternative names, or subjects on one \
             line (`/DC=com/DC=example/CN=bp01`), as `openssl x509 -subject -nameopt compat` prints them. If the list \
-            is empty, no peer can connect.
+            is empty, no peer can connect. `prodha member` admits a new peer's name without an edit, and ends that \
+            of a removed one.
             """),
         FileKey("require_tls", \.requireTLS, .flag, "Refuse to run without `enable_ssl`."),
         FileKey(
@@ -197,10 +213,10 @@ public struct Configuration: FileObject, Hashable, Sendable {
             "joins", \.joins, .flag,
             "This peer joins an existing group (`prodha member add`) and never bootstraps one."),
         FileKey(
-            "preferred_site", \.preferredSite, .place("site"),
+            "preferred_site", \.preferredSite, .place("site"), is: .shared,
             "The site to which leadership returns automatically, at most once in ten times `return_home_after_ms`."),
         FileKey(
-            "return_home_after_ms", \.returnHomeAfter, .milliseconds(1...largestNumber),
+            "return_home_after_ms", \.returnHomeAfter, .milliseconds(1...largestNumber), is: .shared,
             "How long a peer of the preferred site must have been able to lead before leadership returns to it."),
         FileKey(
             "api", \.self, .object(apiKeys),
@@ -220,7 +236,8 @@ public struct Configuration: FileObject, Hashable, Sendable {
             them, with all its peers. Once a second, every peer asks the peers of the other regions for their state. \
             Whoever can answer in their place can make an active region standby. So their certificates must be for \
             the hosts in `regions`, and from the authority in `api.tls.ca_file`. Use plain http only through a \
-            tunnel that admits nobody else.
+            tunnel that admits nobody else. The list is where a peer starts: `prodha region` and `prodha member` \
+            change it for all peers.
             """),
         FileKey(
             "data_dir", \.dataDirectory, .text("path", like: "/var/lib/prodha/east-1"),
@@ -249,14 +266,14 @@ public struct Configuration: FileObject, Hashable, Sendable {
             producing, and prodha says so when it starts, in `prodha validate` and in `prodha status`.
             """),
         FileKey(
-            "max_clock_drift", \.maxClockDrift, .clockDrift,
+            "max_clock_drift", \.maxClockDrift, .clockDrift, is: .shared,
             """
             By how much the rates of two peers' clocks may differ; 0.01 is one percent. The wait for an earlier \
             lease is extended by it.
             """),
         // After more than a minute, an operator may well have forced a switch.
         FileKey(
-            "return_gate_ms", \.returnGate, .milliseconds(1...60_000),
+            "return_gate_ms", \.returnGate, .milliseconds(1...60_000), is: .shared,
             """
             An active region that has had no leader for longer than this asks the other regions before it produces. \
             A region that keeps its quorum never asks, whatever the age of its last block. \

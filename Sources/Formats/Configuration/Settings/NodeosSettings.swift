@@ -165,7 +165,7 @@ extension NodeosSettings.P2P: FileObject {
             "group_listen", \.groupListen, .address,
             "Where the gate accepts only the hosts of the group, which are those of `peers` and `regions`."),
         FileKey(
-            "peers", \.peers, .p2pPeers, is: .reloaded,
+            "peers", \.peers, .p2pPeers, is: [.reloaded, .shared],
             """
             The nodes outside that the gate connects to, each with `:blk` or `:trx` if wanted. An address that is \
             listed twice is one peer.
@@ -236,7 +236,7 @@ extension NodeosSettings.Finalizer: FileObject {
             "key_file", \.keyFile, .file(), required: "give the file with the private key of the permission",
             "The private key of that permission, as in `nodeos.signer.key_file`."),
         FileKey(
-            "delay_s", \.delay, .integer(1...86_400, unit: "seconds"),
+            "delay_s", \.delay, .integer(1...86_400, unit: "seconds"), is: .shared,
             "How long this peer must have led before its key is activated."),
         FileKey("system_account", \.systemAccount, .account, "The account of the system contract."),
     ]

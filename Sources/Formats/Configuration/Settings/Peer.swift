@@ -93,6 +93,8 @@ public struct PeerDirectory: Hashable, Sendable {
     /// Operators on this machine may have permission to read this file.
     public var apiTokenFile: String?
     public var apiReadTokenFile: String?
+    /// See `RootToken`.
+    public var rootSecretFile: String?
 }
 
 extension Kind<ServiceURL> {

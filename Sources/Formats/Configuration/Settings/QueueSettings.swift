@@ -51,25 +51,25 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
             "The file with the password of all addresses, so that the configuration needs none."),
         FileKey("queue", \.queue, .queueName, "The queue, which must exist."),
         FileKey(
-            "queue_size", \.queueSize, .integer(1...65535),
+            "queue_size", \.queueSize, .integer(1...65535), is: .shared,
             """
             How many messages the broker sends before it waits for acknowledgements. Each takes its own size in memory, \
             and about 1.6 KB more.
             """),
         FileKey(
-            "ack_mode", \.ackMode, .choice,
+            "ack_mode", \.ackMode, .choice, is: .shared,
             """
             When the broker may forget a message. With another mode than the default, transactions on their way are \
             lost when the leader dies.
             """),
         FileKey(
-            "retry_interval_us", \.retryInterval, .microseconds(10_000...60_000_000),
+            "retry_interval_us", \.retryInterval, .microseconds(10_000...60_000_000), is: .shared,
             "The pause between two attempts to connect."),
         FileKey(
-            "retry_timeout_us", \.retryTimeout, .microseconds(0...86_400_000_000),
+            "retry_timeout_us", \.retryTimeout, .microseconds(0...86_400_000_000), is: .shared,
             "A broker that cannot be reached for longer is an error in the log."),
         FileKey(
-            "heartbeat_s", \.heartbeatSeconds, .integer(1...60, unit: "seconds"),
+            "heartbeat_s", \.heartbeatSeconds, .integer(1...60, unit: "seconds"), is: .shared,
             """
             The connection ends after twice this time of silence from either side. With a longer time, a broker or \
             network that stalls does less harm, but the queue of a dead leader is free later.
@@ -85,7 +85,7 @@ public struct QueueSettings: FileObject, Hashable, Sendable {
             "key_file", \.tls[\.keyFile], Kind<String>.text("path", like: "/etc/prodha/peer.key").optional,
             "The private key of that certificate."),
         FileKey(
-            "reply_format", \.replyFormat, .choice,
+            "reply_format", \.replyFormat, .choice, is: .shared,
             "The form of replies. Clients of EOSIO-Taurus, such as its cleos with --amqp-reply-to, need `packed`."),
         FileKey(
             "startup_stopped", \.startsStopped, .flag,

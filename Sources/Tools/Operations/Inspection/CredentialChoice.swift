@@ -14,12 +14,14 @@ import Transport
 /// The token and the TLS settings for calls to the peers' APIs.
 public struct Credentials: Sendable {
     var token: String?
+    /// Only beside the token of this machine's file, which may have been revoked.
+    var rootToken: RootToken?
     /// Nil: https APIs cannot be called.
     var security: ClientSecurity?
     /// The file that would have given an operator's credentials to another user.
     public var denial: DeniedRead?
     /// The values that must not appear in any output.
-    public var secrets: [String] { [token].compactMap { $0 } }
+    public var secrets: [String] { [token, rootToken?.text].compactMap { $0 } }
 
     public static let none = Credentials()
 }
@@ -47,6 +49,8 @@ public struct CredentialChoice: Hashable, Sendable {
         var token = variable("PRODHA_TOKEN")
         if token == nil, let file = variable("PRODHA_TOKEN_FILE") { token = try Self.token(in: file) }
         let denial = token == nil ? source.deniedFile ?? source.tokenFile.flatMap(DeniedRead.init) : nil
+        let rootToken: RootToken? =
+            token == nil ? RootToken(tokenFile: source.tokenFile, secretFile: source.rootSecretFile) : nil
         // Only root and the daemon's user can read the first file, and the Unix group prodha the second. Other users make
         // calls without a token.
         for case let file? in [source.tokenFile, source.readTokenFile] where token == nil {
@@ -63,7 +67,8 @@ public struct CredentialChoice: Hashable, Sendable {
             remedies: ("see --cacert", "see --cert"))
         // Check the operator's files before any request. The system's CA list is long, so it is loaded on demand.
         if authority != nil || certificate != nil { try tls.readFiles() }
-        return Credentials(token: token, security: tls.security, denial: certificate == nil ? denial : nil)
+        return Credentials(
+            token: token, rootToken: rootToken, security: tls.security, denial: certificate == nil ? denial : nil)
     }
 
     /// Reads the last word of the first line that is not blank or a comment, so a peer's own token file works too.

@@ -126,15 +126,22 @@ public final class Inspector: Sendable {
         return reports.map { first in rivals.first { $0.target == first.target && $0.answer != nil } ?? first }
     }
 
-    /// Asks the members that joined a group after the configuration file was written.
+    /// Asks the peers and regions that were added after the configuration file was written.
     private func askNewMembers(_ reports: [StatusReply]) async -> [StatusReply] {
-        let members = reports.compactMap(\.answer?.status).filter(\.hasChangedMembers).flatMap(\.neighbours)
+        let statuses: [StatusDocument] = reports.compactMap(\.answer?.status)
+        let members: [PeerTarget] =
+            statuses.filter(\.hasChangedMembers).flatMap(\.neighbours)
+            + (reports.latestShared?.peersOfOtherRegions ?? [])
         var new: [PeerTarget] = []
         for member in members where !(reports.map(\.target) + new).contains(where: member.isSamePeer) {
             new.append(member)
         }
-        discovered.value += new
-        return await ask(new)
+        // A local reader needs no token for its own region. Without one, the command keeps to the regions that it knows.
+        let replies: [StatusReply] = await ask(new).filter { reply in
+            reply.failure?.isDenial != true || reports.contains { $0.target.region == reply.target.region }
+        }
+        discovered.value += replies.map(\.target)
+        return replies
     }
 
     private func ask(_ targets: [PeerTarget]) async -> [StatusReply] {

@@ -17,7 +17,6 @@ public struct LiveCheck: Hashable, Sendable {
     public var isReachable: Bool
     /// No peer returned a status, and at least one rejected the token.
     public var isDenied: Bool
-    public private(set) var outdated: [OutdatedFile] = []
     /// The peers that gave a status, but not their settings. Only what their status shows is compared.
     public let uncompared: [Int]
     private let answers: [PeerAnswer]
@@ -67,12 +66,6 @@ public struct LiveCheck: Hashable, Sendable {
             add(.clocksDiffer, nil, clocks.text, "synchronize their clocks")
         }
         compareState(answers, configuration)
-        compareMembers(directory)
-    }
-
-    /// Records the file if it is outdated. Call this for each further file of the region.
-    public mutating func compareMembers(_ directory: PeerDirectory) {
-        if let file = group.flatMap({ OutdatedFile(directory, $0) }) { outdated.append(file) }
     }
 
     private mutating func add(_ check: Check, _ peer: Int?, _ text: String, _ remedy: String) {
@@ -155,7 +148,7 @@ public struct LiveCheck: Hashable, Sendable {
 
     public var document: Tree {
         [
-            "region": region, "reachable": isReachable, "timings": timings?.document, "outdated_files": outdated,
+            "region": region, "reachable": isReachable, "timings": timings?.document,
             "settings_not_compared": uncompared,
             "findings": findings.map { finding -> Tree in
                 [

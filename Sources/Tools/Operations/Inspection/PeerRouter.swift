@@ -24,6 +24,7 @@ final class PeerRouter {
 
     private let client: HTTPClient
     private let token: String?
+    private let rootToken: RootToken?
     private let eventLoop: any EventLoop
     /// The peers that answered their last direct status request.
     private(set) var relays: [PeerTarget] = []
@@ -35,7 +36,7 @@ final class PeerRouter {
 
     init(credentials: Credentials, eventLoop: any EventLoop) {
         self.eventLoop = eventLoop
-        token = credentials.token
+        (token, rootToken) = (credentials.token, credentials.rootToken)
         client = HTTPClient(
             eventLoop: eventLoop, maxIdleConnectionsPerHost: Inspector.partsInFlight, security: credentials.security)
     }
@@ -110,7 +111,10 @@ final class PeerRouter {
         }
         var headers: HTTPHeaders = ["accept": "application/json"]
         // The token never goes to an address that a peer reported, and never in plaintext to another machine.
-        if let token, target.isNamed, api.keepsSecrets { headers.add(name: "authorization", value: "Bearer \(token)") }
+        if let token, target.isNamed, api.keepsSecrets {
+            headers.add(name: "authorization", value: "Bearer \(token)")
+            if let rootToken { headers.add(name: RootToken.header, value: rootToken.text) }
+        }
         if !request.body.isEmpty { headers.add(name: "content-type", value: "application/json") }
         var call = HTTPCall(
             request.method, api.appending(request.path), headers: headers, body: ByteBuffer(bytes: request.body),

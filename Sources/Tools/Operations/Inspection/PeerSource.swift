@@ -21,6 +21,8 @@ public struct PeerSource: Hashable, Sendable {
     package var tokenFile: String?
     /// For a user who may not read `tokenFile`.
     var readTokenFile: String?
+    /// See `RootToken`.
+    var rootSecretFile: String?
     /// This machine's configuration, if the command does without it only because this user may not read it.
     public var deniedFile: DeniedRead?
     var ports: PeerPorts?
@@ -32,7 +34,8 @@ public struct PeerSource: Hashable, Sendable {
         return PeerSource(
             targets: directory.targets, file: directory.file, quorum: [directory.regionName: directory.quorumSize],
             authorityFile: directory.apiAuthorityFile, tokenFile: isOwn ? directory.apiTokenFile : nil,
-            readTokenFile: isOwn ? directory.apiReadTokenFile : nil)
+            readTokenFile: isOwn ? directory.apiReadTokenFile : nil,
+            rootSecretFile: isOwn ? directory.rootSecretFile : nil)
     }
 
     /// The same, with the peers' own ports as a second way to a status.

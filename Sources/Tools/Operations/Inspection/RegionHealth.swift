@@ -14,28 +14,16 @@ extension RegionView {
             + findings.filter { $0.severity >= .warning && !separate.contains($0.check) }.merged.map(\.sentence)
     }
 
-    /// Emptied peers that are a quorum of such a file begin a second group.
-    var outdatedFileNotices: [String] {
-        answers.grouped(by: \.status.raft.outdatedFile).compactMap { difference, peers in
-            guard let difference else { return nil }
-            let subject = "the file\(peers.count == 1 ? "" : "s") of \(peerNames(peers.map(\.id)))"
-            return "\(subject) \(peers.count == 1 ? "is" : "are") older than the members of the group "
-                + "(\(printable(difference))), so peers that lose their data can begin a second group: write the lines "
-                + "of prodha validate --live, and reload"
-        }
-    }
-
     /// Hints for the operator. They do not affect the verdict.
     public var notices: [String] {
         // A note without an alert is for `doctor` alone.
         let notes = findings.rootCauses.filter { $0.severity == .note && $0.check.alert != nil }
-        var notices = outdatedFileNotices + notes.merged.map(\.sentence)
-        // A member without an API address was not discovered after a change; the file may simply be wrong.
-        let origins = peers.map(\.report.target).filter { $0.api != nil }.map(\.origin)
-        if origins.contains(.file), origins.contains(.derived) {
+        var notices = notes.merged.map(\.sentence)
+        for (keys, peers) in answers.grouped(by: \.status.shared?.overridden) {
+            guard let keys, !keys.isEmpty else { continue }
             notices.append(
-                "the members of \(label) have changed since the configuration file was written: prodha validate --live prints the "
-                    + "lines for it")
+                "\(label) differs from the group in \(printable(enumeration(keys), limit: 300)), which a file sets on "
+                    + "\(peerNames(peers.map(\.id))): see prodha config show")
         }
         for peer in peers {
             guard let queue = peer.status?.transactions?.queue, queue.state == .idle, let reason = queue.reason else {

@@ -104,11 +104,14 @@ public struct TargetChoice: Hashable, Sendable {
     /// The peers continue with their old settings after a typo in their files, and must stay within the operator's reach.
     private static func read(_ file: String, _ environment: [String: String]) throws(CommandError) -> PeerSource {
         let result = ConfigurationLoader.load(file: file, environment: environment, purpose: .tool)
+        let place: LastGoodCopy.Place? = LastGoodCopy.Place(of: file)
+        if let present = result.configuration.flatMap({ place?.withPresentTopology($0) }) {
+            return .directory(present.directory, present, environment: environment)
+        }
         if let directory = result.directory {
             return .directory(directory, result.configuration, environment: environment)
         }
         let errors: [Diagnostic] = result.diagnostics.filter { $0.severity == .error }
-        let place: LastGoodCopy.Place? = LastGoodCopy.Place(of: file)
         guard let settings = place?.settings() else {
             let denial: DeniedRead? = place.flatMap { DeniedRead($0.path) }
             let sudo: String = denial == nil ? "" : "; to use its last good copy, \(DeniedRead.remedy)"

@@ -125,7 +125,8 @@ extension HistoryEntry {
         case .leftBehind: return "superseded" + (about.map { ": \(printable($0))" } ?? "")
         case .memberAdded: return "\(peer) joins"
         case .memberVotes: return "\(peer) has a vote"
-        case .memberChanged: return "\(peer) has another site or witness"
+        case .memberChanged: return "\(peer) has another address, site or witness"
+        case .configuration: return printable(about ?? "configuration")
         case .memberRemoved: return "\(peer) is removed"
         case .memberReleased: return "\(peer) may stop"
         default: return printable(event.rawValue, limit: 40)

@@ -10,6 +10,7 @@ import Raft
 import Testing
 import Vocabulary
 
+@testable import Configuration
 @testable import PeerDaemon
 @testable import Transport
 
@@ -41,6 +42,43 @@ import Vocabulary
         let tokens = [Self.operatorToken, Self.readToken, "wrong-0123456789-wrong", nil]
         #expect(tokens.map { isTrusted(guarded, Endpoints.status.path, $0) } == [true, true, false, false])
         #expect(isTrusted(open, Endpoints.commitBlock.path) && !isTrusted(open, "/v1/chain/send_transaction"))
+    }
+
+    @Test func theGroupAddsTokensAndRevokesThoseOfFilesButNotRoots() throws {
+        var access = try access(Self.operatorToken, nil)
+        access.rootTokenHash = tokenHash("own".utf8)
+        let items: [SharedConfiguration.Item] = [
+            .token(hash: tokenHash(Self.operatorToken.utf8), name: "", .revoked),
+            .token(hash: tokenHash("alice".utf8), name: "alice", .operating),
+            .token(hash: tokenHash("grafana".utf8), name: "grafana", .reading),
+            .rootToken(.init(region: "default", id: 2), hash: tokenHash("present".utf8)),
+            .rootToken(.init(region: "default", id: 3), hash: tokenHash("removed".utf8)),
+            .rootToken(.init(region: "gone", id: 1), hash: tokenHash("abroad".utf8)),
+            .peer(.init(region: "default", id: 3), nil, certificateName: "default-3"),
+        ]
+        let act = OperatorAct(operation: "op", who: "", from: "", reason: "", at: 1)
+        access.groupTokens = GroupTokens(.init(SharedConfiguration().entries(for: items, act)), in: Configuration())
+        func verdict(_ token: String, root: String? = nil, from origin: ClientOrigin = .loopback) -> Access.Verdict {
+            let headers = [("authorization", "Bearer \(token)")] + (root.map { [(RootToken.header, $0)] } ?? [])
+            return access.verdict(
+                .operating, Request(method: .POST, path: "/", headers: .init(headers), origin: origin))
+        }
+        #expect(verdict("alice") == .permitted(.operator(name: "alice")) && verdict("grafana") == .forbidden)
+        #expect(verdict(Self.operatorToken) == .tokenWrong)
+        let roots = ["own", "present", "removed", "abroad", "guessed"].map { verdict(Self.operatorToken, root: $0) }
+        let permitted: [Access.Verdict] = ["root", "root at default/2"].map { .permitted(.operator(name: $0)) }
+        #expect(roots == permitted + [.tokenWrong, .tokenWrong, .tokenWrong])
+        #expect(verdict(Self.operatorToken, root: "present", from: elsewhere) == .tokenWrong)
+        #expect(verdict("present") == .tokenWrong)
+    }
+
+    @Test func clientsOfTheChainCannotReadTheSharedConfiguration() throws {
+        var access = try access(Self.operatorToken, nil)
+        access.servesRemoteClients = true
+        var request = Request(method: .GET, path: Endpoints.regionConfiguration.path, origin: elsewhere)
+        #expect(access.verdict(Endpoints.regionConfiguration.permission, request) == .tokenMissing)
+        request.certified = Access.Caller.peer
+        #expect(access.verdict(Endpoints.regionConfiguration.permission, request) == nobody)
     }
 
     private func verdicts(

@@ -21,22 +21,37 @@ import Vocabulary
         #expect(PeerReport(encoded: bytes) == nil && MemberNews(encoded: PeerReport().encoded()) == nil)
     }
 
+    private func gate(_ host: Int, port: Int = 9876) -> P2PEndpoint {
+        P2PEndpoint(HostPort(host: "10.0.0.\(host)", port: port))
+    }
+
+    private func machine(_ id: Int, in region: String = "east", at host: Int? = nil) -> MemberGates.Machine {
+        MemberGates.Machine(peer: .init(region: region, id: id), host: "10.0.0.\(host ?? id)")
+    }
+
     @Test func theGateDropsFormerMembersAndDialsNewOnes() {
-        func gate(_ host: Int, port: Int = 9876) -> P2PEndpoint {
-            P2PEndpoint(HostPort(host: "10.0.0.\(host)", port: port))
-        }
         var gates = MemberGates()
-        gates.note(
-            (1...4).map { id in
-                var peer = Peer()
-                (peer.id, peer.address) = (id, gate(id, port: 8988).address)
-                return peer
-            })
-        gates.note(gatePort: 9000, of: PeerID(4))
-        gates.note(gatePort: 9876, of: PeerID(3))
-        let peers = gates.peers(
-            listed: [gate(1), gate(3), gate(99)], members: Set((2...4).map { PeerID($0) }), own: PeerID(2))
+        gates.note([1, 3, 4].map { machine($0) })
+        gates.note(gatePort: 9000, of: machine(4).peer)
+        gates.note(gatePort: 9876, of: machine(3).peer)
+        let present = [machine(3), machine(4)]
+        let peers = gates.peers(listed: [gate(1), gate(3), gate(99)], outside: nil, present: present, dialled: present)
         #expect(peers == [gate(3), gate(99), gate(4, port: 9000)])
+    }
+
+    @Test func theGateFollowsAMachineOfAnotherRegionThatHasMoved() {
+        var gates = MemberGates()
+        let moved = machine(1, in: "west", at: 12)
+        gates.note([machine(1, in: "west", at: 11), moved])
+        gates.note(gatePort: 9876, of: moved.peer)
+        #expect(gates.peers(listed: [gate(11)], outside: nil, present: [moved], dialled: [moved]) == [gate(12)])
+    }
+
+    @Test func theGroupsOutsideNodesReplaceThoseOfTheFileExceptOnThisMachine() {
+        let (gates, relay) = (MemberGates(), P2PEndpoint(HostPort(host: "127.0.0.1", port: 9877)))
+        let peers = gates.peers(
+            listed: [gate(3), gate(99), relay], outside: [gate(98)], present: [machine(3)], dialled: [machine(3)])
+        #expect(peers == [gate(3), relay, gate(98)])
     }
 
     @Test func theListOfOutsideNodesIsWrittenInItsStoredForm() throws {

@@ -73,7 +73,7 @@ private let id1034 = String(repeating: "0", count: 5) + "40a" + String(repeating
              "raft": {"role": "leader", "term": 7, "leader_id": 1, "commit_index": 120, "applied_index": 120,
                       "last_index": 120, "snapshot_index": 0, "quorum_size": 2,
                       "lease": {"held": true, "remaining_ms": 712, "expiry_ms": 750}, "preferred_site": "frankfurt",
-                      "members_index": 93, "outdated_file": null},
+                      "members_index": 93},
              "peers": [{"id": 2, "address": "10.0.0.2:9000", "api": "10.0.0.2:10000", "connected": true,
                         "last_contact_ms": 13, "match_index": 120, "rtt_ms": 0.4, "state": "replicating",
                         "site": "helsinki", "witness": true, "joining": true}],

@@ -71,7 +71,9 @@ private struct Entry {
             case .required(let setting): "required" + (setting.map { " with \($0)" } ?? "")
             case .value(let text), .described(let text): "default: \(text)"
             }
-        let parts = [key.type] + (isPlainObject ? [] : [absence]) + (isReloaded ? ["reloaded"] : [])
+        let parts =
+            [key.type] + (isPlainObject ? [] : [absence]) + (isReloaded ? ["reloaded"] : [])
+            + (key.isShared ? ["shared"] : [])
         return parts.joined(separator: "; ").replacing("`", with: "")
     }
 
@@ -89,7 +91,10 @@ private struct Entry {
             }
         let anchor = path.filter { !".[]".contains($0) }
         let meaning = key.isObject ? "See [`\(path)`](#\(anchor))." : markdownHelp
-        return ["`\(path)`", key.type, isPlainObject ? "" : absence, isReloaded ? "yes" : "", meaning]
+        return [
+            "`\(path)`", key.type, isPlainObject ? "" : absence, isReloaded ? "yes" : "", key.isShared ? "yes" : "",
+            meaning,
+        ]
     }
 
     /// Such an object has no default of its own; its keys have.
@@ -101,6 +106,6 @@ extension [Entry] {
     fileprivate var withMembers: [Entry] { flatMap { [$0] + $0.members.withMembers } }
 
     fileprivate var table: [String] {
-        markdownTable(["key", "type", "default", "reload", "meaning"], map(\.row)) + [""]
+        markdownTable(["key", "type", "default", "reload", "shared", "meaning"], map(\.row)) + [""]
     }
 }

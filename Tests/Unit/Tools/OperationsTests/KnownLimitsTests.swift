@@ -49,17 +49,4 @@ struct KnownLimitsTests {
             #expect(!text.contains("abandoned block"))
         }
     }
-
-    @Test func peersWithOutdatedFilesAreNamedWithoutDegradingTheRegion() throws {
-        let reports = try [PeerFixture.follower(1), .leader(), .follower(3)].map { peer in
-            var answer = try #require(peer.report.answer)
-            if peer.id < 3 { answer.status.raft.outdatedFile = "quorum 3, now 2" }
-            return StatusReply(target: peer.report.target, outcome: .success(answer))
-        }
-        let region = view(reports).regions[0]
-        #expect(region.verdict == .well && region.notices.count == 1)
-        #expect(
-            region.notices.first?.hasPrefix(
-                "the files of peers 1 and 2 are older than the members of the group (quorum 3, now 2)") == true)
-    }
 }

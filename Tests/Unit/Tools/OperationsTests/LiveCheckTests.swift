@@ -87,28 +87,14 @@ import Vocabulary
     }
 
     /// The file is only out of date, and nothing is wrong with the running group.
-    @Test func aFileFromBeforeTheMembersChangedGetsItsNewLines() throws {
+    @Test func aFileFromBeforeTheMembersChangedIsNoFinding() throws {
         let reports = [2, 3, 4].map { id -> StatusReply in
             var fixture = id == 2 ? PeerFixture.leader() : PeerFixture.follower(id)
             (fixture.members, fixture.membersIndex) = ([2, 3, 4], 93)
             return fixture.report
         }
-        var check = try check([missing(1)] + reports)
+        let check = try check([missing(1)] + reports)
         #expect(check.findings == [] && check.exitCode == 0, "\(check.findings)")
-        let file = try #require(check.outdated.first)
-        #expect(file.difference == "peers 1, 2 and 3, now 2, 3 and 4")
-        #expect(
-            file.lines.contains(#"    {"id": 2, "address": "10.0.0.2:8988", "api": "http://10.0.0.2:9988"},"#)
-                || file.lines.contains(#"    {"id": 2, "address": "10.0.0.2:8988"},"#), "\(file.lines)")
-        let renewed = Self.text.replacing("\"self\": 1", with: "\"self\": 2")
-            .replacing(
-                "{\"id\": 1, \"address\": \"10.0.0.1:8988\"}", with: "{\"id\": 4, \"address\": \"10.0.0.4:8988\"}")
-        #expect(try self.check(reports, renewed).outdated == [])
-        // Another file of the same region.
-        let other = ConfigurationLoader.load(bytes: Array(Self.text.utf8), file: "other.yaml", environment: [:])
-        check.compareMembers(try #require(other.directory))
-        #expect(check.outdated.map(\.file) == ["east.json", "other.yaml"])
-        #expect(check.outdated[1].lines.hasPrefix("leader_election_quorum_size: 2\npeers:\n  - {id: 2, address: "))
     }
 
     @Test func anUnreachableGroupExitsWith69() throws {

@@ -1,0 +1,87 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import Checks
+import CommandKit
+import HTTP
+import NIOCore
+import Vocabulary
+
+// What `prodha config`, `token` and `region` have in common. Any region's leader takes a change, and the others learn of it.
+
+extension OperationRunner {
+    /// The leader answers when the other peers have the change, or after this time.
+    fileprivate static let spreadMS: Int64 = 8_000
+
+    /// Like `perform`, in a region that has a leader.
+    /// - Parameter prefersActive: the active region is asked even if the command's own has a leader.
+    func performInAnyRegion(
+        _ request: OperationRequest, prefersActive: Bool = false, _ body: (Attempt) throws -> CommandResult
+    ) -> CommandResult {
+        var request: OperationRequest = request
+        if request.region == nil {
+            let led: [RegionView] = inspector.clusterView().regions.filter { $0.leaderStatus != nil }
+            request.region = (led.first { prefersActive && $0.isActive == true } ?? led.first)?.name
+        }
+        let patient: OperationRunner = OperationRunner(
+            inspector, timeoutMS: timeoutMS + Self.spreadMS, progress: progress, ask: ask, skipsChecks: skipsChecks)
+        return patient.perform(request) { attempt in
+            // The change is for all regions, so it does not matter which one is active.
+            attempt.run.remark = nil
+            return try body(attempt)
+        }
+    }
+}
+
+extension Attempt {
+    /// Requests a change of the shared configuration.
+    /// - Parameter state: what holds afterwards.
+    func change<Change>(_ endpoint: ConfigurationEndpoint<Change>, _ change: Change, state: String) throws
+        -> CommandResult
+    {
+        let reply: PeerReply = try post(endpoint, change, extraMS: OperationRunner.spreadMS)
+        let answer: ConfigurationChangeDocument = try answer(in: reply)
+        let pending: [String] = answer.pending.map { printable($0, limit: 80) }
+        guard answer.changed else { return run.unchanged("\(state) already", ["pending": pending]) }
+        let rest: String =
+            pending.isEmpty
+            ? "" : ". Not reached yet: \(enumeration(pending)); each takes the change when it hears of it"
+        return run.done(state + rest, ["pending": pending])
+    }
+}
+
+extension ClusterView {
+    /// The peers of all regions that have given a status.
+    var respondents: [PeerTarget] { regions.flatMap(\.respondents).map(\.report.target) }
+}
+
+extension Inspector {
+    /// Sends one request to each of these peers at the same time. Blocks like `wait(for:)`.
+    func ask(_ endpoint: some AnyEndpoint, body: [UInt8] = [], of peers: [PeerTarget]) -> [(PeerTarget, PeerReply)] {
+        peers.map { ($0, send(endpoint, to: $0, body: body)) }.map { peer, call in
+            (peer, PeerReply { try wait(for: call) })
+        }
+    }
+
+    /// The documents of all peers that answer.
+    /// - Throws: if no peer gives one.
+    func documents<Answer: Document>(_ endpoint: ReadEndpoint<Answer>, in view: ClusterView) throws(CommandError)
+        -> [(peer: PeerTarget, document: Answer)]
+    {
+        let replies: [(PeerTarget, PeerReply)] = ask(endpoint, of: view.respondents)
+        let documents: [(peer: PeerTarget, document: Answer)] = replies.compactMap { peer, reply in
+            reply.document().map { (peer, $0) }
+        }
+        guard documents.isEmpty else { return documents }
+        if view.isDenied { throw .tokenRefused(view.synopsis) }
+        if let denial = replies.first(where: { $0.1.kind == .denied }) { throw .tokenRefused(clause(denial.1.text)) }
+        guard let (peer, reply) = replies.first else { throw .refused(.noAnswer, view.synopsis, as: .unreachable) }
+        throw .refused(reply.cause, "\(peer.name): \(clause(reply.text)); if it runs an earlier version, upgrade it")
+    }
+}
+
+extension PeerReply {
+    func document<Answer: Document>() -> Answer? {
+        kind == .done ? answer.flatMap { try? Answer(json: $0.body.readableBytesView) } : nil
+    }
+}
