@@ -18,25 +18,33 @@ enum Base58 {
 
     /// So many digits, multiplied by a byte, fit into an `Int`.
     private static let digitsPerPass = 9
+    /// 58 to the power of `digitsPerPass`.
+    private static let groupBase: Int = 7_427_658_739_644_928
 
     /// Only for keys and signatures: the time grows with the square of the length.
     static func encode(_ bytes: [UInt8]) -> String {
         let zeros = bytes.prefix { $0 == 0 }.count
-        // The least significant digit comes first.
-        var digits: [UInt8] = []
+        // Each has `digitsPerPass` digits. The least significant comes first.
+        var groups: [Int] = []
+        groups.reserveCapacity(bytes.count / 6 + 1)
         for byte in bytes.dropFirst(zeros) {
-            var carry = Int(byte)
-            for index in digits.indices {
-                carry += Int(digits[index]) << 8
-                digits[index] = UInt8(carry % 58)
-                carry /= 58
+            var carry: Int = Int(byte)
+            for index in groups.indices {
+                (carry, groups[index]) = (carry + groups[index] << 8).quotientAndRemainder(dividingBy: groupBase)
             }
-            while carry > 0 {
-                digits.append(UInt8(carry % 58))
-                carry /= 58
+            if carry > 0 { groups.append(carry) }
+        }
+        var text: [UInt8] = []
+        text.reserveCapacity(groups.count * digitsPerPass + zeros)
+        for var group in groups {
+            for _ in 0..<digitsPerPass {
+                text.append(alphabet[group % 58])
+                group /= 58
             }
         }
-        let text = [UInt8](repeating: alphabet[0], count: zeros) + digits.reversed().map { alphabet[Int($0)] }
+        while text.last == alphabet[0] { text.removeLast() }
+        text += repeatElement(alphabet[0], count: zeros)
+        text.reverse()
         return String(decoding: text, as: UTF8.self)
     }
 

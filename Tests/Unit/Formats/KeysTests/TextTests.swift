@@ -51,6 +51,8 @@ import Testing
             ([], ""), ([0], "1"), ([0, 0, 1], "112"), ([57], "z"), ([58], "21"), ([255], "5Q"),
             (Array("Hello World!".utf8), "2NEpo7TZRRrLZSi2U"),
             ([0, 0, 0x28, 0x7f, 0xb4, 0xcd], "11233QC4"),
+            ([26, 99, 106, 144, 176, 121, 255], "zzzzzzzzz"), ([26, 99, 106, 144, 176, 122, 0], "2111111111"),
+            ([2, 184, 88, 64, 252, 29, 106, 72, 10, 231, 250, 36, 0, 0], "2111111111111111111"),
         ] as [([UInt8], String)])
     func bytesAreWrittenAndReadBack(bytes: [UInt8], text: String) throws {
         #expect(Base58.encode(bytes) == text)
