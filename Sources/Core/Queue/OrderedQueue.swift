@@ -427,16 +427,16 @@ public struct OrderedQueue: Sendable {
     }
 
     /// The reply is sent first: if this peer fails in between, it is sent twice instead of never.
-    mutating func finish(_ item: Item, _ ending: Ending, _ body: [UInt8], _ now: Instant) {
-        reply(to: item.delivery, body)
+    mutating func finish(_ item: Item, _ ending: Ending, _ body: @autoclosure () -> [UInt8], _ now: Instant) {
+        reply(to: item.delivery, body())
         if item.isAcknowledged { earlyAcknowledgements -= 1 } else { actions.append(.acknowledge(item.delivery.tag)) }
         if case .executed(let reply?, _) = item.phase { replyBytes -= reply.body.count }
         if item.isDoubtful { doubtfulCount -= 1 }
         actions.append(.done(item.id, ending, after: now - item.since))
     }
 
-    private mutating func reply(to delivery: Delivery, _ body: [UInt8]) {
+    private mutating func reply(to delivery: Delivery, _ body: @autoclosure () -> [UInt8]) {
         guard let queue = delivery.replyTo else { return }
-        actions.append(.publish(QueueReply(queue: queue, correlationID: delivery.correlationID, body: body)))
+        actions.append(.publish(QueueReply(queue: queue, correlationID: delivery.correlationID, body: body())))
     }
 }

@@ -89,8 +89,13 @@ private struct NodeosForm {
 
     var json: [UInt8] {
         let signatures = message.signatures.map { "\"\($0.text)\"" }.joined(separator: ",")
+        let compression: String =
+            switch message.compression {
+            case .none: "none"
+            case .zlib: "zlib"
+            }
         let json = """
-            {"signatures":[\(signatures)],"compression":"\(message.compression)",\
+            {"signatures":[\(signatures)],"compression":"\(compression)",\
             "packed_context_free_data":"\(Hex.encode(data))","packed_trx":"\(Hex.encode(message.transaction))"}
             """
         return Array(json.utf8)

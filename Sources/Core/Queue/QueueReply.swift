@@ -20,9 +20,8 @@ public struct QueueReply: Hashable, Sendable {
 
     /// The reply for a committed transaction: nodeos's response, or else its receipt, together with the block.
     static func committed(_ place: CommittedTransaction, _ reply: NodeosReply?) -> [UInt8] {
-        let known = NodeosReply(status: 202, body: Array(place.inNodeosForm.utf8))
         let trace = reply?.mayDescribe(place.block) == true ? reply : nil
-        let answer = trace?.adding(place.block) ?? known
+        let answer = trace?.adding(place.block) ?? NodeosReply(status: 202, body: Array(place.inNodeosForm.utf8))
         return (answer.adding(#""block_uuid":"\#(uuid(of: place.block.id))""#) ?? answer).body
     }
 
