@@ -112,7 +112,8 @@ extension Replica {
     /// The peers, including this one, whose files count as edited to this value.
     private func editors(to isActive: Bool) -> [PeerID] {
         // This runs after each step, and mostly no file was edited.
-        guard ownFlag != nil || flags.reported.values.contains(where: { $0 != nil }) else { return [] }
+        func asks(_ file: FlagState?) -> Bool { file.map { isEdit($0, to: isActive) } ?? false }
+        guard asks(ownFlag) || flags.reported.values.contains(where: asks) else { return [] }
         var files = flags.reported.compactMapValues { $0 }
         files[raft.id] = ownFlag
         let candidates = files.filter { isEdit($0.value, to: isActive) }
