@@ -10,7 +10,8 @@ import Raft
 package struct NodeosTurns<Call> {
     /// The most calls of clients at nodeos.
     static var places: Int { 64 }
-    /// While the queue has work, so many go together, and the next ones only after a rest.
+    /// Waiting calls need so many free places, because those that go together share the guard's judgement and a thread switch.
+    /// While the queue has work, no more go together, and the next ones only after a rest.
     static var batch: Int { 16 }
     /// The rest is this multiple of the time that the batch took, so the queue has nodeos to itself for two thirds of the time.
     static var restPerBatchTime: Int { 2 }
@@ -69,7 +70,7 @@ package struct NodeosTurns<Call> {
     package mutating func takeTurns(at now: Instant) -> Due {
         var due: Due = Due()
         while let first = waiting.first, first.until <= now { due.giveBack.append(waiting.removeFirst().call) }
-        var room: Int = Self.places - clientCalls
+        var room: Int = clientCalls + Self.batch <= Self.places ? Self.places - clientCalls : 0
         if queueCalls > 0 || now < queueIdleFrom ?? now {
             room = clientCalls == 0 && now >= restEnd ?? now ? Self.batch : 0
             if room > 0, !waiting.isEmpty { sharedSince = now }

@@ -12,10 +12,12 @@ import Testing
         var turns = NodeosTurns<Int>()
         for call in 0..<100 { turns.add(call, at: start) }
         #expect(turns.takeTurns(at: start).begin == Array(0..<64))
+        for _ in 0..<15 { turns.clientCallEnded(at: start) }
+        #expect(turns.takeTurns(at: start).begin.isEmpty, "they go together")
         turns.clientCallEnded(at: start)
-        #expect(turns.takeTurns(at: start).begin == [64])
+        #expect(turns.takeTurns(at: start).begin == Array(64..<80))
         let end = start + .milliseconds(500)
-        #expect(turns.nextWake(at: start) == end && turns.takeTurns(at: end).giveBack == Array(65..<100))
+        #expect(turns.nextWake(at: start) == end && turns.takeTurns(at: end).giveBack == Array(80..<100))
     }
 
     /// nodeos takes one call after the other. A message takes 1 ms, and there are always more calls of both kinds.
