@@ -5,8 +5,8 @@ import NIOCore
 
 /// The first handler of an unauthenticated connection. It passes the received bytes on in small pieces, each a job of a
 /// lane, and only when the handlers behind it ask to read. So whatever they do with the bytes is within the lane's
-/// share, and one read of 64 KiB cannot keep the loop busy with a thousand requests. The socket is not read while bytes
-/// wait.
+/// share, and one read of 64 KiB cannot keep the loop busy with a thousand requests. The socket is not read while more
+/// than one small piece waits.
 public final class PacedReads: ChannelDuplexHandler {
     public typealias InboundIn = ByteBuffer
     public typealias InboundOut = ByteBuffer
@@ -52,7 +52,11 @@ public final class PacedReads: ChannelDuplexHandler {
 
     public func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         if isExempt, waiting.isEmpty { return context.fireChannelRead(data) }
-        waiting.append(unwrapInboundIn(data))
+        let bytes: ByteBuffer = unwrapInboundIn(data)
+        // A client that waits for its response sends nothing meanwhile. Taking its socket out of the loop's poll, and putting it back,
+        // would cost two system calls for each request.
+        if waiting.isEmpty, bytes.readableBytes <= Self.pieceBytes.lowerBound { context.read() }
+        waiting.append(bytes)
         proceed()
     }
 

@@ -22,6 +22,15 @@ private final class Reader: ChannelDuplexHandler {
     func read(context: ChannelHandlerContext) { if wantsMore { context.read() } }
 }
 
+/// Counts how often the socket is asked to read.
+private final class SocketReads: ChannelOutboundHandler {
+    typealias OutboundIn = ByteBuffer
+
+    var count: Int = 0
+
+    func read(context: ChannelHandlerContext) { count += 1 }
+}
+
 @Suite struct PacedReadsTests {
     private func connect(_ reads: PacedReads, _ reader: Reader, on loop: EmbeddedEventLoop) throws -> EmbeddedChannel {
         let channel = EmbeddedChannel(handlers: [reads, reader], loop: loop)
@@ -94,6 +103,21 @@ private final class Reader: ChannelDuplexHandler {
         lane.add(run: {})
         loop.run()
         #expect(lane.waiting.jobs == 0)
+        loop.advanceTime(by: .hours(1))
+    }
+
+    @Test(arguments: [(sizes: [1024], reads: 1), (sizes: [1025], reads: 0), (sizes: [1, 1, 1], reads: 1)])
+    func theSocketIsReadOnlyWhileOneSmallPieceWaits(sizes: [Int], reads: Int) throws {
+        let (loop, socket): (EmbeddedEventLoop, SocketReads) = (EmbeddedEventLoop(), SocketReads())
+        let lane: Lane = slowLane(on: loop)
+        lane.charge(.seconds(1), to: Sender())
+        let channel: EmbeddedChannel = try connect(PacedReads(lane, sender: Sender()), Reader(), on: loop)
+        try channel.pipeline.syncOperations.addHandler(socket, position: .first)
+        for size in sizes {
+            channel.pipeline.fireChannelRead(ByteBuffer(repeating: 0, count: size))
+            channel.read()
+        }
+        #expect(socket.count == reads)
         loop.advanceTime(by: .hours(1))
     }
 
