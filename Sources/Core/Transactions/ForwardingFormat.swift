@@ -36,7 +36,7 @@ extension TransactionTracker.Outcome {
     }
 
     /// Nil if it is invalid. The reason is cut to 1024 bytes.
-    public init?(encoded: [UInt8]) {
+    public init?(encoded: [UInt8], readSlot: (String) -> BlockTimestamp? = { BlockTimestamp($0) }) {
         let text = { String(decoding: encoded.dropFirst().prefix(1024), as: UTF8.self) }
         switch encoded.first {
         case Self.notTakenCode: self = .notTaken(text())
@@ -44,7 +44,7 @@ extension TransactionTracker.Outcome {
         case Self.answeredCode where encoded.count >= 3:
             let status = Int(encoded[1]) | Int(encoded[2]) << 8
             guard (100...599).contains(status) else { return nil }
-            self = .answered(NodeosReply(status: status, body: Array(encoded[3...])))
+            self = .answered(NodeosReply(status: status, body: Array(encoded[3...]), readSlot: readSlot))
         default: return nil
         }
     }

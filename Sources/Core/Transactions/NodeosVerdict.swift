@@ -35,7 +35,8 @@ public struct NodeosReply: Hashable, Sendable {
     public var json: [UInt8]? { isWellFormed ? body : nil }
 
     /// Reads the whole body, whose length a transaction's sender chooses. Nothing reads it again.
-    public init(status: Int, body: [UInt8]) {
+    /// - Parameter readSlot: reads the trace's `block_time`.
+    public init(status: Int, body: [UInt8], readSlot: (String) -> BlockTimestamp? = { BlockTimestamp($0) }) {
         self.status = status
         self.body = body
         if (200..<300).contains(status) {
@@ -43,7 +44,7 @@ public struct NodeosReply: Hashable, Sendable {
             (verdict, isWellFormed, errorText) = (
                 trace.verdict, true, trace.hasFailed ? "its trace has an exception" : ""
             )
-            (errorCode, slot, blockNumber) = (trace.errorCode, trace.slot, trace.blockNumber)
+            (errorCode, slot, blockNumber) = (trace.errorCode, trace.time.flatMap(readSlot), trace.blockNumber)
         } else {
             let error = NodeosErrorBody(body)
             errorCode = error.exception.code.flatMap { UInt64(exactly: $0) }
@@ -89,7 +90,7 @@ public enum NodeosVerdict: Hashable, Sendable {
 /// What matters in a response with a status of success.
 private struct Trace {
     var id: TransactionID?
-    var slot: BlockTimestamp?
+    var time: String?
     var blockNumber: UInt32?
     var hasFailed: Bool = false
     var errorCode: UInt64?
@@ -118,7 +119,7 @@ private struct Trace {
             if scanner.null() { return }
             switch name {
             case "block_num": blockNumber = try scanner.integer()
-            case "block_time": slot = BlockTimestamp(try scanner.word())
+            case "block_time": time = try scanner.word()
             default:
                 var exception: JSONScanner = scanner
                 hasFailed = true

@@ -30,7 +30,7 @@ extension SocketAddress {
 
     /// The IP address. An IPv4 address that has arrived on an IPv6 socket is shown as IPv4.
     public var plainHost: String {
-        let host = ipAddress ?? ""
-        return host.contains(".") ? String(host.trimmingPrefix("::ffff:")) : host
+        let (host, mapped): (String, String) = (ipAddress ?? "", "::ffff:")
+        return host.hasPrefix(mapped) && host.contains(".") ? String(host.dropFirst(mapped.count)) : host
     }
 }

@@ -114,7 +114,7 @@ struct Forwarding {
                 query: Query(call.query),
                 headers: call.accept.map { ["accept": $0] } ?? [:], body: ByteBuffer(bytes: body))
             request.voucher = Access.Voucher(
-                permission: call.permission, from: printable(call.from, limit: 200),
+                permission: call.permission, from: call.from,
                 isAnonymous: call.anonymous ?? false)
             request.isTrusted = admission.live.access.isTrusted(request)
             // The other peer limits its reads. In a lane with this peer's own, the two could wait for each other.

@@ -7,12 +7,13 @@ import NIOCore
 import NIOHTTP1
 import Raft
 import Transport
+import Vocabulary
 
 /// Passes a request of the API to another peer of the group, over their link. Runs on the node's event loop.
 final class PeerRequests {
     let group: any Group
     private let live: LiveSettings
-    let calls: RecentHeads<ForwardedCall> = RecentHeads()
+    let calls: RecentHeads<ForwardedCall> = RecentHeads { $0.from = printable($0.from, limit: 200) }
     let answers: RecentHeads<ForwardedAnswer> = RecentHeads()
 
     init(group: any Group, live: LiveSettings) { (self.group, self.live) = (group, live) }

@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import NIOCore
 
 /// Packs and unpacks forwarded calls or answers. The heads of a client's reads are all the same, and their JSON would cost the loop of
 /// the lease more than all else, so the latest are remembered. Confined to one event loop.
@@ -9,7 +10,12 @@ final class RecentHeads<Head: Document> {
     private static var longest: Int { 512 }
 
     private var packed: [Head: [UInt8]] = [:]
-    private var unpacked: [[UInt8]: Head] = [:]
+    /// An array would be hashed byte by byte.
+    private var unpacked: [ByteBuffer: Head] = [:]
+    private let clean: (inout Head) -> Void
+
+    /// - Parameter clean: applied to each head that is unpacked.
+    init(clean: @escaping (inout Head) -> Void = { _ in }) { self.clean = clean }
 
     func pack(_ head: Head, with body: [UInt8]) -> [UInt8] {
         if let bytes: [UInt8] = packed[head] { return bytes + body }
@@ -20,10 +26,13 @@ final class RecentHeads<Head: Document> {
     }
 
     func unpack(_ bytes: ArraySlice<UInt8>) throws(MalformedDocument) -> (Head, body: ArraySlice<UInt8>) {
-        let start: [UInt8] = Array(bytes.prefix(Head.packedLength(atStartOf: bytes)))
-        let head: Head = if let known: Head = unpacked[start] { known } else { try Head.unpack(bytes).0 }
+        let start: ByteBuffer = ByteBuffer(bytes: bytes.prefix(Head.packedLength(atStartOf: bytes)))
+        let body: ArraySlice<UInt8> = bytes.dropFirst(start.readableBytes)
+        if let known: Head = unpacked[start] { return (known, body) }
+        var head: Head = try Head.unpack(bytes).0
+        clean(&head)
         if unpacked.count == Self.most { unpacked = [:] }
-        if start.count <= Self.longest { unpacked[start] = head }
-        return (head, bytes.dropFirst(start.count))
+        if start.readableBytes <= Self.longest { unpacked[start] = head }
+        return (head, body)
     }
 }

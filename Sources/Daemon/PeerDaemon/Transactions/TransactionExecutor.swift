@@ -35,6 +35,7 @@ final class TransactionExecutor {
     private let attachment: NodeosAttachment?
     private let http: HTTPClient
     private let nearHTTP: HTTPClient
+    let blockTimes: BlockTimes = BlockTimes()
     private var turns: NodeosTurns<Call> = NodeosTurns()
     private var areTurnsDue: Bool = false
     private lazy var timer: WakeTimer = WakeTimer(on: group.eventLoop) { [weak self] in self?.takeTurns() }
@@ -117,7 +118,7 @@ final class TransactionExecutor {
             }
             return reply
         }
-        http.eventLoop.execute { [replyLoop = self.http.eventLoop] in
+        http.eventLoop.execute { [replyLoop = self.http.eventLoop, blockTimes] in
             for (call, reply) in zip(calls, replies) {
                 client.relay(
                     call.path, body: ByteBuffer(bytes: call.body()), timeout: TimeAmount(TransactionTracker.nodeosTime),
@@ -125,7 +126,11 @@ final class TransactionExecutor {
                 ).whenComplete { answer in
                     @Sendable func read() {
                         reply.completeWith(
-                            answer.map { NodeosReply(status: Int($0.status.code), body: Array(buffer: $0.body)) })
+                            answer.map {
+                                NodeosReply(
+                                    status: Int($0.status.code), body: Array(buffer: $0.body), readSlot: blockTimes.slot
+                                )
+                            })
                     }
                     let isShort: Bool = (try? answer.get().body.readableBytes) ?? 0 <= Self.shortBytes
                     if isShort { read() } else { replyLoop.execute(read) }
@@ -151,7 +156,8 @@ final class TransactionExecutor {
     }
 
     private var run: PendingReply.Run {
-        PendingReply.Run(term: group.replica.raft.term, orphanedBlocks: attachment?.nodeosGuard.orphanedBlocks ?? 0)
+        PendingReply.Run(
+            term: group.replica.raft.hardState.term, orphanedBlocks: attachment?.nodeosGuard.orphanedBlocks ?? 0)
     }
 
     private var replyFacts: PendingReply.Facts {

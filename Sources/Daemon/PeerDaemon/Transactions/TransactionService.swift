@@ -269,7 +269,10 @@ final class TransactionService {
             PeerCall.transaction(call: call.code, body: body).encoded(), to: peer, timeout: TransactionTracker.peerTime
         )
         .hop(to: group.workers.replyLoop)
-        .map { Outcome(encoded: $0) ?? .unknown("peer \(peer) gave an answer that this one cannot read") }
+        .map { [blockTimes = executor.blockTimes] in
+            Outcome(encoded: $0, readSlot: blockTimes.slot)
+                ?? .unknown("peer \(peer) gave an answer that this one cannot read")
+        }
         .recover { error in
             if case CallError.notDelivered = error { return .notTaken("peer \(peer): \(error)") }
             return .unknown("peer \(peer): \(error)")
