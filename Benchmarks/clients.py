@@ -5,6 +5,8 @@
 Starts a sole producer from the files of `prodha setup`: one region with a plain API, or with --tls two regions, whose API has TLS. The
 control of a read is the follower's own nodeos. That of a transaction is a plain producer with as many nodeos as the group has.
 
+With haproxy installed, further rows have it in the place of the peers.
+
 Prints a Markdown table. The CPU times are those of the busiest peer and the busiest nodeos, for one successful request.
 """
 import argparse
@@ -13,6 +15,7 @@ import itertools
 import json
 import os
 import resource
+import shutil
 import statistics
 import sys
 import time
@@ -22,15 +25,17 @@ from functools import partial
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'Tests/Support/Python'))
+from client_paths import proxy
 from client_paths.deployment import Deployment, target
 from client_paths.large_blocks import fill
-from client_paths.load import Load, Target, run
+from client_paths.load import Load, Target, pipelined, run
 from client_paths.publisher import publish
 from harness import antelope, usage
+from harness.machine import Machine
 from harness.nodeos import Nodeos
 from harness.results import require, say
 from harness.waiting import until
-from harness.workspace import Workspace, program
+from harness.workspace import LOOPBACK, Workspace, program
 
 HEADING = (
     '| path | a second | plain nodeos | ratio | median ms | 99 % ms | refused | peer CPU ms | nodeos CPU ms | peak MB |\n'
@@ -39,6 +44,7 @@ FEW, MANY = 16, 1000
 SIZES = {'small': 8, 'large': 100_000}
 # Transactions are signed before the run, for at most these rates.
 MOST_RATES = {'small': 5000, 'large': 40}
+PROXY_PORT = 7000
 ACCOUNTS = [antelope.account(number) for number in range(100)]
 
 
@@ -70,10 +76,12 @@ class Benchmark:
     def node(self) -> Nodeos:
         return self.deployment.peer('leader').nodeos
 
+    def metered(self) -> contextlib.AbstractContextManager[None]:
+        peers = self.deployment.peers
+        return self.meter([peer.pid for peer in peers], [peer.nodeos.pid for peer in peers if not peer.is_witness])
+
     @contextlib.contextmanager
-    def metered(self) -> Iterator[None]:
-        peers = [peer.pid for peer in self.deployment.peers]
-        nodes = [peer.nodeos.pid for peer in self.deployment.peers if not peer.is_witness]
+    def meter(self, peers: list[int], nodes: list[int]) -> Iterator[None]:
         for pid in peers:
             Path(f'/proc/{pid}/clear_refs').write_text('5')
         before = {pid: usage.cpu_seconds(pid) for pid in peers + nodes}
@@ -83,7 +91,7 @@ class Benchmark:
         self.peak = max(usage.megabytes(pid, 'VmHWM') for pid in peers)
 
     def report(self, name: str, rate: float, control: float, count: int, load: Load | None = None) -> None:
-        """`count` has all requests that the last `metered` has seen."""
+        """`count` has all requests that the last `meter` has seen."""
         times = ['-', '-']
         if load and len(load.latencies) > 1:
             percentiles = statistics.quantiles(load.latencies, n=100, method='inclusive')
@@ -126,6 +134,26 @@ class Benchmark:
 
     def transaction_row(self, size: str, role: str, clients: int, name: str) -> None:
         self.compare(name, self.transactions(self.deployment.api(role), self.node(), size, clients), self.plain_transactions(size, clients))
+
+    def proxy_row(self, node: Nodeos, machines: list[Machine], load: Callable[[Target], Load], name: str) -> None:
+        """A proxy on each machine passes the requests to the one before it, and the first to `node`."""
+        plain, server, hops = self.rate(load(target(node))), (LOOPBACK, node.http), []
+        for machine in machines:
+            hops.append(proxy.Proxy(machine, machine.port(PROXY_PORT), server))
+            server = (machine.address, hops[-1].target.port)
+        measured = load(hops[-1].target)
+        run([measured], self.seconds, self.meter([hop.pid for hop in hops], [node.pid]))
+        for hop in hops:
+            hop.kill()
+        self.report(name, measured.rate, plain, len(measured.latencies), measured)
+
+    def proxy_read_row(self, call: str, roles: list[str], clients: int, name: str) -> None:
+        peers = [self.deployment.peer(role) for role in roles]
+        self.proxy_row(peers[0].nodeos, [peer.machine for peer in peers], lambda at: self.reads(at, call, clients), name)
+
+    def proxy_transaction_row(self, name: str) -> None:
+        node = self.deployment.plain
+        self.proxy_row(node, [node.machine], lambda at: self.transactions(at, node, 'small', MANY), name)
 
     def hold_queue(self, is_held: bool) -> None:
         leader = self.deployment.peer('leader')
@@ -188,6 +216,16 @@ class Benchmark:
         wrong = misplaced(node, [transaction for transaction, _ in bodies], first_block)
         print(f'| {name}: {wrong} of {len(bodies)} out of order | - | {load.rate:.0f} |' + ' - |' * 7, flush=True)
 
+    def pipeline_row(self, name: str) -> None:
+        """The most that keeps the order: all requests go over one connection, and none waits for an answer."""
+        node, at = self.deployment.plain, target(self.deployment.plain)
+        one_at_a_time = self.rate(self.plain_transactions('small', 1))
+        bodies, first_block = signed(node, 'small', int(MOST_RATES['small'] * self.seconds)), node.head()
+        rate = pipelined(at, [at.request('send_transaction', body) for _, body in bodies])
+        node.wait_for_blocks(2)
+        wrong = misplaced(node, [transaction for transaction, _ in bodies], first_block)
+        print(f'| {name}: {wrong} out of order; plain: one client | {rate:.0f} | {one_at_a_time:.0f} | {rate / one_at_a_time:.2f} |' + ' - |' * 6, flush=True)
+
     def block_row(self, name: str) -> None:
         def term() -> int:
             return self.deployment.peer('leader').get('status', 10)['raft']['term']
@@ -207,6 +245,10 @@ class Benchmark:
                 rows[f'{call}, {role}, {clients} clients with a token'] = partial(self.read_row, call, role, clients, True)
         for size, role, clients in itertools.product(SIZES, roles, (FEW, MANY)):
             rows[f'{size} transactions, {role}, {clients} clients'] = partial(self.transaction_row, size, role, clients)
+        if shutil.which(proxy.PROGRAM):
+            for call, hops, clients in itertools.product(('get_info', 'get_account', 'get_block'), (1, 2), (FEW, MANY)):
+                rows[f'{hops} haproxy, {call}, {clients} clients'] = partial(self.proxy_read_row, call, roles[:hops], clients)
+            rows[f'1 haproxy, small transactions, {MANY} clients'] = self.proxy_transaction_row
         count = int(2500 * self.seconds)
         rows['small messages'] = partial(self.queue_row, 'small', count)
         rows['large messages'] = partial(self.queue_row, 'large', 400)
@@ -214,6 +256,7 @@ class Benchmark:
         rows[f'mixed, also {FEW} readers'] = partial(self.mixed_row, True, count)
         for clients in (1, 2, 4):
             rows[f'order, {clients} calls at a time'] = partial(self.order_row, clients)
+        rows['order, pipelined'] = self.pipeline_row
         rows['largest blocks'] = self.block_row
         return rows
 

@@ -6,6 +6,7 @@ import socket
 import ssl
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
 from harness.machine import Machine
@@ -49,6 +50,14 @@ class Load:
     @property
     def rate(self) -> float:
         return len(self.latencies) / self.seconds if self.seconds else 0
+
+
+def content_length(head: bytes) -> int:
+    return int(head.lower().partition(b'content-length:')[2].split(None, 1)[0])
+
+
+def is_success(head: bytes) -> bool:
+    return head[9:10] == b'2'
 
 
 class Client:
@@ -97,12 +106,12 @@ class Client:
             head, end, data = self.start.partition(b'\r\n\r\n')
             if not end:
                 return False
-            self.missing = int(head.lower().partition(b'content-length:')[2].split(None, 1)[0])
+            self.missing = content_length(head)
         self.missing -= len(data)
         return self.missing == 0
 
     def count(self, is_whole: bool) -> None:
-        if is_whole and self.start[9:10] == b'2':
+        if is_whole and is_success(self.start):
             self.load.latencies.append(time.perf_counter() - self.sent_at)
         else:
             self.load.refusals += 1
@@ -138,3 +147,18 @@ def run(loads: list[Load], seconds: float, meter: contextlib.AbstractContextMana
                     del busy[number]
         for client in everybody:
             client.link.close()
+
+
+def pipelined(target: Target, requests: list[bytes]) -> float:
+    """Sends all requests over one connection without waiting for answers. Returns the rate of the answers."""
+    with ThreadPoolExecutor() as thread, target.connect() as link, link.makefile('rb') as stream:
+        link.settimeout(LONGEST_ANSWER_SECONDS)
+        start, sent = time.perf_counter(), thread.submit(link.sendall, b''.join(requests))
+        for _ in requests:
+            head = b''
+            while (line := stream.readline()).strip():
+                head += line
+            require('the request succeeds', is_success(head), head)
+            stream.read(content_length(head))
+        sent.result()
+        return len(requests) / (time.perf_counter() - start)
