@@ -321,7 +321,8 @@ public struct RegionWatch: Sendable {
     /// A new process cannot know whether its leader was frozen meanwhile. Call this until it knows its group's state.
     mutating func noticeStart(at now: Instant) { (startingAt, unawareAt) = (now, now) }
 
-    /// Call this after each step of a peer that does not lead. What it gets while it starts or returns can be of any age.
+    /// Call this in each step of a peer that does not lead, before it applies entries. What it gets while it starts or returns
+    /// can be of any age.
     mutating func noticeLog(endingAt logEnd: LogIndex, at now: Instant) {
         if unawareAt == now { lastEntryOfAbsence = logEnd }
     }

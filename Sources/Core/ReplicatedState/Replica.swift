@@ -360,7 +360,10 @@ public struct Replica: Sendable {
         noticeAbsence(at: now)
         var lastChange: LogIndex?
         var isWriting: Bool = false
-        for effect in raft.step(event, at: now) {
+        let effects: [Effect] = raft.step(event, at: now)
+        // An entry can arrive and be applied in one step, so its age must be known first.
+        if raft.role != .leader { regions.noticeLog(endingAt: raft.lastIndex, at: now) }
+        for effect in effects {
             switch effect {
             case .persist(let persist):
                 actions.append(.write(.persist(persist)))
@@ -393,7 +396,6 @@ public struct Replica: Sendable {
             membersInCore = state.membersAt
             drive(.members(members.raft), at: now)
         }
-        if raft.role != .leader { regions.noticeLog(endingAt: raft.lastIndex, at: now) }
         detectAbsence(at: now)
         bootstrapIfNew(at: now)
         followOtherRegions(at: now)
