@@ -161,8 +161,8 @@ final class Connection: ChannelInboundHandler {
             return false
         }
         let names = CertificateNames(certificate)
-        if role == .accepted, !isUp, let invitation = names.invitation { links.owner?.received(invitation) }
-        guard links.memberCertificates.mayGreet(names, listed: security.allowedSubjectNames) else {
+        let isInvited: Bool = !isUp && names.invitation.map { links.owner?.accepts($0) == true } == true
+        guard isInvited || links.memberCertificates.mayGreet(names, listed: security.allowedSubjectNames) else {
             refuse("the certificate of \(names) is not among the allowed subjects of peer \(links.settings.id)")
             return false
         }

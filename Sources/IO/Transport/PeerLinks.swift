@@ -37,8 +37,8 @@ public protocol PeerLinksOwner: AnyObject {
     func failedToReach(_ peer: PeerID, after length: Duration)
     /// The answer to a `StatusInquiry`; nil declines it.
     func statusForInquiry() -> [UInt8]?
-    /// A peer has connected with this in its certificate, which the group's CA has signed.
-    func received(_ invitation: PeerInvitation)
+    /// A peer has connected with this in its certificate, which the group's CA has signed. Returns whether it may greet.
+    func accepts(_ invitation: PeerInvitation) -> Bool
 }
 
 extension PeerLinksOwner {
@@ -46,7 +46,7 @@ extension PeerLinksOwner {
     public func refused(by _: PeerID, with _: LinkRefusal) {}
     public func failedToReach(_: PeerID, after _: Duration) {}
     public func statusForInquiry() -> [UInt8]? { nil }
-    public func received(_: PeerInvitation) {}
+    public func accepts(_: PeerInvitation) -> Bool { false }
 }
 
 /// The links from one peer to all others of its group. It connects again by itself. Used only on one event loop.

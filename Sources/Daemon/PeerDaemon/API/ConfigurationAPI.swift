@@ -86,6 +86,13 @@ struct ConfigurationAPI: APISection {
         if let error = findings.first(where: { $0.severity == .error }) {
             throw refused("with the file of peer \(group.settings.region)/\(group.id): \(error.sentence)")
         }
+        if let site = (try? live.file.applying(new))?.preferredSite,
+            site != (try? live.file.applying(old))?.preferredSite,
+            !group.replica.groupMembers.members.contains(where: { $0.site == site && !$0.isWitness })
+        {
+            throw refused(
+                "no peer of \(group.settings.region) with a nodeos is in site \(site); see prodha member list")
+        }
         return settings(new, warnings: findings.map(\.sentence))
     }
 

@@ -152,14 +152,24 @@ final class Membership {
         return change(.add(.init(peer)), announcing: item, act)
     }
 
-    /// Lets the leader add the peer whose certificate has the operator's invitation. Only a group whose own certificates
-    /// are named as `prodha setup` names them takes one, because another CA may also sign for people who are no operators.
-    func accept(_ invitation: PeerInvitation) {
+    /// Whether the invitation is for a peer that this one does not know yet. It may have joined with an entry that this peer
+    /// lacks, and may be the only one that can send that entry. If this peer leads, it adds the other one.
+    ///
+    /// Only a group whose certificates are named as `prodha setup` names them takes invitations, because another CA may
+    /// also sign for people who are no operators.
+    func accepts(_ invitation: PeerInvitation) -> Bool {
         let own: SharedConfiguration.PeerKey = .init(region: group.settings.region, id: group.id.value)
-        guard group.isLeader, invitation.region == own.region,
-            PeerID(invitation.id) > group.replica.groupMembers.highestID,
-            live.configuration.tls?.allowedSubjectNames.contains(own.usualCertificateName) == true, !isInviting
-        else { return }
+        let highest: PeerID = group.links?.settings.highestID ?? group.replica.groupMembers.highestID
+        guard invitation.region == own.region, PeerID(invitation.id) > highest,
+            live.configuration.tls?.allowedSubjectNames.contains(own.usualCertificateName) == true
+        else { return false }
+        // Deferred, because the links are in the middle of a call.
+        group.eventLoop.assumeIsolated().execute { self.add(invited: invitation) }
+        return true
+    }
+
+    private func add(invited invitation: PeerInvitation) {
+        guard group.isLeader, PeerID(invitation.id) > group.replica.groupMembers.highestID, !isInviting else { return }
         func refuse(_ why: String) {
             group.problems.log(.invitation, at: Clock.now(), "peer \(invitation.id) cannot join yet: \(why)")
         }

@@ -99,7 +99,7 @@ extension RunningPeer: PeerLinksOwner {
         survivors.refusal(of: greeting) ?? sync.refusal(of: greeting)
     }
 
-    func received(_ invitation: PeerInvitation) { membership.accept(invitation) }
+    func accepts(_ invitation: PeerInvitation) -> Bool { membership.accepts(invitation) }
 
     func refused(by peer: PeerID, with refusal: LinkRefusal) { survivors.refused(by: peer, with: refusal) }
 

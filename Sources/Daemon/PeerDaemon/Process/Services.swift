@@ -82,6 +82,13 @@ final class Services {
             node.problems.update(.certificate(use), holds: false, at: Clock.now())
             node.logger.notice("the certificate for \(use.audience) is \(certificate.subject)")
         }
+        if live.shared.settings[SharedSettings.outsideNodesKey] != nil,
+            file.nodeos.p2p?.peers != live.file.nodeos.p2p?.peers
+        {
+            node.logger.warning(
+                "the group's outside nodes replace those of the file; change them with prodha config set nodeos.p2p.peers"
+            )
+        }
         live.file = file
         // Once the log has the members, the file's list only gives addresses, so it needs no restart.
         if node.replica.state.members != nil, file.selfPeer?.listeningPort == live.running.selfPeer?.listeningPort {

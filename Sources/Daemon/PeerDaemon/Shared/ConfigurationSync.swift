@@ -88,6 +88,8 @@ final class ConfigurationSync {
         }
         store()
         onChange()
+        // The question tells each peer this digest, for which the answer to an operator may be waiting.
+        group.eventLoop.assumeIsolated().execute(askLinkedPeers)
     }
 
     /// The other peers need it only once the group has tokens of its own.
@@ -126,11 +128,15 @@ final class ConfigurationSync {
 
     func runPeriodicTasks() {
         if mustStore { store() }
-        for peer in group.others where group.isLinked(to: peer) && !outdatedPeers.contains(peer) { ask(peer) }
+        askLinkedPeers()
         guard group.isLeader, outdatedPeers.isEmpty, !live.shared.isEmpty,
             group.replica.proposedConfiguration != live.shared
         else { return }
         group.perform { [shared = live.shared] in $0.adopt(shared, at: $1) }
+    }
+
+    private func askLinkedPeers() {
+        for peer in group.others where group.isLinked(to: peer) && !outdatedPeers.contains(peer) { ask(peer) }
     }
 
     private func ask(_ peer: PeerID) {
