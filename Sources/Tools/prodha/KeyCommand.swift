@@ -52,7 +52,7 @@ struct KeyOptions: ParsableArguments {
         _ target: TargetOptions, restart: String? = nil, isForced: Bool = false,
         _ change: (MachineKeys) throws -> KeyReport
     ) throws {
-        let (file, inspector) = try target.ownMachine()
+        let (file, inspector) = try target.ownMachine(selfID: selfID)
         var options = MachineKeys.Options()
         (options.selfID, options.nodeosConfig, options.wait) = (selfID, nodeosConfig, wait.duration)
         (options.restart, options.reload, options.isForced) = (restart, reload, isForced)

@@ -24,8 +24,9 @@ struct OwnPeerOptions: ParsableArguments {
     }
 
     func resolved() throws -> (file: String, id: Int?, inspector: Inspector) {
-        let (file, inspector) = try targetOfGroup().ownMachine()
-        return (file, instance.flatMap { Int($0) }, inspector)
+        let id: Int? = instance.flatMap { Int($0) }
+        let (file, inspector) = try targetOfGroup().ownMachine(selfID: id)
+        return (file, id, inspector)
     }
 }
 

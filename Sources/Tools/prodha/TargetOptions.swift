@@ -1,11 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import ArgumentParser
+import Checks
 import CommandKit
 import Configuration
 import Glibc
 import Operations
 import POSIX
+import Setup
 
 /// The options of every command that calls peers.
 struct TargetOptions: ParsableArguments {
@@ -52,12 +54,22 @@ struct TargetOptions: ParsableArguments {
     }
 
     /// For a command that changes the files of this machine.
-    func ownMachine() throws -> (file: String, inspector: Inspector) {
+    /// - Parameter selfID: if the command line names this machine's peer.
+    func ownMachine(selfID: Int?) throws -> (file: String, inspector: Inspector) {
         let source = try source()
         let inspector = try inspector(for: source)
         if let denial = source.deniedFile ?? denial { throw CommandError.cannotWrite("\(denial)") }
         guard let file = source.file else {
             throw ValidationError("this changes the files of this machine, so run it as root there, or give --config")
+        }
+        if let name = choice.peerName {
+            let (own, _): (Configuration, String) = try PeerFiles.load(file, selfID: selfID)
+            let named: PeerTarget = try self.inspector(for: group()).locate(name).peer
+            guard named.region == own.regionName, named.id == own.selfID else {
+                throw CommandError.usage(
+                    "--peer names \(named.label), and this command acts only on the machine that it runs on, that of "
+                        + "\(own.regionName)/\(own.selfID); run it on the other machine")
+            }
         }
         return (file, inspector)
     }
