@@ -62,7 +62,7 @@ extension Check {
             "timings", .fault, about: .group, label: "timings too short",
             promise: "a round trip to a quorum is short enough for an election",
             remedy:
-                "write a longer election_timeout_lower_bound_ms and leadership_expiry_ms into every file, and restart the peers",
+                "set a longer election_timeout_lower_bound_ms and leadership_expiry_ms with prodha config, and restart the peers",
             alert: nil
         ) { facts in facts.withRegion { [$0.slowRoundTrip] } },
         Check(

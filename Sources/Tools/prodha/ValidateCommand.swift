@@ -202,11 +202,14 @@ struct ValidateCommand: Command, SessionCommand {
                 .directory(directory, result.configuration, environment: environment), timeout: timeout.duration,
                 credentials.choice)
             let (region, inspection) = (directory.regionName, inspector.inspectAndWait())
+            let hasShared: Bool = inspection.reports.latestShared != nil
+            let group: GroupSettingsView? = hasShared ? try? inspector.groupSettings() : nil
+            func asItRuns(_ file: Configuration) -> Configuration { group?.applied(to: file) ?? file }
             checks.append(
                 LiveCheck(
-                    directory, result.configuration, inspection,
+                    directory, result.configuration.map(asItRuns), inspection,
                     settings: inspector.settings(of: region, in: inspection),
-                    otherFiles: whole.filter { $0.regionName == region && $0.file != file }))
+                    otherFiles: whole.filter { $0.regionName == region && $0.file != file }.map(asItRuns)))
         }
         for file in files {
             guard let (own, unread) = PeerFiles.unreadConfigFile(beside: file, selfID: selfID),

@@ -68,6 +68,8 @@ final class Findings {
     var isTaurusFile = false
     /// Whether referenced files must be readable. False for tools, which may run on any machine.
     var checksFiles = false
+    /// The keys whose values are the group's, and not the file's.
+    var keysOfGroup: Set<String> = []
     private(set) var hasErrors = false
     private var diagnostics: [Diagnostic] = []
     private var leftOut = 0

@@ -22,7 +22,9 @@ extension ConfigurationRules {
                 findings.warn(key, "peer \(peer.id) has no site, and other peers have", "give it a site")
             }
         }
+        // The group's value is about the present members, whose sites the file may lack.
         if let home = configuration.preferredSite, findings.isValid("preferred_site"),
+            !findings.keysOfGroup.contains("preferred_site"),
             sites[home]?.allSatisfy(\.isWitness) ?? true
         {
             let names = Set(peers.filter { !$0.isWitness }.compactMap(\.site)).sorted().map(\.quoted)

@@ -156,6 +156,7 @@ extension Configuration {
         }
         let findings: Findings = Findings(file: file)
         findings.isTaurusFile = asTaurusFile
+        findings.keysOfGroup = Set(settings.keys.filter { source.document?[SharedSettings.path($0)] == nil })
         return ConfigurationLoader.load(
             document, findings: findings, overrides: .init(selfID: selfID, dataDirectory: dataDirectory),
             environment: source.environment)

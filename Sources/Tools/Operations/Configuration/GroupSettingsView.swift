@@ -32,6 +32,11 @@ public struct GroupSettingsView: Sendable {
         (documents.first?.settings ?? []).compactMap { setting in setting.groupValue.map { (setting.key, $0) } }
     }
 
+    /// A file as its peer would run it.
+    public func applied(to file: Configuration) -> Configuration {
+        (try? file.applying(Dictionary(groupValues.map { ($0.key, SharedSettings.text(of: $0.value)) }) { $1 })) ?? file
+    }
+
     /// The lines that `prodha config edit` shows.
     public var editableText: String {
         let set: [String] = groupValues.map { "\($0.key): \(SharedSettings.text(of: $0.value))" }

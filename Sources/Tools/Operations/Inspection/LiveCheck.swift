@@ -47,7 +47,8 @@ public struct LiveCheck: Hashable, Sendable {
         }
         for answer in answers { compare(answer, directory, configuration) }
         let files = [configuration].compactMap(\.self) + otherFiles
-        let running = RunningSettings(running: settings, files: files, peers: directory.peers)
+        var running = RunningSettings(running: settings, files: files, peers: directory.peers)
+        running.hasSharedConfiguration = reports.latestShared != nil
         for (check, text) in settings.isEmpty ? [] : running.differences {
             add(
                 check, nil, text,
@@ -56,7 +57,8 @@ public struct LiveCheck: Hashable, Sendable {
         timings = TimingAdvice(answers.map(\.status))
         if let timings, timings.isUrgent {
             add(
-                .fileTimings, nil, timings.text, "write them into every file, and restart the peers one after the other"
+                .fileTimings, nil, timings.text,
+                "set them with prodha config, and restart the peers one after the other"
             )
         }
         if let text = versionDifference(answers.map { ($0.id, $0) }, naming: peerNames) {

@@ -18,6 +18,10 @@ struct RunningSettings {
     /// `LiveCheck` has rules of its own for the members, and the default data directory depends on the peer's environment.
     private static let leftOut: Set = ["peers", "leader_election_quorum_size", "joins", "data_dir"]
 
+    /// Once the group has a shared configuration, these lists are only where a peer starts.
+    private static let startingLists: Set<String> = ["regions", "allowed_ssl_subject_names", "nodeos.p2p.peers"]
+
+    var hasSharedConfiguration: Bool = false
     private var sources: [Source]
     /// Where the group's own gates listen.
     private let gates: Set<HostPort>
@@ -47,17 +51,17 @@ struct RunningSettings {
             own.settings.p2p?["peers"] = outside.map(JSONValue.array)
             return own
         }
-        let shared = Self.compare(all).filter { !$0.difference.isOfMachine }
+        let shared = compare(all).filter { !$0.difference.isOfMachine }
         let ofMachines = sources.filter { $0.file != nil }.flatMap { file in
-            Self.compare(sources.filter { $0.file == nil && $0.peer == file.peer } + [file])
+            compare(sources.filter { $0.file == nil && $0.peer == file.peer } + [file])
         }
         let rest = ofMachines.filter { own in !shared.contains { $0.difference.key == own.difference.key } }
         return (shared + rest).map { (Self.check(of: $0.difference.key), $0.text) }
     }
 
-    private static func compare(_ sources: [Source]) -> [(difference: SettingDifference, text: String)] {
+    private func compare(_ sources: [Source]) -> [(difference: SettingDifference, text: String)] {
         let differences = SettingDifference.all(among: sources.map(\.settings)) { index, key in
-            leftOut.contains(key)
+            Self.leftOut.contains(key) || hasSharedConfiguration && Self.startingLists.contains(key)
                 || sources[index].isWitness && ["nodeos", "amqp", "external_producer_control"].contains(key)
         }
         return differences.map { difference in
