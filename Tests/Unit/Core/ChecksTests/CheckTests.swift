@@ -160,6 +160,14 @@ import Vocabulary
             "one_process", "10.0.0.3 and 10.0.0.9: one is a copy",
             Group { $0.peers[0].evidence.links = [.init(peer: 3, copies: ["10.0.0.3:1", "10.0.0.9:2"])] }
         ),
+        (
+            "shared_configuration", "the shared configuration of peers 2 and 3 differs",
+            Group { $0.peers[0].shared = .init(digest: "ab", version: 1) }
+        ),
+        (
+            "shared_configuration", "ignores the group's settings",
+            Group { $0.everywhere { $0.shared = .init(digest: "ab", version: 1, problem: "no such site") } }
+        ),
         ("independent", "only usable finalizer key", Group { $0.everywhere { $0.nodeos?.finalizerActivation = nil } }),
         (
             "snapshots", "no peer keeps a snapshot",

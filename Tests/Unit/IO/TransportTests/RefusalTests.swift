@@ -123,19 +123,19 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
 
     @Test func aNewerWireVersionIsRefused() async throws {
         try await expectRefusal(
-            "peer 2 speaks wire version 9 to 10 and peer 1 8: update the older one", settings(1),
+            "peer 2 speaks wire version 10 to 11 and peer 1 8 to 9: update the older one", settings(1),
             { settings(2, ports: [1: $0]) },
             greetsSecond: {
                 $0.with {
-                    $0.wireVersion = 10
-                    $0.lowestWireVersion = 9
+                    $0.wireVersion = 11
+                    $0.lowestWireVersion = 10
                 }
             })
     }
 
     @Test func anOlderWireVersionIsRefused() async throws {
         try await expectRefusal(
-            "peer 2 speaks wire version 2 and peer 1 8: update the older one", settings(1),
+            "peer 2 speaks wire version 2 and peer 1 8 to 9: update the older one", settings(1),
             { settings(2, ports: [1: $0]) },
             greetsSecond: {
                 $0.with {
@@ -147,11 +147,11 @@ private func attempts(_ peer: PeerHandle) async throws -> Int { try await peer.o
 
     /// The dialled side already has its link up, and must still learn the reason.
     @Test func aRefusalByTheDiallingSideEndsTheLink() async throws {
-        let reason = "peer 1 speaks wire version 9 and peer 2 8: update the older one"
+        let reason = "peer 1 speaks wire version 10 and peer 2 8 to 9: update the older one"
         let one = try await PeerHandle.make(settings(1)) {
             $0.with {
-                $0.wireVersion = 9
-                $0.lowestWireVersion = 9
+                $0.wireVersion = 10
+                $0.lowestWireVersion = 10
             }
         }
         let port = try await one.start()

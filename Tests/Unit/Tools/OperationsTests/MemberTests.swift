@@ -226,7 +226,7 @@ private final class FakeGroup: Sendable {
             view.headline
                 == "east is producing, peer 2 leads, 3 of 3 up, peer 3 has no links to a quorum without the leader")
         #expect(view.regions[0].disagreements.isEmpty)
-        #expect(view.regions[0].notices.contains { $0.contains("validate --live") })
+        #expect(view.regions[0].notices.isEmpty)
         let lines = StatusScreen(width: 120).lines(view)
         #expect(lines.contains { $0.contains(" 4 ") && $0.contains("joining") }, "\(lines)")
         #expect(!lines.contains { $0.contains("10.0.0.1") }, "\(lines)")

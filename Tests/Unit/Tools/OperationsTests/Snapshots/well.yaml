@@ -176,7 +176,6 @@ regions:
               held: false
               remaining_ms: 0
             members_index: 0
-            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
@@ -324,7 +323,6 @@ regions:
               held: true
               remaining_ms: 712
             members_index: 0
-            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: leader
@@ -472,7 +470,6 @@ regions:
               held: false
               remaining_ms: 0
             members_index: 0
-            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
@@ -687,7 +684,6 @@ regions:
               held: true
               remaining_ms: 712
             members_index: 0
-            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: leader
@@ -835,7 +831,6 @@ regions:
               held: false
               remaining_ms: 0
             members_index: 0
-            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
@@ -983,7 +978,6 @@ regions:
               held: false
               remaining_ms: 0
             members_index: 0
-            outdated_file: null
             preferred_site: null
             quorum_size: 2
             role: follower
