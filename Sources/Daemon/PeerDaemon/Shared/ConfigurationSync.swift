@@ -92,11 +92,10 @@ final class ConfigurationSync {
         group.eventLoop.assumeIsolated().execute(askLinkedPeers)
     }
 
-    /// The other peers need it only once the group has tokens of its own.
+    /// The other peers need it if this machine's token is revoked, or is not in their files. It is never the first entry,
+    /// because that one ends the way back to 0.6.0.
     private func ownRootToken(in shared: SharedConfiguration) -> [SharedConfiguration.Entry] {
-        guard let hash = live.access.rootTokenHash,
-            shared.items.contains(where: { if case .token = $0 { true } else { false } })
-        else { return [] }
+        guard let hash = live.access.rootTokenHash, !shared.isEmpty else { return [] }
         let own: PeerKey = key(of: group.id)
         let act: OperatorAct = OperatorAct(
             operation: "root-token-\(hash)", who: OperatorAct.prodha, from: "peer \(own)", reason: "",
