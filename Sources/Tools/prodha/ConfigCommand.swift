@@ -85,7 +85,7 @@ struct ConfigSetCommand: ConfigurationCommand {
                 String.init)
             let key: String = Scrubber.quotable(parts[0])
             guard let text = parts.count == 2 ? parts[1] : rest.popFirst() else {
-                throw ValidationError("\(printable(key)) needs a value; prodha config unset removes one")
+                throw ValidationError("\(printable(key)) needs a value; use unset to remove one")
             }
             guard !settings.contains(where: { $0.key == key }) else {
                 throw ValidationError("\(printable(key)) is given twice")

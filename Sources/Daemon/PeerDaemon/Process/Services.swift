@@ -86,7 +86,7 @@ final class Services {
             file.nodeos.p2p?.peers != live.file.nodeos.p2p?.peers
         {
             node.logger.warning(
-                "the group's outside nodes replace those of the file; change them with prodha config set nodeos.p2p.peers"
+                "the group's outside nodes replace those of the file; change them with: prodha config edit"
             )
         }
         live.file = file

@@ -186,8 +186,8 @@ public struct FolderChange {
 
     private static func hostInUse(by known: GroupPlan.Machine) -> CommandError {
         .usage(
-            "\(known.address.host) is the machine of \(known.name) already; its archive reinstalls it. If prodha member "
-                + "remove has removed that peer, give --replace \(known.name) --accept \(SetupConsent.removedPeer.rawValue)"
+            "\(known.address.host) is the machine of \(known.name) already; its archive reinstalls it. If the group "
+                + "has removed that peer, give --replace \(known.name) --accept \(SetupConsent.removedPeer.rawValue)"
         )
     }
 
