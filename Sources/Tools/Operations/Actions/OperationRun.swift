@@ -40,8 +40,8 @@ final class OperationRun {
     }
 
     /// Selects the region of the next attempt.
-    func attempt(at view: ClusterView, naming peer: PeerName?) throws -> Attempt {
-        request.region = try view.regionName(of: peer, given: request.region)
+    func attempt(at view: ClusterView, naming peer: PeerName?, in chosenRegion: String?) throws -> Attempt {
+        request.region = try view.regionName(of: peer, given: chosenRegion ?? request.region)
         guard let region = view.region(named: request.region) else {
             let error: CommandError = view.unknown(request.region ?? "")
             if view.verdict == .unreachable, error.kind == .unreachable { throw Attempt.Retry() }

@@ -64,10 +64,13 @@ public final class OperationRunner: Sendable {
 
     /// Runs a command that needs the leader. Each attempt gets a new view of the cluster, until one returns a result or
     /// throws a `CommandError`, or the time is over.
-    /// - Parameter peer: the one that the operator has named. Its name can select the region.
-    func perform(_ request: OperationRequest, naming peer: PeerName? = nil, _ body: (Attempt) throws -> CommandResult)
-        -> CommandResult
-    {
+    /// - Parameters:
+    ///   - peer: the one that the operator has named. Its name can select the region.
+    ///   - chooseRegion: for a command that any region can take. Nil keeps the region of the last attempt.
+    func perform(
+        _ request: OperationRequest, naming peer: PeerName? = nil,
+        chooseRegion: (ClusterView) -> String? = { _ in nil }, _ body: (Attempt) throws -> CommandResult
+    ) -> CommandResult {
         let run: OperationRun = OperationRun(request, by: self)
         progress("asking the peers who leads")
         // A question to the operator or a turn moves the deadline, so the run keeps it.
@@ -78,7 +81,7 @@ public final class OperationRunner: Sendable {
             // A rejected token would be rejected again.
             if view.isDenied { return .done(run.result(run.lastObstacle(in: view))) }
             do {
-                let attempt: Attempt = try run.attempt(at: view, naming: peer)
+                let attempt: Attempt = try run.attempt(at: view, naming: peer, in: chooseRegion(view))
                 return .done(try attempt.resultInHistory() ?? body(attempt))
             } catch is Attempt.Retry where ContinuousClock.now < run.deadline {
                 let obstacle: String = run.obstacle?.reason ?? view.synopsis

@@ -13,19 +13,20 @@ extension OperationRunner {
     /// The leader answers when the other peers have the change, or after this time.
     fileprivate static let spreadMS: Int64 = 8_000
 
-    /// Like `perform`, in a region that has a leader.
+    /// Like `perform`, in a region that has a leader at each attempt. A change may be repeated in another region, because
+    /// equal entries merge.
     /// - Parameter prefersActive: the active region is asked even if the command's own has a leader.
     func performInAnyRegion(
         _ request: OperationRequest, prefersActive: Bool = false, _ body: (Attempt) throws -> CommandResult
     ) -> CommandResult {
-        var request: OperationRequest = request
-        if request.region == nil {
-            let led: [RegionView] = inspector.clusterView().regions.filter { $0.leaderStatus != nil }
-            request.region = (led.first { prefersActive && $0.isActive == true } ?? led.first)?.name
+        func ledRegion(in view: ClusterView) -> String? {
+            guard request.region == nil else { return nil }
+            let led: [RegionView] = view.regions.filter { $0.leaderStatus != nil }
+            return (led.first { prefersActive && $0.isActive == true } ?? led.first)?.name
         }
         let patient: OperationRunner = OperationRunner(
             inspector, timeoutMS: timeoutMS + Self.spreadMS, progress: progress, ask: ask, skipsChecks: skipsChecks)
-        return patient.perform(request) { attempt in
+        return patient.perform(request, chooseRegion: ledRegion) { attempt in
             // The change is for all regions, so it does not matter which one is active.
             attempt.run.remark = nil
             return try body(attempt)

@@ -29,7 +29,9 @@ extension OperationRunner {
                 settings.map { setting in "\(setting.key) is \(setting.value?.settingText ?? "unset")" })
             var result: CommandResult = try attempt.change(
                 Endpoints.setSettings, SettingsRequest(settings), state: "in the group, \(state)")
-            let stale: [String] = after.rows.filter(\.setting.needsRestart).flatMap(\.peers).uniqued()
+            let stale: [String] = after.rows.filter { row in
+                row.setting.needsRestart && settings.contains { $0.key == row.setting.key }
+            }.flatMap(\.peers).uniqued()
             result.facts = result.facts.updated(with: ["needs_restart": stale])
             if !stale.isEmpty {
                 result.message +=
