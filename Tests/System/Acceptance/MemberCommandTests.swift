@@ -137,8 +137,8 @@ extension Acceptance {
                 try #require(ids == ["3", "4", "5", "6"], "\(list)")
                 let check = try await Program.run(
                     ["validate", "--live", try cluster.peer(3).configurationFile.path], in: cluster.directory)
-                try #require(check.output.contains("peers 1, 2 and 3, now 3, 4, 5 and 6"), "\(check)")
-                try #require(check.output.contains("\"leader_election_quorum_size\": 3,"), "\(check)")
+                // The file's list is only where a peer starts, so it needs no edit.
+                try #require(check.ending == .exit(0) && !check.output.contains("quorum_size"), "\(check)")
                 try await eventually("the group is healthy") { try await run(cluster, ["status"]).ending == .exit(0) }
                 let head = try #require(try await cluster.leader().head())
                 try await cluster.allReach(head.number)

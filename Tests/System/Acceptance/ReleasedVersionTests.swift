@@ -80,6 +80,8 @@ extension Acceptance {
                 try returning.wipe()
                 try await Release.start([returning])
                 try await returning.says("runs a version without the shared configuration: upgrade prodha")
+                try #require(try await returning.terminate() == .exit(0))
+                try await returning.startAndServe()
             }
         }
 
