@@ -48,7 +48,7 @@ extension Acceptance {
             (
                 .nothing, "GET",
                 ["/health/live", "/health/ready", "/health/leader"]
-                    + own("region region/head region/outline region/refusals")
+                    + own("region region/head region/outline region/refusals region/configuration")
             ),
             (
                 .nothing, "POST",
@@ -61,14 +61,15 @@ extension Acceptance {
             ),
             (.reading, "POST", own("check_block")),
             (.reading, "GET", own("snapshots")),
-            (.inspecting, "GET", own("configuration daemon_log block_id")),
-            (.operating, "GET", own("snapshots/content")),
+            (.inspecting, "GET", own("configuration config daemon_log block_id")),
+            (.operating, "GET", own("snapshots/content tokens")),
             (.operating, "POST", own("snapshots/create reinit/report")),
             (.operating, "GET", ["/v1/producer_ha/take_leadership", "/v1/amqp_trx/start", "/v1/amqp_trx/stop"]),
             (.operating, "POST", own("commit_block maintenance transfer member/add member/remove")),
             (.operating, "POST", own("region/pause region/resume region/deactivate region/activate region/rebase")),
             (.operating, "POST", own("region/confirm region/switch/begin region/switch/end")),
             (.operating, "POST", own("member/set survive rejoin loss/discard")),
+            (.operating, "POST", own("config/check config/set token/add token/revoke region/add region/remove")),
         ]
 
         private func giveTokens(to peers: [Peer]) throws {

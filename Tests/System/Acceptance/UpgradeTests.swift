@@ -30,7 +30,7 @@ extension Acceptance {
                         try #require(try await version(of: peer) == "\(old)+next")
                         // Its messages have the additional field only on links between two peers of the next version.
                         for other in cluster.others(than: peer) {
-                            let common = upgraded.contains(other.id) ? 9 : 8
+                            let common = upgraded.contains(other.id) ? 10 : 9
                             try await peer.says("linked to peer \(other.id) .*wire_version=\(common)")
                         }
                         upgraded.insert(peer.id)
@@ -58,7 +58,7 @@ extension Acceptance {
             }
         }
 
-        @Test(arguments: [("alone", 9), ("before", 7)])
+        @Test(arguments: [("alone", 10), ("before", 7)])
         func aWireFormatThatOnlyOneSideKnowsIsRefusedByBoth(claim: String, version: Int) async throws {
             try await withCluster(.calm) { cluster in
                 try await cluster.start()
@@ -68,8 +68,8 @@ extension Acceptance {
                     try await upgraded.start(
                         environment: ["PRODHA_CLAIM": claim], program: try Program.nextVersion())
                     let reason =
-                        "peer \(upgraded.id) speaks wire version \(version) and peer .* 8: update the older one|"
-                        + "peer .* speaks wire version 8 and peer \(upgraded.id) \(version): update the older one"
+                        "peer \(upgraded.id) speaks wire version \(version) and peer .* 8 to 9: update the older one|"
+                        + "peer .* speaks wire version 8 to 9 and peer \(upgraded.id) \(version): update the older one"
                     for peer in cluster.peers { try await peer.says(reason) }
                     try await load.advances(by: 20)
                     let links = try await upgraded.status()["peers"]?.array ?? []
