@@ -133,17 +133,3 @@ extension DocumentNode {
         self.init(value: value, position: position)
     }
 }
-
-extension JSONValue {
-    fileprivate init(_ node: DocumentNode) {
-        self =
-            switch node.value {
-            case .null: .null
-            case .bool(let flag): .bool(flag)
-            case .number(let text): Int64(text).map(Self.integer) ?? Double(text).map(Self.number) ?? .null
-            case .string(let text): .string(text)
-            case .list(let items): .array(items.map { JSONValue($0) })
-            case .object(let members): .object(Dictionary(members.map { ($0.key, JSONValue($0.value)) }) { $1 })
-            }
-    }
-}

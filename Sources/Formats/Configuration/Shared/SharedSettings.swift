@@ -169,7 +169,7 @@ extension Diagnostic {
 }
 
 extension JSONValue {
-    fileprivate init(_ node: DocumentNode) {
+    init(_ node: DocumentNode) {
         self =
             switch node.value {
             case .null: .null
