@@ -26,7 +26,7 @@ extension Target {
 
 private func report(_ answer: HTTPAnswer, from target: PeerTarget) -> [StatusReply] {
     do throws(PeerFailure) {
-        let status = try Inspector.status(in: answer, from: target)
+        let status = try ClusterClient.status(in: answer, from: target)
         check(status.schemaVersion == .current, "version \(status.schemaVersion)")
         var target = target
         target.region = status.peer.region

@@ -19,14 +19,14 @@ struct Cause: Sendable {
     let scope: Scope
     /// Nil stands for every fault.
     let checks: [String]?
-    var applies: @Sendable (Facts) -> Bool = { _ in true }
+    var applies: @Sendable (CheckInput) -> Bool = { _ in true }
 
     static func own(_ checks: String...) -> Cause { Cause(scope: .own, checks: checks) }
     static func anywhere(_ checks: String...) -> Cause { Cause(scope: .anywhere, checks: checks) }
     static func oneInvolved(_ checks: String...) -> Cause { Cause(scope: .oneInvolved, checks: checks) }
     static func eachInvolved(_ checks: String...) -> Cause { Cause(scope: .eachInvolved, checks: checks) }
 
-    func when(_ condition: @escaping @Sendable (Facts) -> Bool) -> Cause {
+    func when(_ condition: @escaping @Sendable (CheckInput) -> Bool) -> Cause {
         Cause(scope: scope, checks: checks, applies: condition)
     }
 
@@ -53,18 +53,18 @@ public struct Assessment: Hashable, Sendable {
     /// They are the view of a peer that reaches no quorum.
     let isCutOff: Bool
 
-    public init(_ facts: Facts) {
+    public init(_ facts: CheckInput) {
         let ofPeers: [CheckResult] = facts.ofEachPeer.sorted { $0.status.peer.id < $1.status.peer.id }
             .flatMap(\.peerResults)
         self.init(facts.groupResults + ofPeers, facts)
     }
 
     /// The same, with another result of one check of the group. No check runs again, but the causes are traced anew.
-    func replacing(_ result: CheckResult, _ facts: Facts) -> Assessment {
+    func replacing(_ result: CheckResult, _ facts: CheckInput) -> Assessment {
         Assessment(results.map { $0.check == result.check ? result : $0 }, facts)
     }
 
-    private init(_ results: [CheckResult], _ facts: Facts) {
+    private init(_ results: [CheckResult], _ facts: CheckInput) {
         isCutOff = facts.region == nil && facts.lacksQuorum
         self.results = results
         var traced = CauseSearch(results.flatMap(\.findings).map(\.untraced), facts).traced[...]
@@ -84,11 +84,11 @@ public struct Assessment: Hashable, Sendable {
 /// leads to one.
 private struct CauseSearch {
     private let findings: [Finding]
-    private let facts: Facts
+    private let facts: CheckInput
     /// The findings that explain each one together, as two dead peers do a lost quorum. The first is named as its cause.
     private var parents: [Int: [Int]] = [:]
 
-    init(_ findings: [Finding], _ facts: Facts) {
+    init(_ findings: [Finding], _ facts: CheckInput) {
         self.findings = findings
         self.facts = facts
         for (index, finding) in findings.enumerated() where finding.symptom.relation != .unrelated {

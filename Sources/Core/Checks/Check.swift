@@ -117,12 +117,12 @@ public struct Check: Hashable, Sendable {
     /// The findings from which a failure of this check follows. The first one that is there counts.
     let causes: [Cause]
     public let bearing: Bearing
-    let evaluate: @Sendable (Facts) -> Outcome
+    let evaluate: @Sendable (CheckInput) -> Outcome
 
     init(
         _ name: String, _ severity: Severity, about subject: Subject, label: String, promise: String, remedy: String,
         alert: Alert?, explainedBy causes: [Cause] = [], bearing: Bearing = .reported,
-        evaluate: @escaping @Sendable (Facts) -> Outcome
+        evaluate: @escaping @Sendable (CheckInput) -> Outcome
     ) {
         self.name = name
         self.severity = severity
@@ -137,7 +137,7 @@ public struct Check: Hashable, Sendable {
     }
 
     /// The check's own evidence comes first. A mere note does not hide a fault that the peer publishes.
-    fileprivate func outcome(for facts: Facts) -> Outcome {
+    fileprivate func outcome(for facts: CheckInput) -> Outcome {
         let own: Outcome = evaluate(facts)
         if case .found(let symptoms) = own, symptoms.contains(where: { $0.severity != .note }) { return own }
         return facts.symptomOfFault(for: self).map(Outcome.failed) ?? own
@@ -169,7 +169,7 @@ public struct CheckResult: Hashable, Sendable {
     fileprivate let bearsOnLead: Bool
 
     /// - Parameter outcome: nil to evaluate the check.
-    init(_ check: Check, _ facts: Facts, isOfPeer: Bool, outcome given: Check.Outcome? = nil) {
+    init(_ check: Check, _ facts: CheckInput, isOfPeer: Bool, outcome given: Check.Outcome? = nil) {
         let peer = isOfPeer ? facts.status.peer.id : nil
         self.check = check
         self.peer = peer

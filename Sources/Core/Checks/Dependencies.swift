@@ -11,7 +11,7 @@ struct Dependency {
     var remedy: String
 }
 
-extension Facts {
+extension CheckInput {
     var singlePointsOfFailure: [Symptom] {
         // A peer that is missing now may have what the others lack.
         guard isComplete else { return [] }
@@ -127,7 +127,7 @@ extension Facts {
     private func finalizerKeys(of peers: Set<Int>) -> [String] {
         all.filter { peers.contains($0.peer.id) }.compactMap(\.nodeos).filter(\.reachable).flatMap { nodeos in
             let head = nodeos.head?.blockNum ?? 0
-            return nodeos.finalizers.filter { head - min(head, $0.lastVoteBlockNum) <= Margin.votes }.map(
+            return nodeos.finalizers.filter { head - min(head, $0.lastVoteBlockNum) <= Thresholds.votes }.map(
                 \.publicKey)
         }
     }
@@ -193,7 +193,7 @@ extension Facts {
     private var areVotesKnown: Bool {
         guard let nodeos = status.nodeos else { return true }
         guard doesNodeosFollowChain else { return false }
-        guard !nodeos.finalizers.isEmpty else { return status.peer.uptimeMS.value > Margin.firstVote.value }
+        guard !nodeos.finalizers.isEmpty else { return status.peer.uptimeMS.value > Thresholds.firstVote.value }
         return !finalizerKeys(of: [status.peer.id]).isEmpty
     }
 
@@ -239,7 +239,7 @@ extension Facts {
                     || !(gone + silent).contains(where: isEntry) && areUnseenKeysElsewhere
             }
         }
-        let silent = policy.finalizers.filter { $0.voteLagBlocks ?? 0 > Margin.votes }.map(\.keyStart)
+        let silent = policy.finalizers.filter { $0.voteLagBlocks ?? 0 > Thresholds.votes }.map(\.keyStart)
         guard !isReached(without: silent) else { return nil }
         guard !isReached(without: []) else {
             let names = listing(silent.map { printable($0) + "..." })

@@ -18,10 +18,10 @@ extension Check {
 }
 
 extension StatusDocument {
-    fileprivate var hasSlowDisk: Bool { evidence.writeMS.map { $0 >= Margin.write } ?? false }
+    fileprivate var hasSlowDisk: Bool { evidence.writeMS.map { $0 >= Thresholds.write } ?? false }
 }
 
-extension Facts {
+extension CheckInput {
     /// The peers with slow disks, if the voters other than `lost` are no quorum without them.
     func slowPeersInQuorum(without lost: Set<Int>) -> [Int] {
         let voters: [StatusDocument] = all.filter { $0.canVote && !lost.contains($0.peer.id) }

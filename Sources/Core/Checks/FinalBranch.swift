@@ -38,7 +38,7 @@ public struct FinalBranch: Hashable, Sendable {
     public var remedy: String { "keep the chain, because \(reason): \(command)" }
 }
 
-extension Facts {
+extension CheckInput {
     /// Nil unless regions are on two branches, and finality tells them apart.
     public var finalBranch: FinalBranch? { finalBranch(withStoredOrphans: false) }
 

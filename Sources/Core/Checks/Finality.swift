@@ -16,16 +16,16 @@ extension Check {
         let chains = facts.all.compactMap(\.liveChain)
         let backlog = facts.reversibleBlocks
         // nodeos's limit ends production, so then the head stands still, too.
-        let moving = chains.filter { backlog != nil || $0.headAgeMS ?? 0 <= Margin.sharedHead }
+        let moving = chains.filter { backlog != nil || $0.headAgeMS ?? 0 <= Thresholds.sharedHead }
         // A nodeos that has just started has not seen the standstill.
         let ages =
             moving.compactMap(\.irreversibleAgeMS)
             + [backlog.map { Milliseconds(Double($0) * slotMS) }].compactMap(\.self)
         guard let age = ages.max(), !facts.status.production.paused else { return .skipped("the head does not move") }
-        guard moving.allSatisfy({ age > Margin.irreversible(on: $0) }) else { return .passed }
+        guard moving.allSatisfy({ age > Thresholds.irreversible(on: $0) }) else { return .passed }
         let text = "no block has become irreversible for \(span(age.value))"
         guard let backlog else { return .failed(text) }
-        let left = Margin.reversibleBlocks - min(backlog, Margin.reversibleBlocks)
+        let left = Thresholds.reversibleBlocks - min(backlog, Thresholds.reversibleBlocks)
         let deadline =
             left == 0 ? "nodeos has stopped producing" : "nodeos stops producing in \(span(Double(left) * slotMS))"
         return .failed(
@@ -33,7 +33,7 @@ extension Check {
     }
 }
 
-extension Facts {
+extension CheckInput {
     fileprivate var remedyOfMissingVotes: String {
         if let final = finalBranch, final.isAbandoned { return final.remedy }
         let wasForced = status.production.activatedEpoch.isForced
@@ -50,7 +50,7 @@ extension Facts {
         guard !isAmongOthers, all.contains(where: { $0.liveChain?.finalizerPolicy != nil }) else { return nil }
         let nodeos = all.compactMap(\.nodeos).filter { $0.usableHead != nil }
         guard let head = nodeos.compactMap(\.head?.blockNum).max(),
-            let last = nodeos.compactMap(\.lastIrreversibleBlockNum).max(), head - min(head, last) > Margin.votes
+            let last = nodeos.compactMap(\.lastIrreversibleBlockNum).max(), head - min(head, last) > Thresholds.votes
         else { return nil }
         return head - last
     }

@@ -197,13 +197,13 @@ extension Check {
         guard facts.status.production.canProduce else { return .skipped("no peer may produce") }
         // A producer that has just entered the schedule may not have had a turn yet.
         let nodeos = facts.status.nodeos
-        guard nodeos?.scheduled != false, nodeos?.scheduledForMS.map({ $0 > Margin.quiet }) ?? true else {
+        guard nodeos?.scheduled != false, nodeos?.scheduledForMS.map({ $0 > Thresholds.quiet }) ?? true else {
             return .skipped("no turn was due")
         }
         let last = facts.all.compactMap(\.production.head?.committedAt).max()
         let quiet = last.map { Double(facts.now.unixMilliseconds - $0.unixMilliseconds) }
         let time = quiet ?? facts.status.peer.uptimeMS.value
-        return time > Margin.quiet.value ? .failed("no block for \(span(time))") : .passed
+        return time > Thresholds.quiet.value ? .failed("no block for \(span(time))") : .passed
     }
 
     private static let chain: [Check] = [
@@ -222,7 +222,7 @@ extension Check {
             guard let age = chains.compactMap(\.headAgeMS).min() else { return .skipped("no nodeos answers") }
             let isShared = facts.isAmongOthers
             guard isShared || !facts.status.production.paused else { return .skipped("the region is paused") }
-            let limit = facts.isInService && !isShared ? Margin.ownHead : Margin.sharedHead
+            let limit = facts.isInService && !isShared ? Thresholds.ownHead : Thresholds.sharedHead
             let witnesses = facts.all.filter { $0.liveChain != nil }.map(\.peer.id)
             // The chain may be far ahead of a nodeos that is catching up.
             return age > limit
@@ -338,7 +338,7 @@ extension Check {
     ]
 }
 
-extension Facts {
+extension CheckInput {
     /// - Parameter text: gets one text like "peers 1 and 2 have v1.2.2" for each value.
     fileprivate func difference(in value: (StatusDocument.Chain) -> String?, text: ([String]) -> String)
         -> Check.Outcome
@@ -362,9 +362,9 @@ extension Facts {
                 return false
             }
             let head = nodeos.head?.blockNum ?? 0
-            return head - min(head, vote.lastVoteBlockNum) <= Margin.votes
+            return head - min(head, vote.lastVoteBlockNum) <= Thresholds.votes
         }
-        if votesHere || finalizer.blocksSinceVote ?? .max <= Margin.recordedVotes { return nil }
+        if votesHere || finalizer.blocksSinceVote ?? .max <= Thresholds.recordedVotes { return nil }
         return "no living nodeos votes with the active finalizer key of \(finalizer.producer), \(key.prefix(20))..."
     }
 }

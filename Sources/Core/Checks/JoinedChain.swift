@@ -5,7 +5,7 @@ import Vocabulary
 
 // A standby must be on the chain of the active region. The active region is never judged by a standby's chain.
 
-extension Facts {
+extension CheckInput {
     /// Nil unless this region is standby, and another one is known to be active and names its chain.
     public var activeRegion: (name: String, chainID: String)? {
         guard !status.production.regionActive else { return nil }

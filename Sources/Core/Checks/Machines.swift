@@ -16,7 +16,7 @@ func isLoopback(host: String) -> Bool {
     ["localhost", "::1"].contains(host) || isNumeric(host: host) && host.hasPrefix("127.")
 }
 
-extension Facts {
+extension CheckInput {
     var members: [Int] { ([status.peer.id] + status.peers.map(\.id)).sorted() }
 
     func status(of peer: Int) -> StatusDocument? { all.first { $0.peer.id == peer } }
@@ -40,7 +40,7 @@ extension Facts {
 
     /// The peers on the machine that has this address.
     /// - Parameter caller: the region that uses the address, if it is another one.
-    func peers(at address: String, calledBy caller: Facts? = nil) -> [Int] {
+    func peers(at address: String, calledBy caller: CheckInput? = nil) -> [Int] {
         let wanted = (caller ?? self).hosts(of: address)
         return members.filter { peer in
             let addresses = [self.address(of: peer)] + links(to: peer).map(\.address)

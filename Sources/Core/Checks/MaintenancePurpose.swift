@@ -18,7 +18,7 @@ public enum MaintenancePurpose: String, CaseIterable, Sendable {
     public var command: String { self == .keyAdd ? "prodha key add" : "prodha restart" }
 }
 
-extension Facts {
+extension CheckInput {
     /// Nil unless a command has this peer in maintenance. Ending that by hand would let the next machine restart too early.
     var remedyForUnfinishedCommand: String? {
         let own = status.maintenance.first { $0.peer == status.peer.id }

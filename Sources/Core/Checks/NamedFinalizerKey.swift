@@ -7,7 +7,7 @@ import Vocabulary
 // beside the other peers' files and votes. Say peers 1 and 2 both name the key of peer 1's nodeos, and peer 1 dies. Peer 2 finds
 // "its" key active and does nothing, and the producer's votes stop.
 
-extension Facts {
+extension CheckInput {
     /// Nil unless something shows that this peer's nodeos may lack the key of `nodeos.finalizer.finalizer_key`.
     var foreignFinalizerKey: Symptom? {
         guard let key = status.nodeos?.finalizerActivation?.finalizerKey, !status.hasVoted(with: key) else {
@@ -38,7 +38,7 @@ extension Facts {
     /// nodeos gets blocks, and has a link over which the gate has had the time to see it vote.
     private func wouldShowVotes(on chain: StatusDocument.Chain) -> Bool {
         status.nodeos?.condition == .well && chain.lagBlocks == nil && !chain.linkedNodes.isEmpty
-            && chain.headAgeMS.map { $0 <= Margin.ownHead } == true && status.peer.uptimeMS > Margin.firstVote
+            && chain.headAgeMS.map { $0 <= Thresholds.ownHead } == true && status.peer.uptimeMS > Thresholds.firstVote
     }
 }
 

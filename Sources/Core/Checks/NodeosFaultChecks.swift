@@ -40,7 +40,7 @@ extension StatusDocument {
     }
 }
 
-extension Facts {
+extension CheckInput {
     /// The symptom of the first published fault that belongs to that check and needs an operator.
     func symptomOfFault(for check: Check) -> Symptom? {
         guard let nodeos = status.nodeos else { return nil }
@@ -78,7 +78,7 @@ extension Facts {
         case .behind:
             // Each block reaches nodeos some milliseconds after its commit.
             let distance: Int64 = nodeos.distance ?? 0
-            guard nodeos.condition == .behind, isUnsteady || distance > Margin.blocks else { return nil }
+            guard nodeos.condition == .behind, isUnsteady || distance > Thresholds.blocks else { return nil }
             return .nodeosIsBehind(by: Int(clamping: distance))
         case .unsteady: if nodeos.condition != .well { return nil }
         case .withoutVotes, .lacksVotes: symptom.sources = ["the finalizers"]

@@ -89,9 +89,9 @@ extension Check {
         facts.withNodeos { nodeos in
             guard let p2p = nodeos.p2p else { return .skipped("there is no p2p gate") }
             let chain = facts.status.liveChain ?? .init()
-            let hasEnough = Set(chain.linkedNodes).subtracting(facts.ownNodes).count >= Margin.outsideLinks
+            let hasEnough = Set(chain.linkedNodes).subtracting(facts.ownNodes).count >= Thresholds.outsideLinks
             let down = p2p.peers.filter {
-                !$0.linked && $0.failures >= Margin.dials && chain.forkedNodes?.contains($0.address) != true
+                !$0.linked && $0.failures >= Thresholds.dials && chain.forkedNodes?.contains($0.address) != true
                     && !facts.isGateOfDeadNodeosElsewhere($0.address)
             }
             // The entries on another peer's machine, or in another region, may have a cause there.
@@ -182,7 +182,7 @@ extension StatusDocument.Chain {
     }
 }
 
-extension Facts {
+extension CheckInput {
     fileprivate func leadsOutside(_ chain: StatusDocument.Chain) -> Bool { !ownNodes.isSuperset(of: chain.linkedNodes) }
 
     /// The region's nodeos answer, and reach at most each other.

@@ -69,9 +69,9 @@ extension Check {
             let term = facts.all.map(\.raft.term).max()
             let best = facts.all.filter { $0.raft.term == term }.map(\.raft.commitIndex).max() ?? 0
             let lag = best - min(best, raft.commitIndex)
-            if lag > Margin.entries { return .it("is \(lag) entries behind") }
+            if lag > Thresholds.entries { return .it("is \(lag) entries behind") }
             let unapplied = raft.commitIndex - min(raft.commitIndex, raft.appliedIndex)
-            return unapplied > Margin.entries
+            return unapplied > Thresholds.entries
                 ? .it("has applied \(raft.appliedIndex) of \(raft.commitIndex) committed entries") : .passed
         },
     ]
@@ -256,7 +256,7 @@ extension Check {
         explainedBy: [.own("snapshot_pause", "clock", "p2p_links", "nodeos_head")]
     ) { facts in
         facts.withChain { _, chain in
-            if chain.blocksWithoutVotes ?? 0 > Margin.votes {
+            if chain.blocksWithoutVotes ?? 0 > Thresholds.votes {
                 return .its(NodeosFault.lacksVotes.text).from(["the finalizers"])
             }
             return chain.blocksWithoutVotes == nil ? .skipped("no other finalizers can be seen") : .passed
@@ -327,10 +327,10 @@ extension Check {
     ) { facts in
         let evidence: StatusDocument.Evidence = facts.status.evidence
         func text(_ offset: Double) -> String { "\(span(abs(offset))) \(offset > 0 ? "ahead of" : "behind")" }
-        if let offset = evidence.clockOffsetMS?.value, abs(offset) > Margin.clock.value {
+        if let offset = evidence.clockOffsetMS?.value, abs(offset) > Thresholds.clock.value {
             return .its("clock is \(text(offset)) the other peers'")
         }
-        if let offset = facts.status.nodeos?.clockOffsetMS?.value, !Margin.nodeosClock.contains(offset) {
+        if let offset = facts.status.nodeos?.clockOffsetMS?.value, !Thresholds.nodeosClock.contains(offset) {
             return .its("nodeos's clock is \(text(offset)) the machine's")
         }
         return .passed
@@ -365,7 +365,7 @@ extension Check {
             let all = own + facts.status.evidence.authorities.map { ("certificate authority", $0) }
             guard !all.isEmpty else { return .skipped("there is no TLS") }
             let due = all.filter {
-                Double($1.expiresAt.unixMilliseconds - facts.now.unixMilliseconds) < Margin.certificate.value
+                Double($1.expiresAt.unixMilliseconds - facts.now.unixMilliseconds) < Thresholds.certificate.value
             }
             let expiring: [String] = due.map { kind, certificate in
                 let left = Double(certificate.expiresAt.unixMilliseconds - facts.now.unixMilliseconds)
@@ -440,7 +440,7 @@ extension Check {
 
     /// The outcome for one peer, whatever the others say.
     public func finding(in status: StatusDocument, at now: UTCInstant) -> Finding? {
-        CheckResult(self, Facts(status, others: [], now: now), isOfPeer: true).finding
+        CheckResult(self, CheckInput(status, others: [], now: now), isOfPeer: true).finding
     }
 }
 
@@ -450,12 +450,12 @@ extension StatusDocument {
     }
 }
 
-extension Facts {
+extension CheckInput {
     fileprivate var rejectedBlock: Symptom? {
         guard let number = status.liveChain?.rejectedBlockNum else { return nil }
         // With a slow clock, nodeos rejects blocks as too early.
         let offsets = [status.evidence.clockOffsetMS, status.nodeos?.clockOffsetMS].compactMap(\.self?.value)
-        guard offsets.allSatisfy({ $0 >= Margin.nodeosClock.lowerBound }) else { return nil }
+        guard offsets.allSatisfy({ $0 >= Thresholds.nodeosClock.lowerBound }) else { return nil }
         return Symptom(
             .its, "nodeos rejects block \(number) of the chain, and closes each link that brings it",
             remedy:

@@ -73,7 +73,7 @@ extension Check {
     }
 }
 
-extension Facts {
+extension CheckInput {
     fileprivate func withProductionTest(_ check: (StatusDocument.ProductionTest) -> Check.Outcome) -> Check.Outcome {
         withChain { $1.productionTest.map(check) ?? .skipped("not known yet") }
     }

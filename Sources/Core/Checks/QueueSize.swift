@@ -26,7 +26,7 @@ extension Check {
     }
 }
 
-extension Facts {
+extension CheckInput {
     fileprivate var peersByQueueSize: [Int: [Int]] {
         var peers: [Int: [Int]] = [:]
         for status in all where !status.peer.isWitness {

@@ -32,15 +32,15 @@ extension Check {
     }
 }
 
-extension Facts {
+extension CheckInput {
     var name: String { printable(status.peer.region, limit: 64) }
 
     /// The other regions that answer. One standby need not outlive another.
-    public var regionsThatMatter: [Facts] {
+    public var regionsThatMatter: [CheckInput] {
         otherRegions.filter { status.production.regionActive != $0.status.production.regionActive }
     }
 
-    func needs(of candidates: [StatusDocument], toReplace other: Facts) -> [Dependency] {
+    func needs(of candidates: [StatusDocument], toReplace other: CheckInput) -> [Dependency] {
         guard other.status.production.regionActive else { return [] }
         let deaf = [(other, self), (self, other)].filter { $0.0.hasHadTimeToHear }.compactMap {
             $0.troubleHearing($1.name)
@@ -51,7 +51,7 @@ extension Facts {
 
     // MARK: - The queue
 
-    private func needForQueue(of candidates: [StatusDocument], like other: Facts) -> Dependency? {
+    private func needForQueue(of candidates: [StatusDocument], like other: CheckInput) -> Dependency? {
         guard let queue = other.all.lazy.compactMap(\.transactions?.queue).first else { return nil }
         let queueName = printable(queue.name, limit: 80)
         let without = candidates.filter { $0.transactions?.queue?.name != queue.name }.map(\.peer.id).sorted()
@@ -68,7 +68,7 @@ extension Facts {
     // MARK: - Nodes outside
 
     /// Among other producers, every node has other ways to the blocks, and `needForBlocks` asks for one link.
-    private func needForOutsideNodes(of other: Facts) -> Dependency? {
+    private func needForOutsideNodes(of other: CheckInput) -> Dependency? {
         let missing = nodesReachedOnly(by: other)
         guard !isAmongOthers, !missing.isEmpty else { return nil }
         return Dependency(
@@ -79,7 +79,7 @@ extension Facts {
     }
 
     /// The addresses of the nodes outside all regions that would outlive the other region, and have a link only to that.
-    func nodesReachedOnly(by other: Facts) -> [String] {
+    func nodesReachedOnly(by other: CheckInput) -> [String] {
         let lists = all.compactMap(\.liveChain?.linkedAddresses)
         // A list that was cut off proves nothing.
         guard !lists.isEmpty, lists.allSatisfy({ $0.count < StatusDocument.LinkedNode.limit }) else { return [] }
@@ -98,7 +98,7 @@ extension Facts {
 
     // MARK: - Hearing
 
-    private var hasHadTimeToHear: Bool { all.contains { $0.peer.uptimeMS > Margin.regionReport } }
+    private var hasHadTimeToHear: Bool { all.contains { $0.peer.uptimeMS > Thresholds.regionReport } }
 
     /// Nil if a peer has heard that region lately.
     public func troubleHearing(_ other: String) -> Finding? {
@@ -109,7 +109,7 @@ extension Facts {
                 .regionNotListed, Symptom(text, remedy: "list it under regions in their files"), region: name)
         }
         let age = entries.compactMap(\.ageMS).min()
-        guard age.map({ $0 > Margin.regionReport }) ?? true else { return nil }
+        guard age.map({ $0 > Thresholds.regionReport }) ?? true else { return nil }
         let symptom = Symptom(
             "\(name) has not heard \(other) \(age.map { "for \(span($0.value))" } ?? "yet")",
             remedy: "check that its peers reach the APIs that the files name, and with https trust their certificates "

@@ -19,11 +19,11 @@ public struct ReplicationLag: Hashable, Sendable {
 /// The length of a slot in milliseconds.
 let slotMS = 500.0
 
-extension Facts {
+extension CheckInput {
     /// Nil unless the region is standby, and the active one has just answered or been heard.
     public var replicationLag: ReplicationLag? {
         guard !status.production.regionActive else { return nil }
-        let heard = all.flatMap(\.regions).filter { $0.ageMS.map { $0 <= Margin.regionReport } == true }
+        let heard = all.flatMap(\.regions).filter { $0.ageMS.map { $0 <= Thresholds.regionReport } == true }
         let reported = heard.compactMap(\.report).filter { $0.state == .active }.map { ($0.region, $0.head?.blockNum) }
         let asked = regionsThatMatter.map { ($0.status.peer.region, $0.status.production.head?.blockNum) }
         guard case (let region, let goal?)? = (asked + reported).max(by: { $0.1 ?? 0 < $1.1 ?? 0 }) else { return nil }
@@ -45,7 +45,7 @@ extension Facts {
 
     fileprivate var lagOutcome: Check.Outcome {
         guard hasNodeos, let lag = replicationLag else { return .skipped("no nodeos follows an active region") }
-        guard lag.blocks > Margin.replication else { return .passed }
+        guard lag.blocks > Thresholds.replication else { return .passed }
         return .failed(Symptom("the region is \(lag.text)", involving: all.filter { $0.nodeos != nil }.map(\.peer.id)))
     }
 }
@@ -53,7 +53,7 @@ extension Facts {
 extension Check {
     static let replicationLag = Check(
         "replication_lag", .warning, about: .group, label: "replication lag",
-        promise: "a standby's nodeos has all but the last \(Margin.replication) blocks of the active region",
+        promise: "a standby's nodeos has all but the last \(Thresholds.replication) blocks of the active region",
         remedy:
             "a forced switch would lose these blocks; check the p2p links between the regions, and the load of the nodeos",
         alert: Alert("ProdhaReplicationLag", after: "30s"),

@@ -14,7 +14,7 @@ extension Check {
     }
 }
 
-extension Facts {
+extension CheckInput {
     /// A peer could make the block after the region's last one.
     public var holdsLastBlock: Bool { all.contains { $0.production.holdsLastBlock } }
 
@@ -35,7 +35,7 @@ extension Facts {
         return "; only if no other region can continue the chain, continue their branch: \(Check.ownBranch(of: name))"
     }
 
-    var regions: [Facts] { [self] + otherRegions }
+    var regions: [CheckInput] { [self] + otherRegions }
 
     private var isAnyRegionActive: Bool {
         regions.contains(where: \.status.production.regionActive)
@@ -78,5 +78,5 @@ extension LossDocument.Superseded {
 }
 
 extension StatusDocument.OtherRegion {
-    public var isRecent: Bool { ageMS.map { $0 <= Margin.regionReport } ?? false }
+    public var isRecent: Bool { ageMS.map { $0 <= Thresholds.regionReport } ?? false }
 }

@@ -32,7 +32,7 @@ public struct SilentPeer: Sendable {
     }
 }
 
-extension Facts {
+extension CheckInput {
     /// A peer does not ask the others, and goes by the links.
     var silentPeers: [SilentPeer] {
         region?.silentPeers

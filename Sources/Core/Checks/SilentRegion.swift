@@ -28,7 +28,7 @@ public struct SilentRegion: Hashable, Sendable {
     }
 }
 
-extension Facts {
+extension CheckInput {
     func symptom(of region: SilentRegion) -> Symptom? {
         let start = "start its peers, or repair the network to them"
         switch region.kind {

@@ -29,7 +29,7 @@ extension Check {
         }
         return .failed(
             "the newest snapshot of nodeos is \(span(age)) old, and peer \(newest.peer) keeps it",
-            remedy: age < Margin.snapshotRuns.value ? "none, as long as a timer runs prodha snapshot" : nil)
+            remedy: age < Thresholds.snapshotRuns.value ? "none, as long as a timer runs prodha snapshot" : nil)
     }
 
     /// The leader always refuses, so refusals count only while no other machine of the region makes a snapshot.
@@ -40,7 +40,8 @@ extension Check {
         alert: Alert("ProdhaSnapshotsFail", after: "10m")
     ) { facts in
         func isRecent(_ time: UTCInstant?) -> Bool {
-            time.map { Double(facts.now.unixMilliseconds - $0.unixMilliseconds) < Margin.snapshotRuns.value } ?? false
+            time.map { Double(facts.now.unixMilliseconds - $0.unixMilliseconds) < Thresholds.snapshotRuns.value }
+                ?? false
         }
         let isCovered = facts.all.contains { isRecent($0.evidence.snapshots?.newest) }
         return Outcome(
@@ -54,7 +55,7 @@ extension Check {
                 }
                 guard let failure = status.evidence.snapshots?.failure, isRecent(failure.at) else { return nil }
                 let lasted = Double(failure.at.unixMilliseconds - failure.since.unixMilliseconds)
-                guard !failure.refused || !isCovered && lasted >= Margin.snapshotRuns.value else { return nil }
+                guard !failure.refused || !isCovered && lasted >= Thresholds.snapshotRuns.value else { return nil }
                 let what =
                     failure.refused ? "prodha snapshot has refused for \(span(lasted))" : "prodha snapshot has failed"
                 return Symptom(
@@ -94,7 +95,7 @@ extension Check {
     }
 }
 
-extension Facts {
+extension CheckInput {
     /// In milliseconds: for how long this peer's nodeos has been making a snapshot, or catching up after it.
     fileprivate var snapshotTime: Double? {
         status.evidence.snapshots?.writingSince.map { Double(now.unixMilliseconds - $0.unixMilliseconds) }
@@ -111,5 +112,5 @@ extension Facts {
             }
     }
 
-    public var isInSnapshotPause: Bool { snapshotTime.map { $0 < Margin.snapshotPause.value } ?? false }
+    public var isInSnapshotPause: Bool { snapshotTime.map { $0 < Thresholds.snapshotPause.value } ?? false }
 }

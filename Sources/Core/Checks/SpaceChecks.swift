@@ -41,7 +41,7 @@ extension Check {
             return .skipped("nodeos reports it only with db_size_api_plugin")
         }
         // nodeos does not report its guard, and a small database cannot have the default one.
-        let reserve = min(Margin.stateGuardBytes, state.totalBytes / 2)
+        let reserve = min(Thresholds.stateGuardBytes, state.totalBytes / 2)
         guard state.freeBytes < reserve + state.totalBytes / 10 else { return .passed }
         let hasStopped = !nodeos.reachable && state.freeBytes < reserve + reserve / 10
         return .failed(
@@ -106,7 +106,7 @@ extension StatusDocument.Disk {
     fileprivate func looksLike(_ other: Self) -> Bool { totalBytes == other.totalBytes && share == other.share }
 }
 
-extension Facts {
+extension CheckInput {
     fileprivate func symptom(of disk: StatusDocument.Disk, holdsStore: Bool, holdsChain: Bool) -> Symptom? {
         let path = disk.path.map { shell("\($0)") } ?? "data_dir"
         let stopsNodeos = holdsChain && status.nodeos != nil

@@ -52,10 +52,10 @@ struct Outage {
     /// Those of them whose machines' other programs are lost, too.
     var machines: Set<Int> = []
     /// Another region, with all its machines.
-    var region: Facts?
+    var region: CheckInput?
 }
 
-extension Facts {
+extension CheckInput {
     public func survival(ofLosing lost: Set<Int>) -> Survival {
         let survival: Survival = survival(of: Outage(peers: lost, machines: lost))
         // A peer that refuses this command's token may well vote and lead.
@@ -65,7 +65,7 @@ extension Facts {
     }
 
     /// For a standby, this is what follows a forced switch.
-    public func survival(ofLosing region: Facts) -> Survival { survival(of: Outage(region: region)) }
+    public func survival(ofLosing region: CheckInput) -> Survival { survival(of: Outage(region: region)) }
 
     /// Whether a follower's nodeos would be left. The leader's serves only `get_info` and blocks.
     public func keepsAllReads(losing lost: Set<Int>) -> Bool {

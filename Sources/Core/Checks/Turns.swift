@@ -32,7 +32,7 @@ extension StatusDocument.Turn {
     fileprivate var knowledge: (Int, Int, Int, Int) { (made, slots, lost, kept == nil ? 0 : 1) }
 }
 
-extension Facts {
+extension CheckInput {
     private func withTurns(_ check: (_ last: StatusDocument.Turn, _ all: [StatusDocument.Turn]) -> String?)
         -> Check.Outcome
     {

@@ -90,7 +90,7 @@ extension Session {
     private func enable(_ word: String?) throws(CommandError) {
         guard let minutes = word.map({ Int($0) }) ?? Builtin.defaultMinutes, Builtin.enabledMinutes.contains(minutes)
         else { throw .usage("enable takes minutes from 1 to 120") }
-        try inspector(options.source).requireOperator()
+        try client(options.source).requireOperator()
         state.withLockedValue { $0.enabled = (minutes, .now + .seconds(60 * minutes)) }
         if isInteractive {
             try print("changes are allowed, until no command was used for \(minutes) min; disable ends it\n")

@@ -73,7 +73,7 @@ extension Session {
     /// The region that the question must name: that of the named peer, of `--region`, or of the session.
     private func regionName(of peer: PeerName?, given: String?) throws(CommandError) -> String? {
         guard let peer, !peer.isNumber else { return given ?? region }
-        let view = try inspector().clusterView(.showing)
+        let view = try client().clusterView(.showing)
         return try view.regionName(of: peer, given: given) ?? region
     }
 

@@ -23,9 +23,9 @@ extension Session {
 
     private func move(to name: PeerName) throws(CommandError) -> PeerTarget {
         // A certificate may have been renewed.
-        state.withLockedValue { $0.inspectors = [] }
+        state.withLockedValue { $0.clients = [] }
         // All peers are asked, because one of them may have to relay the request.
-        let view = try inspector().clusterView(.showing)
+        let view = try client().clusterView(.showing)
         if isStopped { throw CommandError(.interrupted, "stopped waiting") }
         update(with: view)
         let report: StatusReply?
@@ -33,7 +33,7 @@ extension Session {
             report = try view.peer(toAsk: name).report
         } catch {
             guard let target = Self.target(at: name) else { throw error }
-            report = try inspector(options.source.with([target])).inspectAndWait(.showing).reports.first
+            report = try client(options.source.with([target])).inspectAndWait(.showing).reports.first
             if let status = report?.answer?.status { try checkGroup(of: status, at: target, view) }
         }
         guard let report, let status = report.answer?.status else {
@@ -99,7 +99,7 @@ extension Session {
         if options.source.isSeed, options.source.targets.first == Self.target(at: name) { return }
         let found: (peer: PeerTarget, source: PeerSource)
         do {
-            found = try inspector().locate(name)
+            found = try client().locate(name)
         } catch {
             guard Self.target(at: name) != nil else { throw error }
             _ = try move(to: name)
@@ -116,11 +116,11 @@ extension Session {
     }
 
     private func failure(of peer: PeerTarget) throws(CommandError) -> PeerFailure? {
-        try inspector().inspectAndWait(.showing).reports.first { $0.identifiedTarget.isSame(as: peer) }?.failure
+        try client().inspectAndWait(.showing).reports.first { $0.identifiedTarget.isSame(as: peer) }?.failure
     }
 
     func listPeers() throws(CommandError) {
-        let found = try inspector().inspectAndWait(.showing)
+        let found = try client().inspectAndWait(.showing)
         if isStopped { throw .silent(exitCode: OutcomeKind.failed.exitCode) }
         let connected = state.withLockedValue { $0.connected }
         let peers = ClusterView(found).regions.flatMap(\.peers)

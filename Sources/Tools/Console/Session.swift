@@ -32,14 +32,14 @@ final class Session: Sendable {
         /// The last known commit index of each region.
         var commitIndexes: [String: UInt64] = [:]
         var grammar: Grammar
-        var inspectors: [(key: InspectorKey, inspector: Inspector)] = []
+        var clients: [(key: ClientKey, client: ClusterClient)] = []
         var history: LineHistory
         var isOver = false
         /// While `follow` runs, it prints events instead of the main loop.
         var isFollowing = false
     }
 
-    struct InspectorKey: Hashable {
+    struct ClientKey: Hashable {
         var source: PeerSource
         var timeout: Duration
         var choice: CredentialChoice
@@ -47,7 +47,7 @@ final class Session: Sendable {
         var secrets: [String]
     }
 
-    private static let maxInspectors = 8
+    private static let maxClients = 8
     private static let maxKnownPeers = 256
     /// How long completion waits for `loadGrammar` just after the start.
     private static let grammarSeconds = 0.15
@@ -113,21 +113,21 @@ final class Session: Sendable {
     var region: String? { state.withLockedValue { $0.connected.region ?? $0.view?.regions.first?.name } }
 
     /// An API client, by default with the session's settings. Clients are cached so that their connections stay open.
-    func inspector(_ source: PeerSource? = nil, timeout: Duration? = nil, credentials: CredentialChoice = .init())
-        throws(CommandError) -> Inspector
+    func client(_ source: PeerSource? = nil, timeout: Duration? = nil, credentials: CredentialChoice = .init())
+        throws(CommandError) -> ClusterClient
     {
         let source = source ?? self.source
         let timeout = timeout ?? options.timeout
         let choice = credentials == CredentialChoice() ? options.credentials : credentials
         let present: Credentials = try choice.credentials(for: source, environment: options.environment)
-        let key = InspectorKey(source: source, timeout: timeout, choice: choice, secrets: present.secrets)
-        if let known = state.withLockedValue({ state in state.inspectors.first { $0.key == key }?.inspector }) {
+        let key = ClientKey(source: source, timeout: timeout, choice: choice, secrets: present.secrets)
+        if let known = state.withLockedValue({ state in state.clients.first { $0.key == key }?.client }) {
             return known
         }
-        let made = Inspector(source: source, timeout: timeout, credentials: present, eventLoop: loop)
+        let made = ClusterClient(source: source, timeout: timeout, credentials: present, eventLoop: loop)
         state.withLockedValue { state in
-            if state.inspectors.count >= Self.maxInspectors { state.inspectors.removeFirst() }
-            state.inspectors.append((key, made))
+            if state.clients.count >= Self.maxClients { state.clients.removeFirst() }
+            state.clients.append((key, made))
         }
         return made
     }
@@ -356,8 +356,8 @@ final class Session: Sendable {
         // The session asks for confirmation before the command runs.
         invocation.ask = nil
         invocation.shouldStop = { output.isStopped }
-        invocation.peers.cachedInspector = { (source, timeout, choice) throws(CommandError) in
-            try self.inspector(source, timeout: timeout, credentials: choice)
+        invocation.peers.cachedClient = { (source, timeout, choice) throws(CommandError) in
+            try self.client(source, timeout: timeout, credentials: choice)
         }
         return invocation
     }

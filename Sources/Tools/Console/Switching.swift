@@ -60,7 +60,7 @@ extension Session {
 
     /// Finds the switch to resume or roll back. Exactly one must match.
     private func openSwitch(_ request: FailoverRequest) throws(CommandError) -> OpenSwitch {
-        let open = try inspector().clusterView().regions.compactMap(\.openSwitch).filter {
+        let open = try client().clusterView().regions.compactMap(\.openSwitch).filter {
             request.region == nil || $0.to == request.region
         }
         guard let only = open.first, open.allSatisfy({ $0.id == only.id }) else {
@@ -84,26 +84,26 @@ extension Session {
     /// Follows the running switch of this user's consoles, else the one that is open in the logs. Otherwise it repeats the outcome
     /// and the exit code of those consoles' last one.
     func attach() throws(CommandError) -> Int32 {
-        let inspector = try inspector()
+        let client = try client()
         if lastSwitch == .running {
-            guard showStates(inspector, until: { _ in lastSwitch != .running }) else { return 0 }
-            return try showLastSwitch(inspector)
+            guard showStates(client, until: { _ in lastSwitch != .running }) else { return 0 }
+            return try showLastSwitch(client)
         }
-        let view = inspector.clusterView()
+        let view = client.clusterView()
         if isStopped { return 1 }
-        guard let open = view.regions.compactMap(\.openSwitch).first else { return try showLastSwitch(inspector) }
+        guard let open = view.regions.compactMap(\.openSwitch).first else { return try showLastSwitch(client) }
         note("\(open.text) is open; from the logs:")
-        let hasEnded = showStates(inspector) { view in
+        let hasEnded = showStates(client) { view in
             view.regions.contains { $0.up > 0 } && !view.regions.contains { $0.openSwitch?.id == open.id }
         }
         guard hasEnded else { return 0 }
-        if lastSwitch == .abandoned(id: open.id) { return try showLastSwitch(inspector) }
-        let result = ending(of: open.id, inspector).map { ": \($0.resultText)" }
+        if lastSwitch == .abandoned(id: open.id) { return try showLastSwitch(client) }
+        let result = ending(of: open.id, client).map { ": \($0.resultText)" }
         try show("attach", "\(open.text) has ended" + (result ?? "; history shows how"))
         return 0
     }
 
-    private func showLastSwitch(_ inspector: Inspector) throws(CommandError) -> Int32 {
+    private func showLastSwitch(_ client: ClusterClient) throws(CommandError) -> Int32 {
         let outcome: LastSwitch.Outcome
         switch lastSwitch {
         case nil:
@@ -112,7 +112,7 @@ extension Session {
         case .running?: return try attach()
         case .ended(let recorded)?: outcome = recorded
         case .abandoned(let id)?:
-            guard let id, let entry = ending(of: id, inspector) else {
+            guard let id, let entry = ending(of: id, client) else {
                 throw CommandError(
                     .unknown, cause: .outcomeUnknown,
                     "the session of the last switch ended without a result; history shows what was done")
@@ -126,18 +126,18 @@ extension Session {
         return outcome.exitCode
     }
 
-    private func ending(of id: String, _ inspector: Inspector) -> HistoryEntry? {
-        ((try? inspector.histories(region: nil)) ?? []).flatMap(\.entries).last {
+    private func ending(of id: String, _ client: ClusterClient) -> HistoryEntry? {
+        ((try? client.histories(region: nil)) ?? []).flatMap(\.entries).last {
             $0.event == .failover && $0.act?.operation.hasPrefix(id) == true && $0.result != .open
         }
     }
 
     /// Shows each change of the regions' states.
     /// - Returns: false after ^C.
-    private func showStates(_ inspector: Inspector, until hasEnded: (ClusterView) -> Bool) -> Bool {
+    private func showStates(_ client: ClusterClient, until hasEnded: (ClusterView) -> Bool) -> Bool {
         var last = ""
         let outcome = Poll(every: .milliseconds(500), progress: { _ in }).run { () -> Poll.Step<Void> in
-            let view = inspector.clusterView()
+            let view = client.clusterView()
             if isStopped { return .waiting(last) }
             let states = view.regions.map { region in
                 let epoch = region.epoch.map { " (epoch \($0))" } ?? ""

@@ -101,10 +101,10 @@ extension Session {
         guard !isOver else { return }
         let next = NIODeadline.now() + TimeAmount(Watcher.period)
         // Unreadable credentials are ignored here, because the next command reports them.
-        let inspector =
-            (try? inspector(timeout: Watcher.timeout))
-            ?? Inspector(source: source, timeout: Watcher.timeout, credentials: .none, eventLoop: loop)
-        inspector.inspect(.showing).whenSuccess { round in
+        let client =
+            (try? client(timeout: Watcher.timeout))
+            ?? ClusterClient(source: source, timeout: Watcher.timeout, credentials: .none, eventLoop: loop)
+        client.inspect(.showing).whenSuccess { round in
             // `follow` makes its own rounds.
             if !self.state.withLockedValue(\.isFollowing) {
                 let (view, events) = self.observe(round)

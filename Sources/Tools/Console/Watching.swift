@@ -121,13 +121,13 @@ extension Session {
     }
 
     func follow() throws(CommandError) {
-        let inspector = try inspector(timeout: Watcher.timeout)
+        let client = try client(timeout: Watcher.timeout)
         state.withLockedValue { $0.isFollowing = true }
         defer { state.withLockedValue { $0.isFollowing = false } }
         if isInteractive { Invocation.current.sink.show("-- following; ^C ends it\n") }
         while !isStopped {
             let next = ContinuousClock.now + Watcher.period
-            let found = inspector.inspectAndWait(.showing)
+            let found = client.inspectAndWait(.showing)
             if isStopped { return }
             let time = UTCInstant.now
             let events: [ClusterEvent] = observe(found).events

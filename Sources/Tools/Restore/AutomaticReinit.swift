@@ -40,7 +40,7 @@ extension Reinit {
             try NewFile.update(markFile, Array(new.rawValue.utf8))
         }
         func publish(restored: Bool, _ message: String) throws(CommandError) {
-            _ = try inspector.call(
+            _ = try client.call(
                 Endpoints.reportReinit, ReinitResult(restored: restored, message: message), at: own.target,
                 who: who)
         }

@@ -35,15 +35,15 @@ public struct KeptSnapshots {
     private var deleted: [KeptSnapshot] = []
 
     /// Those of all peers that answer.
-    public static func list(_ inspector: Inspector) throws(CommandError) -> Self {
-        let view = inspector.clusterView()
+    public static func list(_ client: ClusterClient) throws(CommandError) -> Self {
+        let view = client.clusterView()
         if view.isDenied { throw .denied("the peers refuse the token; run this as root (sudo), or set PRODHA_TOKEN") }
         guard view.verdict != .unreachable else { throw .unreachable("no peer answers; see prodha status") }
         var result = Self()
         let peers = view.regions.flatMap { region in region.peers.filter { $0.isWitness != true }.map { (region, $0) } }
         let answering = peers.filter { $1.status != nil }
         for ((region, peer), answer) in zip(
-            answering, inspector.ask(Endpoints.snapshots, of: answering.map(\.1.report.target)))
+            answering, client.ask(Endpoints.snapshots, of: answering.map(\.1.report.target)))
         {
             switch answer {
             case .success(let list):
@@ -57,18 +57,18 @@ public struct KeptSnapshots {
     }
 
     /// Has this machine's nodeos make one, and then deletes all but the newest `count`.
-    public static func make(file: String, selfID: Int?, keeping count: Int, isForced: Bool, _ inspector: Inspector)
+    public static func make(file: String, selfID: Int?, keeping count: Int, isForced: Bool, _ client: ClusterClient)
         throws(CommandError) -> Self
     {
         let configuration = try PeerFiles.load(file, selfID: selfID).0
         try configuration.requireNodeos()
-        let own: ClusterMember = try inspector.member(configuration)
-        let list = try inspector.snapshots(of: own.target)
+        let own: ClusterMember = try client.member(configuration)
+        let list = try client.snapshots(of: own.target)
         let store = SnapshotStore(folder: list.folder)
         let account: Account = Account(user: list.user)
         let claim: Int32
         do {
-            claim = try awaitClaim(on: store, as: account, isForced: isForced, configuration, inspector)
+            claim = try awaitClaim(on: store, as: account, isForced: isForced, configuration, client)
         } catch {
             // Otherwise the run that holds the claim keeps the record.
             guard let claim = try? account.perform(store.claim) else { throw error }
@@ -132,21 +132,21 @@ public struct KeptSnapshots {
     /// claims first and looks then, so if peers 2 and 3 begin at once, at least one of them sees the other.
     private static func awaitClaim(
         on store: SnapshotStore, as account: Account, isForced: Bool, _ configuration: Configuration,
-        _ inspector: Inspector
+        _ client: ClusterClient
     ) throws(CommandError) -> Int32 {
         let poll = Poll(every: .milliseconds(Int.random(in: backOff)), timeout: longestWait)
         let outcome = try poll.run { () throws(CommandError) -> Poll.Step<Int32> in
             close(try awaitClaim(on: store, as: account))
             // This peer may have become the leader meanwhile.
-            let own: ClusterMember = try inspector.settledMember(configuration, fault: \.nodeosFault)
+            let own: ClusterMember = try client.settledMember(configuration, fault: \.nodeosFault)
             guard let maker = own.maker(own) else { throw .refused(.noSnapshot, own.obstacleToSnapshot ?? "") }
             let cost = isForced ? nil : RestorePlan.cost(of: maker)
             // A spare may be needed only because another one is writing.
-            if let cost, maker.isProducer || inspector.snapshotWriter(besides: own) == nil {
+            if let cost, maker.isProducer || client.snapshotWriter(besides: own) == nil {
                 throw .refused(.neededByGroup, "\(cost). Run this on another machine, or give --force")
             }
             let claim = try awaitClaim(on: store, as: account)
-            let writer = isForced ? nil : inspector.snapshotWriter(besides: own)
+            let writer = isForced ? nil : client.snapshotWriter(besides: own)
             if cost == nil, writer == nil { return .done(claim) }
             close(claim)
             return .waiting("the nodeos of \(writer?.name ?? "another peer") is writing a snapshot")

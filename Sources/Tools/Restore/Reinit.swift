@@ -73,24 +73,24 @@ public struct Reinit {
     private static let attempts = 3
 
     let files: PeerFiles
-    let inspector: Inspector
+    let client: ClusterClient
     let who: String
     let options: Options
     let waiting = Waiting()
     let nodeos: NodeosRestart
     private let outside: ServiceURL?
 
-    public init(file: String, options: Options, inspector: Inspector, who: String) throws(CommandError) {
+    public init(file: String, options: Options, client: ClusterClient, who: String) throws(CommandError) {
         files = try PeerFiles(group: file, selfID: options.selfID, nodeos: options.nodeosConfig)
         do { outside = try options.nodeosURL.map(ServiceURL.init(parsing:)) } catch {
             throw .usage("--nodeos-url: \(error)")
         }
-        (self.options, self.inspector, self.who) = (options, inspector, who)
+        (self.options, self.client, self.who) = (options, client, who)
         nodeos = NodeosRestart(files, wait: options.wait)
     }
 
     var pending: PendingRestore? { PendingRestore.read(in: files.folder) }
-    private var supply: SnapshotSupply { SnapshotSupply(inspector: inspector, who: who, progress: waiting.show) }
+    private var supply: SnapshotSupply { SnapshotSupply(client: client, who: who, progress: waiting.show) }
     private var consent: RestorePlan.Consent {
         .init(
             isForced: options.isForced, allowsLeader: options.allowsLeader, replacesBlockLog: options.replacesBlockLog)
@@ -98,7 +98,7 @@ public struct Reinit {
 
     var processes: [NodeosProcess] { (try? NodeosProcess.all(reading: files.nodeos.name)) ?? [] }
     var answers: Bool { files.configuration.nodeos.http.flatMap { try? RunningNodeos.info(at: $0) } != nil }
-    func member() throws(CommandError) -> ClusterMember { try inspector.member(files.configuration) }
+    func member() throws(CommandError) -> ClusterMember { try client.member(files.configuration) }
 
     /// - Parameter confirm: gets the lines of the plan, and throws unless it may be carried out. Nil for a dry run.
     public func run(confirm: (([String]) throws(CommandError) -> Void)?) throws(CommandError) -> ReinitReport {
@@ -124,7 +124,7 @@ public struct Reinit {
         defer { if confirm == nil, !hadCopy, site.folder.offer() != nil { site.folder.remove() } }
         var (failed, failure) = (Set<RestorePlan.Source>(), CommandError?.none)
         for attempt in 0..<Self.attempts {
-            let own: ClusterMember = try inspector.settledMember(files.configuration) {
+            let own: ClusterMember = try client.settledMember(files.configuration) {
                 (answers ? $0.nodeosFault : nil) ?? (namedFile == nil ? $0.faultOfSpares : nil)
             }
             let isNeeded: Bool
@@ -220,7 +220,7 @@ public struct Reinit {
             } else {
                 own.nodeosFault.map { .faulty($0) } ?? .healthy
             }
-        let orphanedHeights = inspector.orphanedHeights(of: [own])[own.target] ?? OrphanedHeights()
+        let orphanedHeights = client.orphanedHeights(of: [own])[own.target] ?? OrphanedHeights()
         let outsideHeight = outside.flatMap { try? RunningNodeos.info(at: $0) }?.irreversible.blockNumber
         var known: [UInt32: [RestoreFacts.Testimony]] = [:]
         var facts = RestoreFacts(
@@ -237,7 +237,7 @@ public struct Reinit {
             newestFormat: site.version?.family == .leap ? Self.newestFormatOfLeap : nil, blockLog: data.blockLog,
             history: data.history, hasTraces: !data.traceFiles.isEmpty, now: .now
         ) { number in
-            let found = known[number] ?? inspector.testimonies(at: number, for: own, outside: outside)
+            let found = known[number] ?? client.testimonies(at: number, for: own, outside: outside)
             known[number] = found
             return found
         }

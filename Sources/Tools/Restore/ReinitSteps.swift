@@ -13,7 +13,7 @@ import Vocabulary
 // The steps of `prodha reinit` that change nodeos. `PendingRestore` records each before it begins.
 
 extension Reinit {
-    private var sequence: RestartSequence { RestartSequence(files, inspector, who: who, timeout: options.wait) }
+    private var sequence: RestartSequence { RestartSequence(files, client, who: who, timeout: options.wait) }
 
     /// The plan for the rest of an interrupted restore. Nil if there is none, or if it has to be planned anew.
     func unfinishedSteps(_ site: Site) throws(CommandError) -> String? {
@@ -26,7 +26,7 @@ extension Reinit {
         guard pending.isLoaded, pending.load.map({ $0.version == site.versionText }) ?? true else { return nil }
         if answers {
             // The restore has ended by itself, so this run is about something else.
-            let own: ClusterMember = try inspector.settledMember(files.configuration) {
+            let own: ClusterMember = try client.settledMember(files.configuration) {
                 options.isForced ? $0.nodeosFault : nil
             }
             guard !own.isOffTheChain, !options.isForced || own.nodeosFault != nil || !own.status.hasLiveHead else {

@@ -11,7 +11,7 @@ import Vocabulary
 
 // The requests of `prodha reinit` and `prodha snapshot` for what no status has.
 
-extension Inspector {
+extension ClusterClient {
     /// A busy nodeos falls behind for a moment, which is no reason to restore it, nor to do without it.
     private static let settleTime: Duration = .seconds(10)
 

@@ -15,7 +15,7 @@ struct SnapshotSupply {
     /// In a row, while a peer makes a snapshot.
     private static let mostFailedPolls = 20
 
-    let inspector: Inspector
+    let client: ClusterClient
     let who: String
     let progress: (String) -> Void
 
@@ -32,9 +32,9 @@ struct SnapshotSupply {
     ///   - origin: the peer that the operator has named.
     ///   - outside: a nodeos that the operator trusts.
     func stock(_ own: ClusterMember, from origin: String?, outside: ServiceURL?) throws(CommandError) -> Stock {
-        let ownChain: String? = try inspector.snapshots(of: own.target).chainID
+        let ownChain: String? = try client.snapshots(of: own.target).chainID
         let members: [ClusterMember] = own.cluster.members
-        let lists = zip(members, inspector.ask(Endpoints.snapshots, of: members.map(\.target)))
+        let lists = zip(members, client.ask(Endpoints.snapshots, of: members.map(\.target)))
             .compactMap { member, answer in (try? answer.get()).map { (member, $0) } }
         let active = Self.activeRegion(besides: own)
         if let active, ownChain ?? active.chainID != active.chainID {
@@ -65,7 +65,7 @@ struct SnapshotSupply {
             }
         }
         // With nodeos.producers the group may still be the only producer, and have orphaned blocks from a forced switch.
-        let losses = inspector.orphanedHeights(of: sources.filter { !$1.snapshots.isEmpty }.map(\.0))
+        let losses = client.orphanedHeights(of: sources.filter { !$1.snapshots.isEmpty }.map(\.0))
         let offers = sources.flatMap { member, list in
             list.snapshots.filter { $0.chainID == chain.description }.compactMap {
                 Self.offer(
@@ -84,7 +84,7 @@ struct SnapshotSupply {
         let asked: [(String, String)] = own.others
             .filter { !$0.sharesRegion(with: own) && $0.status.production.regionActive && $0.isAuthority }
             .compactMap { member in member.status.production.chainID.map { (member.region.label, $0) } }
-        return asked.first ?? Facts(own.status, others: [], now: .now).activeRegion
+        return asked.first ?? CheckInput(own.status, others: [], now: .now).activeRegion
     }
 
     private static func offer(of kept: KeptSnapshot, at peer: RestoreFacts.Peer, isFinal: Bool) -> RestoreFacts.Offer? {
@@ -112,13 +112,13 @@ struct SnapshotSupply {
     /// Has a peer make one, and waits for as long as that peer is at it.
     func order(from maker: RestoreFacts.Maker) throws(CommandError) -> RestoreFacts.Offer {
         let peer = maker.peer
-        var list = try inspector.call(
+        var list = try client.call(
             Endpoints.createSnapshot, SnapshotRequest(allowLeader: maker.isProducer), at: peer.target, who: who)
         var failures = 0
         try Poll(every: Self.interval, progress: progress).run { () throws(CommandError) -> Poll.Step<Void> in
             guard list.creation?.running == true else { return .done(()) }
             do throws(CommandError) {
-                (list, failures) = (try inspector.snapshots(of: peer.target), 0)
+                (list, failures) = (try client.snapshots(of: peer.target), 0)
             } catch {
                 failures += 1
                 if failures == Self.mostFailedPolls { throw error }
@@ -163,7 +163,7 @@ struct SnapshotSupply {
         switch offer.place {
         case .file(let path): try writer.append(contentsOf: OpenFile(reading: path), progress: show)
         case .peer(let peer):
-            try inspector.fetch(
+            try client.fetch(
                 offer.block, bytes: writer.bytes..<offer.bytes, compressed: peer.distance > 0, from: peer.target
             ) { part throws(CommandError) in
                 do { try writer.append(part) } catch { throw .cannotWrite("\(error)") }

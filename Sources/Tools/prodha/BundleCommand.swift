@@ -58,7 +58,7 @@ struct BundleCommand: ClientCommand, SessionCommand {
     func execute() throws {
         let progress = ProgressLine()
         let collector = BundleCollector(
-            try target.inspector(), logEntries: logEntries, toolVersion: Build.version,
+            try target.client(), logEntries: logEntries, toolVersion: Build.version,
             progress: { progress.show($0) })
         defer { progress.clear() }
         if let file { try NewFile.check(file) }

@@ -37,7 +37,7 @@ struct ConfigShowCommand: ClientCommand, SessionCommand {
     @OptionGroup var target: TargetOptions
 
     func execute() throws {
-        try target.print(target.report(of: GroupSettingsView.self).text(target.inspector().groupSettings()))
+        try target.print(target.report(of: GroupSettingsView.self).text(target.client().groupSettings()))
     }
 }
 
@@ -124,9 +124,9 @@ struct ConfigEditCommand: ConfigurationCommand {
     var options: OperationOptions { change.options }
 
     func execute() throws {
-        let inspector: Inspector = try target.inspector()
-        try inspector.requireOperator()
-        let view: GroupSettingsView = try inspector.groupSettings()
+        let client: ClusterClient = try target.client()
+        try client.requireOperator()
+        let view: GroupSettingsView = try client.groupSettings()
         let draft: Draft = try Draft(view.editableText)
         var isKept: Bool = true
         defer { if isKept { target.note("your text is in \(draft.path)") } else { draft.discard() } }

@@ -70,7 +70,7 @@ struct ConsoleCommand: ClientCommand {
             choice != TargetChoice() || ["PRODHA_CONFIG", "PRODHA_PEER"].contains { environment[$0]?.isEmpty == false }
         guard !isSourceGiven, let to else { return try choice.source(environment: environment) }
         if to.isAddress, let usual = try? choice.source(environment: environment),
-            (try? target.inspector(for: usual).locate(to)) != nil
+            (try? target.client(for: usual).locate(to)) != nil
         {
             return usual
         }

@@ -33,7 +33,7 @@ struct DoctorCommand: ClientCommand, SessionCommand {
     var all = false
 
     func execute() throws {
-        let examination = Examination(try target.inspector().clusterView(.showing))
+        let examination = Examination(try target.client().clusterView(.showing))
         let layout = Examination.Layout(listsAll: all, beginsWithVerdicts: Invocation.current.terminal.kind != .none)
         try target.print(target.report(of: Examination.self).text(examination, layout: layout))
         throw ExitCode(examination.exitCode)

@@ -130,7 +130,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
         let (sink, terminal) = (Invocation.current.sink, Invocation.current.errorTerminal)
         var countsSignals = false
         let runner = FailoverRunner(
-            try target.inspector(), who: OperationOptions.whoami(), reason: reason, isVerbose: verbose,
+            try target.client(), who: OperationOptions.whoami(), reason: reason, isVerbose: verbose,
             interruptions: { Interruptions.count },
             progress: { text in
                 if showsProgress { sink.writeError(folded(text, width: terminal.width)) }

@@ -40,7 +40,7 @@ struct FindCommand: ClientCommand, SessionCommand {
     }
 
     func execute() throws {
-        let result = try target.inspector().find(term)
+        let result = try target.client().find(term)
         try target.print(target.report(of: SearchResult.self).text(result))
         throw ExitCode(result.exitCode)
     }

@@ -52,12 +52,12 @@ struct KeyOptions: ParsableArguments {
         _ target: TargetOptions, restart: String? = nil, isForced: Bool = false,
         _ change: (MachineKeys) throws -> KeyReport
     ) throws {
-        let (file, inspector) = try target.ownMachine(selfID: selfID)
+        let (file, client) = try target.ownMachine(selfID: selfID)
         var options = MachineKeys.Options()
         (options.selfID, options.nodeosConfig, options.wait) = (selfID, nodeosConfig, wait.duration)
         (options.restart, options.reload, options.isForced) = (restart, reload, isForced)
         let report = try change(
-            MachineKeys(file: file, options: options, inspector: inspector, who: OperationOptions.whoami()))
+            MachineKeys(file: file, options: options, client: client, who: OperationOptions.whoami()))
         try target.print(target.output.text(table: report.text, document: report.document, tsv: report.text))
     }
 }

@@ -103,10 +103,10 @@ struct LogCommand: ClientCommand, SessionCommand {
         var report = LogReport(target.report())
         if incident { return try showIncident() }
         if let dataDir { return try readOffline(dataDir, &report) }
-        let inspector = try target.inspector()
+        let client = try target.client()
         if follow { Invocation.current.endsOnInterrupt() }
         try Invocation.whileOutputIsRead {
-            try inspector.readLog(
+            try client.readLog(
                 range, region: region, peer: peer, follows: follow,
                 note: target.note, body: { try target.print(report.text($0)) })
         }
@@ -116,7 +116,7 @@ struct LogCommand: ClientCommand, SessionCommand {
     private func showIncident() throws {
         let progress = ProgressLine()
         defer { progress.clear() }
-        let incident = try target.inspector().incident(
+        let incident = try target.client().incident(
             region: region, lastSeconds: since?.seconds, progress: progress.show)
         progress.clear()
         let report = target.report(of: Incident.self)

@@ -56,7 +56,7 @@ struct MemberListCommand: ClientCommand, SessionCommand {
 
     func execute() throws {
         let report = target.report(of: RegionMembers.self)
-        let view = try target.inspector().clusterView()
+        let view = try target.client().clusterView()
         let groups = try view.regions(named: region).map { RegionMembers($0) }
         try target.print(report.text(groups))
         if view.isDenied { throw ExitCode.denied }

@@ -87,7 +87,7 @@ struct OperationOptions: ParsableArguments {
             }
         }
         let runner: OperationRunner = OperationRunner(
-            try target.inspector(), progress: progress.show, ask: question, skipsChecks: skipsChecks)
+            try target.client(), progress: progress.show, ask: question, skipsChecks: skipsChecks)
         let metadata = RequestMetadata(
             operation: "\(name)-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: Self.whoami(), reason: reason
         )
@@ -340,15 +340,15 @@ struct HistoryCommand: ClientCommand, SessionCommand {
     }
 
     func execute() throws {
-        let inspector = try target.inspector()
+        let client = try target.client()
         if loss {
-            let losses = try inspector.losses(region: region, isPacked: [.json, .yaml].contains(target.output))
+            let losses = try client.losses(region: region, isPacked: [.json, .yaml].contains(target.output))
             try target.print(target.report(of: RegionLoss.self).text(losses))
             if losses.contains(where: \.isDenied) { throw ExitCode.denied }
             if losses.contains(where: { !$0.isComplete }) { throw ExitCode.unreachable }
             return
         }
-        let histories = try inspector.histories(
+        let histories = try client.histories(
             region: region, HistorySelection(lastSeconds: since?.seconds, limit: limit))
         try target.print(target.report(of: RegionHistory.self).text(histories))
         if histories.contains(where: \.isDenied) { throw ExitCode.denied }

@@ -23,10 +23,10 @@ struct OwnPeerOptions: ParsableArguments {
         return named
     }
 
-    func resolved() throws -> (file: String, id: Int?, inspector: Inspector) {
+    func resolved() throws -> (file: String, id: Int?, client: ClusterClient) {
         let id: Int? = instance.flatMap { Int($0) }
-        let (file, inspector) = try targetOfGroup().ownMachine(selfID: id)
-        return (file, id, inspector)
+        let (file, client) = try targetOfGroup().ownMachine(selfID: id)
+        return (file, id, client)
     }
 }
 

@@ -109,7 +109,7 @@ struct ReinitCommand: ClientCommand {
         let peer = try own.resolved()
         options.selfID = peer.id
         let reinit = try Reinit(
-            file: peer.file, options: options, inspector: peer.inspector, who: OperationOptions.whoami())
+            file: peer.file, options: options, client: peer.client, who: OperationOptions.whoami())
         let report: ReinitReport? =
             if ifDirty {
                 try reinit.runIfDirty { if target.output != .json { target.show(plan: $0) } }

@@ -93,7 +93,7 @@ struct RestartCommand: ClientCommand {
         (options.whileStopped, options.stop, options.restart) = (whileStopped, stop, restart)
         (options.restartPeer, options.wait, options.isForced) = (restartPeer, wait.duration, force)
         let restart = try MachineRestart(
-            file: peer.file, options: options, inspector: peer.inspector, who: OperationOptions.whoami(),
+            file: peer.file, options: options, client: peer.client, who: OperationOptions.whoami(),
             validate: { id, nodeosFile throws(CommandError) in
                 do { return try ValidateCommand.findings(in: peer.file, peer: id, nodeosFile: nodeosFile) } catch {
                     throw .usage(Self.message(for: error))

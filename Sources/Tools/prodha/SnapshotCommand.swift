@@ -60,7 +60,7 @@ struct SnapshotCommand: ClientCommand, SessionCommand {
     }
 
     func execute() throws {
-        let result = try list ? KeptSnapshots.list(own.targetOfGroup().inspector()) : make()
+        let result = try list ? KeptSnapshots.list(own.targetOfGroup().client()) : make()
         try target.print(target.output.text(table: result.text, document: result.document, tsv: result.tsv))
     }
 
@@ -70,6 +70,6 @@ struct SnapshotCommand: ClientCommand, SessionCommand {
             return try KeptSnapshots.make(file: file, selfID: own.instance.flatMap { Int($0) }, request: requested)
         }
         let peer = try own.resolved()
-        return try KeptSnapshots.make(file: peer.file, selfID: peer.id, keeping: keep, isForced: force, peer.inspector)
+        return try KeptSnapshots.make(file: peer.file, selfID: peer.id, keeping: keep, isForced: force, peer.client)
     }
 }

@@ -54,29 +54,29 @@ struct StatusCommand: ClientCommand, SessionCommand {
     var printsAsItGoes: Bool { watch }
 
     func execute() throws {
-        let inspector = try target.inspector()
+        let client = try target.client()
         let report = target.report(of: ClusterView.self)
         guard watch else {
             let view =
-                wait.map { self.view(from: inspector, untilWellWithin: $0.duration) } ?? inspector.clusterView(.showing)
+                wait.map { self.view(from: client, untilWellWithin: $0.duration) } ?? client.clusterView(.showing)
             try target.print(report.text(view, height: height))
             throw ExitCode(view.exitCode)
         }
-        try repeatedly(inspector)
+        try repeatedly(client)
     }
 
     /// Also waits while no peer answers, since the peers may be starting. Waiting does not help against a refused token.
-    private func view(from inspector: Inspector, untilWellWithin limit: Duration) -> ClusterView {
-        var (view, isFirst) = (inspector.clusterView(.showing), true)
+    private func view(from client: ClusterClient, untilWellWithin limit: Duration) -> ClusterView {
+        var (view, isFirst) = (client.clusterView(.showing), true)
         Poll(every: .seconds(1), timeout: limit, progress: { _ in }).run { () -> Poll.Step<Void> in
-            if !isFirst { view = inspector.clusterView(.showing) }
+            if !isFirst { view = client.clusterView(.showing) }
             isFirst = false
             return .unless(view.verdict == .well || view.isDenied ? nil : "the group is not healthy")
         }
         return view
     }
 
-    private func repeatedly(_ inspector: Inspector) throws {
+    private func repeatedly(_ client: ClusterClient) throws {
         let terminal = Invocation.current.terminal
         let isPainted = terminal.kind == .full && target.output == .table
         let invocation = Invocation.current
@@ -88,7 +88,7 @@ struct StatusCommand: ClientCommand, SessionCommand {
         let clock = ContinuousClock()
         while !invocation.isStopped {
             let next = clock.now + .seconds(1)
-            let view = inspector.clusterView(.showing)
+            let view = client.clusterView(.showing)
             if invocation.isStopped { return }
             Cursor.setExitCode(view.exitCode)
             let report = target.report(of: ClusterView.self)

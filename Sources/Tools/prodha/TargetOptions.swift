@@ -55,23 +55,23 @@ struct TargetOptions: ParsableArguments {
 
     /// For a command that changes the files of this machine.
     /// - Parameter selfID: if the command line names this machine's peer.
-    func ownMachine(selfID: Int?) throws -> (file: String, inspector: Inspector) {
+    func ownMachine(selfID: Int?) throws -> (file: String, client: ClusterClient) {
         let source = try source()
-        let inspector = try inspector(for: source)
+        let client = try client(for: source)
         if let denial = source.deniedFile ?? denial { throw CommandError.cannotWrite("\(denial)") }
         guard let file = source.file else {
             throw ValidationError("this changes the files of this machine, so run it as root there, or give --config")
         }
         if let name = choice.peerName {
             let (own, _): (Configuration, String) = try PeerFiles.load(file, selfID: selfID)
-            let named: PeerTarget = try self.inspector(for: group()).locate(name).peer
+            let named: PeerTarget = try self.client(for: group()).locate(name).peer
             guard named.region == own.regionName, named.id == own.selfID else {
                 throw CommandError.usage(
                     "--peer names \(named.label), and this command acts only on the machine that it runs on, that of "
                         + "\(own.regionName)/\(own.selfID); run it on the other machine")
             }
         }
-        return (file, inspector)
+        return (file, client)
     }
 
     /// The peers to call.
@@ -81,11 +81,11 @@ struct TargetOptions: ParsableArguments {
             note("a peer would not start with this file, so its last good copy is used: \(error)")
         }
         guard let name = choice.peerName else { return source }
-        return try invocation.inspector(source, timeout: timeout.duration, credentials.choice).locate(name).source
+        return try invocation.client(source, timeout: timeout.duration, credentials.choice).locate(name).source
     }
 
-    func inspector(for peers: PeerSource? = nil) throws -> Inspector {
-        try Invocation.current.inspector(peers ?? source(), timeout: timeout.duration, credentials.choice)
+    func client(for peers: PeerSource? = nil) throws -> ClusterClient {
+        try Invocation.current.client(peers ?? source(), timeout: timeout.duration, credentials.choice)
     }
 
     /// A formatter for the chosen output format and the terminal's present width.

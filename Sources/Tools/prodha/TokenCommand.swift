@@ -32,7 +32,7 @@ struct TokenListCommand: ClientCommand, SessionCommand {
     @OptionGroup var target: TargetOptions
 
     func execute() throws {
-        try target.print(target.report(of: GroupTokenList.self).text(target.inspector().groupTokens()))
+        try target.print(target.report(of: GroupTokenList.self).text(target.client().groupTokens()))
     }
 }
 

@@ -198,17 +198,17 @@ struct ValidateCommand: Command, SessionCommand {
             let forTools = ConfigurationLoader.load(file: file, environment: environment, purpose: .tool)
             guard let directory = result.directory ?? forTools.directory else { continue }
             guard !checks.contains(where: { $0.region == directory.regionName }) else { continue }
-            let inspector = try Invocation.current.inspector(
+            let client = try Invocation.current.client(
                 .directory(directory, result.configuration, environment: environment), timeout: timeout.duration,
                 credentials.choice)
-            let (region, inspection) = (directory.regionName, inspector.inspectAndWait())
+            let (region, inspection) = (directory.regionName, client.inspectAndWait())
             let hasShared: Bool = inspection.reports.latestShared != nil
-            let group: GroupSettingsView? = hasShared ? try? inspector.groupSettings() : nil
+            let group: GroupSettingsView? = hasShared ? try? client.groupSettings() : nil
             func asItRuns(_ file: Configuration) -> Configuration { group?.applied(to: file) ?? file }
             checks.append(
                 LiveCheck(
                     directory, result.configuration.map(asItRuns), inspection,
-                    settings: inspector.settings(of: region, in: inspection),
+                    settings: client.settings(of: region, in: inspection),
                     otherFiles: whole.filter { $0.regionName == region && $0.file != file }.map(asItRuns)))
         }
         for file in files {

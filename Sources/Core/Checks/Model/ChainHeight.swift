@@ -78,7 +78,7 @@ extension StatusDocument {
     }
 
     /// This peer's nodeos answers, and gets new blocks.
-    package var hasLiveHead: Bool { liveChain?.headAgeMS.map { $0 <= Margin.currentHead } ?? false }
+    package var hasLiveHead: Bool { liveChain?.headAgeMS.map { $0 <= Thresholds.currentHead } ?? false }
 
     /// The height of nodeos's head. Nil unless nodeos answers.
     package var reachableHead: UInt32? { nodeos?.reachable == true ? nodeos?.head?.blockNum : nil }

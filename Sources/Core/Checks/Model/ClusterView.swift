@@ -5,7 +5,7 @@ import Vocabulary
 /// The state of all regions, derived from one round of status requests. Every output format and the exit code come from
 /// this one value, so they cannot contradict each other.
 public struct ClusterView: Hashable, Sendable {
-    public static let maxLag = Margin.entries
+    public static let maxLag = Thresholds.entries
     /// A region counts as producing if it committed a block within this time.
     public static let recentHead = Milliseconds(10_000)
     /// A peer counts as running if another peer heard it within this time, even if its API does not answer.

@@ -15,7 +15,7 @@ extension StatusDocument {
     private var isVoting: Bool? {
         guard let nodeos, nodeos.p2p != nil else { return nil }
         let head = nodeos.head?.blockNum ?? 0
-        return nodeos.finalizers.contains { head - min(head, $0.lastVoteBlockNum) <= Margin.votes }
+        return nodeos.finalizers.contains { head - min(head, $0.lastVoteBlockNum) <= Thresholds.votes }
     }
 
     /// Peer 1 hands over to peer 2, which activates its own key a minute later. If peer 1's nodeos stopped at once, the

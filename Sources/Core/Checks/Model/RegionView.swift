@@ -9,7 +9,7 @@ public typealias RegionView = ObservedRegion<RegionFindings>
 /// What the checks have made of a `RegionStatus`.
 public struct RegionFindings: Hashable, Sendable {
     /// The facts and the assessment are nil if no peer has answered.
-    fileprivate let facts: Facts?
+    fileprivate let facts: CheckInput?
     fileprivate let assessment: Assessment?
     fileprivate let findings: [Finding]
     fileprivate var readiness: SwitchReadiness?
@@ -36,7 +36,7 @@ package struct AssumedLoss: Hashable, Sendable {
 
 extension RegionView {
     package init(checking region: RegionStatus) {
-        let facts: Facts? = Facts(region)
+        let facts: CheckInput? = CheckInput(region)
         let assessment: Assessment? = facts.map(Assessment.init)
         let local: Finding? = region.stoppedLocalPeer.map {
             var whereabouts: Whereabouts = Whereabouts(peer: "\($0.id)", service: $0.service)
@@ -70,7 +70,7 @@ extension RegionView {
     }
 
     /// Nil if no peer has answered, as is `assessment`.
-    package var facts: Facts? { judgement.facts }
+    package var facts: CheckInput? { judgement.facts }
     public var assessment: Assessment? { judgement.assessment }
     /// Everything that `prodha doctor` finds, notes too: the root causes, then their consequences.
     public var findings: [Finding] { judgement.findings }

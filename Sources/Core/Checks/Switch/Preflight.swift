@@ -534,7 +534,7 @@ public struct Preflight: Sendable {
         if let text = versionDifference(answers, naming: enumeration) {
             add(.versionsDiffer, nil, text, "finish the update")
         }
-        if let clocks = ClockSpread(answers), clocks.apart > Margin.clock.value {
+        if let clocks = ClockSpread(answers), clocks.apart > Thresholds.clock.value {
             add(
                 .clocksDiffer, nil, clocks.text, "synchronize their clocks",
                 as: clocks.apart > Self.maxSwitchClockSkewMS ? .fault : .warning)

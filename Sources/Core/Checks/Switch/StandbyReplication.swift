@@ -7,7 +7,7 @@ import Vocabulary
 /// same, so a switch that has passed them does not wait for another nodeos.
 package struct StandbyReplication {
     /// How far a nodeos may lag on a chain that grows.
-    static let reach = Int64(Margin.replication)
+    static let reach = Int64(Thresholds.replication)
 
     let attached: [(peer: PeerView, nodeos: StatusDocument.Nodeos)]
     /// Those without a fault that are too far from the old region's head, as sentences.

@@ -60,7 +60,9 @@ final class RegionRelay {
         (facts.isSwitching, facts.switchEndedAt) = (wasSwitching, switchEndedAt)
         facts.neighbours = beacon.watch.heard.compactMap { name, heard in
             let isAnswering = !beacon.answeringAPIs(of: name).isEmpty
-            guard isAnswering || Clock.now() - heard.at < .milliseconds(Margin.regionReport.value) else { return nil }
+            guard isAnswering || Clock.now() - heard.at < .milliseconds(Thresholds.regionReport.value) else {
+                return nil
+            }
             let activation = heard.report.activity == .active ? heard.report.activatedEpoch.number : nil
             return .init(name, activation: activation, at: heard.at, isAnswering: isAnswering)
         }

@@ -56,7 +56,7 @@ struct StatusAPI: APISection {
         return answer(.document(status))
     }
 
-    private func reviewedFacts() -> Facts {
+    private func reviewedFacts() -> CheckInput {
         let facts = snapshot().facts
         attachment?.reviewChecks(facts)
         return facts

@@ -98,7 +98,7 @@ final class Readiness {
     }
 
     /// Runs all checks for all peers on the thread, so that no block waits for them. Call this at most once a round.
-    func assess(_ facts: Facts) -> EventLoopFuture<Assessment> {
+    func assess(_ facts: CheckInput) -> EventLoopFuture<Assessment> {
         thread.runIfActive(eventLoop: group.eventLoop) { Assessment(facts) }
     }
 

@@ -14,9 +14,9 @@ import Vocabulary
 // Puts together the facts of the checks, from the peer's state and from the last results of `Readiness`.
 
 extension PeerSnapshot {
-    var facts: Facts {
+    var facts: CheckInput {
         let others = probes.others.filter { isLinked(to: PeerID($0.peer.id)) }
-        return Facts(status, others: others, now: time)
+        return CheckInput(status, others: others, now: time)
     }
 
     var evidence: StatusDocument.Evidence {
@@ -121,7 +121,7 @@ extension NodeosAttachment {
 struct CheckGauges: MetricValue {
     static let labels = ["check", "level"]
 
-    let facts: Facts
+    let facts: CheckInput
 
     func samples(_ name: String, _ labels: String) -> String {
         (facts.groupResults + facts.peerResults).filter { $0.check.alert != nil }.map { result in

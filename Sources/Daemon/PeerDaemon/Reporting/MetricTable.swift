@@ -13,7 +13,7 @@ import Vocabulary
 /// What one request for the metrics reads.
 struct Scrape {
     let peer: PeerSnapshot
-    let facts: Facts
+    let facts: CheckInput
 
     init(_ peer: PeerSnapshot) {
         self.peer = peer
@@ -29,7 +29,7 @@ extension Scrape {
             Metric("prodha_is_leader", "1 if this peer leads its group.") { $0.replica.raft.role == .leader },
             Metric("prodha_has_leader", "1 if this peer knows a leader.") { $0.replica.raft.leader != nil },
         ]
-        let checks: [Metric<Facts>] = [
+        let checks: [Metric<CheckInput>] = [
             Metric("prodha_ready", "1 if this peer could take over, or continue leading.") {
                 $0.peerResults.obstacle == nil
             },

@@ -36,7 +36,7 @@ struct Attempt {
     func resultInHistory() throws -> CommandResult? {
         guard run.mayBeApplied else { return nil }
         for peer in region.respondents {
-            let entries: [HistoryEntry] = runner.inspector.history(of: peer)?.entries ?? []
+            let entries: [HistoryEntry] = runner.client.history(of: peer)?.entries ?? []
             guard let entry = entries.last(where: { $0.act?.operation == run.request.metadata.operation }) else {
                 continue
             }
@@ -146,8 +146,8 @@ struct Attempt {
         guard timeoutMS >= Self.shortestTimeoutMS else { throw Retry() }
         let body: [UInt8] = run.request.metadata.body(requesting: change)
         return PeerReply {
-            try runner.inspector.wait(
-                for: runner.inspector.send(endpoint, to: target, body: body, timeoutMS: timeoutMS))
+            try runner.client.wait(
+                for: runner.client.send(endpoint, to: target, body: body, timeoutMS: timeoutMS))
         }
     }
 

@@ -18,12 +18,12 @@ struct ListenerWatch {
 
     private let address: SocketAddress
     private let first: any Channel
-    private let inspector: Inspector
+    private let client: ClusterClient
 
     /// Fails with the reason why the listener cannot be watched.
-    init(_ listener: HostPort, _ inspector: Inspector) throws(PlainError) {
-        self.inspector = inspector
-        let loop = inspector.eventLoop
+    init(_ listener: HostPort, _ client: ClusterClient) throws(PlainError) {
+        self.client = client
+        let loop = client.eventLoop
         let attempt = loop.flatSubmit {
             ClientBootstrap(group: loop).connect(
                 to: listener, within: Self.connectTimeout, afterLookUpOf: NameResolver.longestWait, on: loop
@@ -33,7 +33,7 @@ struct ListenerWatch {
             }
         }
         do {
-            (first, address) = try inspector.wait(for: attempt)
+            (first, address) = try client.wait(for: attempt)
         } catch {
             attempt.whenSuccess { $0.0.close(promise: nil) }
             switch error as? NameResolver.Failure {
@@ -46,17 +46,17 @@ struct ListenerWatch {
 
     /// Returns false after ^C.
     func waitUntilClosed() -> Bool {
-        var (attempt, isFirst) = (inspector.eventLoop.makeSucceededFuture(first), true)
+        var (attempt, isFirst) = (client.eventLoop.makeSucceededFuture(first), true)
         defer { attempt.whenSuccess { $0.close(promise: nil) } }
         let outcome = Poll(every: Self.interval, progress: { _ in }).run { () -> Poll.Step<Void> in
             if !isFirst {
-                attempt = ClientBootstrap(group: inspector.eventLoop).connectTimeout(Self.connectTimeout).connect(
+                attempt = ClientBootstrap(group: client.eventLoop).connectTimeout(Self.connectTimeout).connect(
                     to: address)
             }
             isFirst = false
             do {
                 // An open connection shows the end at once, and spares the listener a stream of new ones.
-                try inspector.wait(for: attempt.flatMap { $0.closeFuture })
+                try client.wait(for: attempt.flatMap { $0.closeFuture })
             } catch {
                 if error.isRefusedConnection { return .done(()) }
             }

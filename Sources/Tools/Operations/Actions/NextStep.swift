@@ -7,7 +7,7 @@ import Vocabulary
 extension OperationRunner {
     /// For a command that is meant to start production. If the region still does not produce, this adds what helps.
     public func namingNextStep(after outcome: CommandResult) -> CommandResult {
-        guard outcome.kind.isSuccess, let step = inspector.clusterView().stepToProduction(in: outcome.region) else {
+        guard outcome.kind.isSuccess, let step = client.clusterView().stepToProduction(in: outcome.region) else {
             return outcome
         }
         var result: CommandResult = outcome

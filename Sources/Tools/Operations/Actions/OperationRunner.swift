@@ -36,7 +36,7 @@ public final class OperationRunner: Sendable {
     public static let defaultTimeoutMS: Int64 = 12_000
     static let interval: Duration = .milliseconds(150)
 
-    let inspector: Inspector
+    let client: ClusterClient
     let timeoutMS: Int64
     let progress: @Sendable (String) -> Void
     let ask: (@Sendable (String) -> String?)?
@@ -46,20 +46,20 @@ public final class OperationRunner: Sendable {
     /// - Parameter progress: receives a short description of each wait.
     /// - Parameter ask: asks the operator for confirmation. If nil, no command needs one.
     public init(
-        _ inspector: Inspector, timeoutMS: Int64 = OperationRunner.defaultTimeoutMS,
+        _ client: ClusterClient, timeoutMS: Int64 = OperationRunner.defaultTimeoutMS,
         progress: @escaping @Sendable (String) -> Void = { _ in }, ask: (@Sendable (String) -> String?)? = nil,
         skipsChecks: Bool = false
     ) {
         self.skipsChecks = skipsChecks
         self.ask = ask
-        self.inspector = inspector
+        self.client = client
         self.timeoutMS = timeoutMS
         self.progress = progress
     }
 
     /// The result of every command, if this user cannot read the operator's token.
     public func denial(of request: OperationRequest) -> CommandResult? {
-        inspector.refusalOfChanges().map(OperationRun(request, by: self).result)
+        client.refusalOfChanges().map(OperationRun(request, by: self).result)
     }
 
     /// Runs a command that needs the leader. Each attempt gets a new view of the cluster, until one returns a result or
@@ -76,7 +76,7 @@ public final class OperationRunner: Sendable {
         // A question to the operator or a turn moves the deadline, so the run keeps it.
         let poll: Poll = Poll(every: Self.interval, progress: progress)
         let outcome: Poll.Outcome<CommandResult> = poll.run { () -> Poll.Step<CommandResult> in
-            let view: ClusterView = inspector.clusterView()
+            let view: ClusterView = client.clusterView()
             if Invocation.current.isStopped { return .done(run.result(run.interruption)) }
             // A rejected token would be rejected again.
             if view.isDenied { return .done(run.result(run.lastObstacle(in: view))) }

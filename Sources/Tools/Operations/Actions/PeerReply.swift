@@ -38,7 +38,8 @@ struct PeerReply: Sendable {
     init(_ receive: () throws -> HTTPAnswer) {
         let answer: HTTPAnswer
         do { answer = try receive() } catch {
-            let isUnsent = (error as? HTTPClientError)?.conclusion != .outcomeUnknown && !(error is Inspector.Stopped)
+            let isUnsent =
+                (error as? HTTPClientError)?.conclusion != .outcomeUnknown && !(error is ClusterClient.Stopped)
             (kind, text) = (isUnsent ? .notSent : .unknown, "\(error)")
             return
         }
@@ -63,7 +64,7 @@ struct PeerReply: Sendable {
     }
 }
 
-extension Inspector {
+extension ClusterClient {
     /// Repeats a request to one peer while that postpones it, and returns the last reply. Blocks like `wait(for:)`.
     func reply(repeatingFor timeout: Duration, to send: () -> EventLoopFuture<HTTPAnswer>) -> PeerReply {
         var reply = PeerReply { throw HTTPClientError.cancelled }

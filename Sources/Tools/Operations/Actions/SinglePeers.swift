@@ -19,7 +19,7 @@ extension RegionView {
 extension OperationRun {
     /// The request's region, of which at least one peer answers.
     func inspect(naming peer: PeerName? = nil) throws(CommandError) -> RegionView {
-        let view: ClusterView = runner.inspector.clusterView()
+        let view: ClusterView = runner.client.clusterView()
         if view.isDenied { throw .tokenRefused(view.synopsis) }
         let name: String? = try view.regionName(of: peer, given: region?.name ?? request.region)
         guard let found = view.region(named: name) else { throw view.unknown(name ?? "") }
@@ -41,8 +41,8 @@ extension OperationRunner {
         _ endpoint: OperatorEndpoint<Change, Answer>, _ change: Change, of peer: PeerView, _ metadata: RequestMetadata
     ) throws(CommandError) {
         let body = metadata.body(requesting: change)
-        let reply = inspector.reply(repeatingFor: .milliseconds(timeoutMS)) {
-            inspector.send(endpoint, to: peer.report.target, body: body)
+        let reply = client.reply(repeatingFor: .milliseconds(timeoutMS)) {
+            client.send(endpoint, to: peer.report.target, body: body)
         }
         let text = "\(peer.name): \(reply.text)"
         switch reply.kind {
@@ -60,7 +60,7 @@ extension OperationRunner {
     func waitUntil(_ name: String?, atMost limit: Int64? = nil, _ isDone: (RegionView) -> Bool) -> Bool {
         let poll = Poll(every: Self.interval, timeout: .milliseconds(limit ?? timeoutMS), progress: progress)
         let outcome = poll.run { () -> Poll.Step<Void> in
-            let view = inspector.clusterView()
+            let view = client.clusterView()
             guard let region = view.region(named: name) else { return .waiting("waiting: \(view.synopsis)") }
             return .unless(isDone(region) ? nil : "waiting: \(region.synopsis)")
         }

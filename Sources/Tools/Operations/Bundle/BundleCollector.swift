@@ -17,7 +17,7 @@ public struct BundleCollector: Sendable {
     /// For all pages of one peer's log together.
     private static let longestLogReading = TimeAmount.minutes(2)
 
-    private let inspector: Inspector
+    private let client: ClusterClient
     private let logEntries: UInt64
     private let toolVersion: String
     private let scrubber: Scrubber
@@ -26,13 +26,13 @@ public struct BundleCollector: Sendable {
 
     /// - Parameter logEntries: the number of entries to fetch from each peer.
     public init(
-        _ inspector: Inspector, logEntries: Int = defaultLogEntries, toolVersion: String,
+        _ client: ClusterClient, logEntries: Int = defaultLogEntries, toolVersion: String,
         limits: SupportBundle.Limits = .usual, progress: @escaping @Sendable (String) -> Void = { _ in }
     ) {
-        self.inspector = inspector
+        self.client = client
         self.logEntries = UInt64(max(1, logEntries))
         self.toolVersion = toolVersion
-        scrubber = Scrubber(known: inspector.credentials.secrets)
+        scrubber = Scrubber(known: client.credentials.secrets)
         self.limits = limits
         self.progress = progress
     }
@@ -40,7 +40,7 @@ public struct BundleCollector: Sendable {
     /// Blocks the calling thread, which must not be the event loop's.
     public func collect() throws(CommandError) -> SupportBundle {
         progress("asking all peers for their status")
-        var inspection = inspector.inspectAndWait()
+        var inspection = client.inspectAndWait()
         inspection.reports = inspection.reports.map { $0.scrubbed(scrubber) }
         let view = ClusterView(inspection)
         guard view.verdict != .unreachable else {
@@ -50,7 +50,7 @@ public struct BundleCollector: Sendable {
         let answered = inspection.reports.filter { $0.answer != nil }
         progress("asking \(counted(answered.count, "peer")) for logs, metrics and configuration")
         let requests = answered.map { fetch(from: $0.target) }
-        guard let answers = try? inspector.wait(for: EventLoopFuture.whenAllSucceed(requests, on: inspector.eventLoop)),
+        guard let answers = try? client.wait(for: EventLoopFuture.whenAllSucceed(requests, on: client.eventLoop)),
             !Invocation.current.isStopped
         else { throw .unreachable("no bundle was made: stopped waiting") }
         var bundle = SupportBundle(
@@ -104,7 +104,7 @@ public struct BundleCollector: Sendable {
     private func fetch(from target: PeerTarget) -> EventLoopFuture<Answers> {
         let bodies = Route.allCases.map { get($0.endpoint, query: $0.query, from: target) }
         let pager = LogPager(LogRange(limit: logEntries), .newestFirst)
-        return EventLoopFuture.whenAllComplete(bodies, on: inspector.eventLoop)
+        return EventLoopFuture.whenAllComplete(bodies, on: client.eventLoop)
             .and(fetchLog(pager, before: [], from: target, by: .now() + Self.longestLogReading))
             .map { Answers(bodies: Dictionary(uniqueKeysWithValues: zip(Route.allCases, $0)), log: $1) }
     }
@@ -112,17 +112,17 @@ public struct BundleCollector: Sendable {
     private func get(
         _ endpoint: any AnyEndpoint, query: String?, from target: PeerTarget
     ) -> EventLoopFuture<ByteBufferView> {
-        inspector.send(endpoint, query: query, to: target).flatMapThrowing { try $0.successfulBody() }
+        client.send(endpoint, query: query, to: target).flatMapThrowing { try $0.successfulBody() }
     }
 
     /// Reads the log from its end, so that a failure costs the oldest entries. Each page has its own timeout.
     private func fetchLog(
         _ pager: LogPager, before newer: [LogEntryDocument], from target: PeerTarget, by deadline: NIODeadline
     ) -> EventLoopFuture<Log> {
-        guard let query = pager.query else { return inspector.eventLoop.makeSucceededFuture(Log(entries: newer)) }
+        guard let query = pager.query else { return client.eventLoop.makeSucceededFuture(Log(entries: newer)) }
         guard .now() < deadline else {
             let error = PeerFailure.garbage("its log is too slow to read; ask for fewer with --log-entries")
-            return inspector.eventLoop.makeSucceededFuture(Log(entries: newer, error: error))
+            return client.eventLoop.makeSucceededFuture(Log(entries: newer, error: error))
         }
         return get(Endpoints.log, query: query, from: target).flatMapThrowing { body in
             var pager = pager
@@ -133,7 +133,7 @@ public struct BundleCollector: Sendable {
 
     private func reason(_ error: any Error, _ peer: PeerView) -> String {
         if let missing = error as? MissingLogEntries { return missing.description }
-        let failure = PeerFailure(error, timeoutMS: inspector.timeoutMS)
+        let failure = PeerFailure(error, timeoutMS: client.timeoutMS)
         // This failure's message would begin with "not a status".
         if case .garbage(let what) = failure { return what }
         return failure.message

@@ -83,7 +83,7 @@ extension JSONValue {
     }
 }
 
-extension Inspector {
+extension ClusterClient {
     /// Blocks like `wait(for:)`.
     public func groupSettings() throws(CommandError) -> GroupSettingsView { try groupSettings(in: clusterView()) }
 

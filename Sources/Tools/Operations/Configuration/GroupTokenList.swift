@@ -35,7 +35,7 @@ public struct GroupTokenList: Sendable {
     }
 }
 
-extension Inspector {
+extension ClusterClient {
     /// Blocks like `wait(for:)`.
     public func groupTokens() throws(CommandError) -> GroupTokenList {
         GroupTokenList(try documents(Endpoints.tokens, in: clusterView()))

@@ -28,7 +28,7 @@ extension FailoverRunner {
         let (deadline, followDeadline) = (timing.now() + Self.readyMS, timing.now() + Self.followMS)
         progress("the way back: waiting until \(old) is ready")
         while true {
-            let view = inspector.clusterView()
+            let view = client.clusterView()
             if interruptions() > 0 {
                 return incompleteDrill(there, to: old, view, .notBack, "interrupted before the way back began")
             }
@@ -66,10 +66,10 @@ extension FailoverRunner {
     /// Waits for the region's first block, since a drill without one would prove little. Among other producers that can take
     /// a whole round.
     private func firstTurn(of name: String) -> FirstTurn {
-        guard let region = inspector.clusterView().region(named: name), region.hasNodeos,
+        guard let region = client.clusterView().region(named: name), region.hasNodeos,
             region.leaderStatus?.nodeos?.scheduled != false,
             let leader = group(region).status().leaseHolder?.target,
-            let base = try? inspector.document(Endpoints.region, of: leader).base
+            let base = try? client.document(Endpoints.region, of: leader).base
         else { return .notSeen }
         let wait = region.nextTurnIn?.value ?? 0
         progress("waiting \(span(wait)) for the first turn of \(name) (--now does not wait)")
@@ -93,7 +93,7 @@ extension FailoverRunner {
         result.operation = back.operation
         switch back.kind {
         case .refused, .denied, .rolledBack:
-            return incompleteDrill(result, to: old, inspector.clusterView(), .notBack, back.message)
+            return incompleteDrill(result, to: old, client.clusterView(), .notBack, back.message)
         default:
             result.kind = back.kind
             result.cause = back.cause

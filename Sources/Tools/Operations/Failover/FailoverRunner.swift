@@ -10,7 +10,7 @@ import Vocabulary
 public final class FailoverRunner {
     static let dryRunText: String = "Dry run: all checks passed. Nothing was changed."
 
-    let inspector: Inspector
+    let client: ClusterClient
     let who: String
     let reason: String?
     /// Shows every step instead of the stages.
@@ -28,12 +28,12 @@ public final class FailoverRunner {
     /// - Parameter ask: asks the operator a question. Nil without a terminal.
     /// - Parameter willBegin: is called before the first request, with the id of the switch whose result is the command's.
     public init(
-        _ inspector: Inspector, who: String, reason: String?, isVerbose: Bool = false,
+        _ client: ClusterClient, who: String, reason: String?, isVerbose: Bool = false,
         interruptions: @escaping () -> Int,
         progress: @escaping (String) -> Void, ask: ((String) -> String?)?,
         willBegin: @escaping (_ switchID: String?) -> Void = { _ in }
     ) {
-        self.inspector = inspector
+        self.client = client
         self.who = who
         self.reason = reason
         self.isVerbose = isVerbose
@@ -41,21 +41,21 @@ public final class FailoverRunner {
         self.progress = progress
         self.ask = ask
         self.willBegin = willBegin
-        limits = RegionGroup.Limits(timeoutMS: inspector.timeoutMS)
+        limits = RegionGroup.Limits(timeoutMS: client.timeoutMS)
     }
 
     func newID() -> String { "failover-\(String(UInt64.random(in: .min ... .max), radix: 36))" }
     func metadata(_ operation: String) -> RequestMetadata { .init(operation: operation, who: who, reason: reason) }
-    func group(_ region: RegionView) -> RegionGroup { RegionGroup(region, inspector, limits) }
+    func group(_ region: RegionView) -> RegionGroup { RegionGroup(region, client, limits) }
 
     // MARK: - Starting a switch
 
     public func run(_ request: FailoverRequest) -> FailoverReport {
         if let mistake = request.mistake { return FailoverReport(.usage, mistake) }
-        if !request.isDryRun, let refusal = inspector.refusalOfChanges() {
+        if !request.isDryRun, let refusal = client.refusalOfChanges() {
             return FailoverReport(refusal)
         }
-        let view = viewOfDisaster(for: request) ?? inspector.clusterView()
+        let view = viewOfDisaster(for: request) ?? client.clusterView()
         if view.isDenied { return FailoverReport(.tokenRefused(view.synopsis)) }
         if view.verdict == .unreachable { return FailoverReport(.refused(.noAnswer, view.synopsis, as: .unreachable)) }
         var request = request
@@ -109,7 +109,7 @@ public final class FailoverRunner {
         // The question may have been open for long. Say another operator restores east's nodeos meanwhile: the switch to its own
         // branch would stop west for a branch that nobody has.
         if request.confirmation != region {
-            switch check(asked, viewOfDisaster(for: asked) ?? inspector.clusterView()) {
+            switch check(asked, viewOfDisaster(for: asked) ?? client.clusterView()) {
             case .ended(let outcome): return outcome
             case .passed(let again) where again.preflight.isSameSwitch(as: checked.preflight): checked = again
             case .passed:
@@ -136,7 +136,7 @@ public final class FailoverRunner {
         let start = timing.now()
         while timing.now() - start < preflight.patienceMS {
             timing.pause(500)
-            let next = viewOfDisaster(for: request) ?? inspector.clusterView()
+            let next = viewOfDisaster(for: request) ?? client.clusterView()
             if Invocation.current.isStopped { break }
             (view, preflight) = (next, Preflight(next.regions, for: request))
         }

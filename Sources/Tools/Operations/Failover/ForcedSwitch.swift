@@ -15,13 +15,13 @@ extension FailoverRunner {
 
     /// A lost region drops packets, and the chain stands still while the command waits for its answer. So the command waits only
     /// as long as the steps of a switch do, if the new region's peers, which ask once a second, have not heard it for
-    /// `Margin.regionReport` either.
+    /// `Thresholds.regionReport` either.
     /// - Returns: nil if the peers must be asked with the whole timeout.
     func viewOfDisaster(for request: FailoverRequest) -> ClusterView? {
-        guard request.purpose == .forced, limits.statusMS < inspector.timeoutMS,
-            inspector.timeoutMS <= Self.usualTimeoutMS
+        guard request.purpose == .forced, limits.statusMS < client.timeoutMS,
+            client.timeoutMS <= Self.usualTimeoutMS
         else { return nil }
-        let view = Inspector(inspector, timeoutMS: limits.statusMS).clusterView()
+        let view = ClusterClient(client, timeoutMS: limits.statusMS).clusterView()
         guard let new = view.region(named: request.region), let name = new.name,
             Preflight(view.regions, to: name, kind: .forced).passes
         else { return nil }
@@ -88,7 +88,7 @@ extension FailoverRunner {
         resumed.isSeen = true
         let ended = carryOut(resumed)
         // A rollback may have sealed the region against that switch. Then it is closed now, and a new one can begin.
-        let view = inspector.clusterView()
+        let view = client.clusterView()
         guard ended.kind == .rolledBack || ended.kind == .halfway, let now = view.region(named: job.record.to),
             now.leaderStatus != nil, now.isActive == false, now.openSwitch == nil
         else { return ended }

@@ -21,14 +21,14 @@ struct RegionGroup: Sendable {
 
     let name: String
     private let targets: [PeerTarget]
-    private let inspector: Inspector
+    private let client: ClusterClient
     private let limits: Limits
 
-    init(_ region: RegionView, _ inspector: Inspector, _ limits: Limits) {
+    init(_ region: RegionView, _ client: ClusterClient, _ limits: Limits) {
         self.limits = limits
         name = region.label
         targets = region.peers.map(\.report.target)
-        self.inspector = inspector
+        self.client = client
     }
 
     /// Asks all peers for their status, and waits until the leader and a quorum have answered, or all peers.
@@ -39,12 +39,12 @@ struct RegionGroup: Sendable {
     func requestStatus(until isComplete: @escaping @Sendable (RegionStatus) -> Bool = { _ in true }) -> () ->
         RegionStatus
     {
-        let promise = inspector.eventLoop.makePromise(of: RegionStatus.self)
+        let promise = client.eventLoop.makePromise(of: RegionStatus.self)
         let unanswered: RegionStatus = RegionStatus(name: name, reports: [])
-        inspector.eventLoop.execute {
+        client.eventLoop.execute {
             let round = Round(promise, expected: targets.count, until: isComplete)
             for target in targets {
-                inspector.ask(target, timeoutMS: limits.statusMS).assumeIsolated().whenSuccess(round.take)
+                client.ask(target, timeoutMS: limits.statusMS).assumeIsolated().whenSuccess(round.take)
             }
             if targets.isEmpty { promise.succeed(unanswered) }
         }
@@ -84,7 +84,7 @@ struct RegionGroup: Sendable {
 
     /// Sends a request whose reply does not matter.
     func post(_ call: OperatorCall, _ metadata: RequestMetadata, to target: PeerTarget) {
-        _ = inspector.send(call.endpoint, to: target, body: call.body(with: metadata), timeoutMS: limits.answerMS)
+        _ = client.send(call.endpoint, to: target, body: call.body(with: metadata), timeoutMS: limits.answerMS)
     }
 
     /// Requests a change of the region. A reply may be stale, so callers read the region again even after a refusal.
@@ -94,7 +94,7 @@ struct RegionGroup: Sendable {
     ) {
         let body = call.body(with: metadata)
         let reply = PeerReply {
-            try inspector.send(call.endpoint, to: target, body: body, timeoutMS: limits.answerMS).wait()
+            try client.send(call.endpoint, to: target, body: body, timeoutMS: limits.answerMS).wait()
         }
         return (reply, reply.kind == .done ? "done" : "\(target.name) of \(name): \(reply.text)")
     }
@@ -110,8 +110,8 @@ struct RegionGroup: Sendable {
     func block(_ query: String, from peers: [PeerTarget]? = nil) -> (block: LoggedBlock, source: PeerTarget)? {
         for target in peers ?? targets {
             guard
-                let document = try? inspector.document(
-                    Endpoints.block, query: query, of: target, maxBytes: Inspector.maxBlockBytes),
+                let document = try? client.document(
+                    Endpoints.block, query: query, of: target, maxBytes: ClusterClient.maxBlockBytes),
                 let block = LoggedBlock(document)
             else { continue }
             return (block, target)

@@ -19,7 +19,7 @@ extension FailoverRunner {
     /// Waits until the region's producer has finished its turn, or until ^C.
     private func waitForTurn(of region: String?) {
         for _ in 0..<TurnWait.maxWaits {
-            let view = inspector.clusterView()
+            let view = client.clusterView()
             guard interruptions() == 0, let region = view.region(named: region), let wait = TurnWait(region) else {
                 return
             }
@@ -56,7 +56,7 @@ extension FailoverRunner {
         willBegin(nil)
         let metadata = metadata(newID())
         if !request.isNow { waitForTurn(of: group.name) }
-        let outcome: CommandResult = OperationRunner(inspector).transfer(
+        let outcome: CommandResult = OperationRunner(client).transfer(
             site: site.name, OperationRequest(region: group.name, metadata, isNow: true))
         return ended(outcome.kind == .interrupted ? .refused : outcome.kind, cause: outcome.cause, outcome.message)
     }

@@ -11,7 +11,7 @@ struct SwitchReader {
     let record: SwitchRecord
     /// A lost region has no entry.
     let groups: [Side: RegionGroup]
-    let inspector: Inspector
+    let client: ClusterClient
     /// How many nodeos of the new region must be able to continue the chain.
     let neededNodeos: Int
     let waitsForTurn: Bool
@@ -39,7 +39,7 @@ struct SwitchReader {
         if case .facts(let facts) = from {
             // The activation must carry the bytes of the old region's last block.
             if let head = facts.head, facts.activity != .active { fetch(head, from: [.from]) }
-            let report = latest[.from]?.leaseHolder.flatMap { try? inspector.document(Endpoints.region, of: $0.target) }
+            let report = latest[.from]?.leaseHolder.flatMap { try? client.document(Endpoints.region, of: $0.target) }
             from = report.map { .facts(facts.adding($0)) } ?? Self.withoutReport
         }
         let to = reading(.to)
@@ -54,7 +54,7 @@ struct SwitchReader {
         let isActivated = facts.activity == .active && facts.activatedEpoch > record.toExpects
         // The status shows neither a provisional block, which matters before the switch begins, nor the base.
         let needsReport = facts.openSwitch == nil || isActivated
-        let report = needsReport ? try? inspector.document(Endpoints.region, of: leader.target) : nil
+        let report = needsReport ? try? client.document(Endpoints.region, of: leader.target) : nil
         if let report { facts = facts.adding(report) }
         let needsFinalHead = engine.goal == .forward && !engine.fromIsLost && !isActivated
         if report == nil, needsReport, needsFinalHead { return (from, Self.withoutReport) }

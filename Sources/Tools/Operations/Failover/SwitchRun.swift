@@ -99,7 +99,7 @@ final class SwitchRun {
         groups[.to] = job.regions.first { $0.name == job.record.to }.map(runner.group)
         if !engine.fromIsLost { groups[.from] = job.regions.first { $0.name == job.record.from }.map(runner.group) }
         reader = SwitchReader(
-            record: job.record, groups: groups, inspector: runner.inspector, neededNodeos: job.neededNodeos,
+            record: job.record, groups: groups, client: runner.client, neededNodeos: job.neededNodeos,
             waitsForTurn: !job.isNow)
         if let base = job.base { reader.blocks[base.reference] = base }
     }

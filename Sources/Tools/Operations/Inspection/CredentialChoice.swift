@@ -91,7 +91,7 @@ public struct CredentialChoice: Hashable, Sendable {
     }
 }
 
-extension Inspector {
+extension ClusterClient {
     /// Why no change can succeed; `credentials.denial` has the cause and the remedy. Ask this before the first question of
     /// a change, which would otherwise be confirmed and then refused. Blocks.
     public func refusalOfChanges() -> CommandError? {

@@ -134,7 +134,7 @@ extension RegionView {
         let hasFault = peers.contains { $0.isLeader && results(of: $0).obstacle != nil }
         let turns = lastTurns.sinceServiceBegan
         // Between two turns no block is due.
-        if nextTurnIn != nil, !hasFault, quiet.map({ $0 <= Margin.quiet }) == true, turns.last?.made != 0 {
+        if nextTurnIn != nil, !hasFault, quiet.map({ $0 <= Thresholds.quiet }) == true, turns.last?.made != 0 {
             return "\(label) \(turns.isEmpty ? "waits for its turn" : "is producing")"
         }
         return answers.allSatisfy { $0.status.production.head == nil }

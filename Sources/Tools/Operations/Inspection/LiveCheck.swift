@@ -9,7 +9,7 @@ import Vocabulary
 public struct LiveCheck: Hashable, Sendable {
 
     /// The tolerated clock difference, in milliseconds. nodeos timestamps its blocks, and a slot lasts 500 ms.
-    public static let clockSkewWarningMS = Margin.clock.value
+    public static let clockSkewWarningMS = Thresholds.clock.value
 
     public var region: String
     public var findings: [Finding] = []
@@ -72,7 +72,7 @@ public struct LiveCheck: Hashable, Sendable {
 
     private mutating func add(_ check: Check, _ peer: Int?, _ text: String, _ remedy: String) {
         let whereabouts = answers.first { $0.id == peer }.map {
-            Facts($0.status, others: [], now: $0.at).whereabouts(of: $0.id)
+            CheckInput($0.status, others: [], now: $0.at).whereabouts(of: $0.id)
         }
         findings.append(
             Finding(check, Symptom(peer == nil ? .sentence : .it, text, remedy: remedy).about(peer), at: whereabouts))

@@ -5,7 +5,7 @@ import Checks
 import CommandKit
 import Configuration
 
-extension Inspector {
+extension ClusterClient {
     /// Runs one round of status requests, and finds the peer of this configuration in it. Blocks.
     package func member(_ configuration: Configuration) throws(CommandError) -> ClusterMember {
         let (view, id): (ClusterView, Int) = (clusterView(), configuration.selfID)

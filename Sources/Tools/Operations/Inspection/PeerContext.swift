@@ -10,7 +10,7 @@ public struct PeerContext: Sendable {
     /// Takes the outcome of a switch, which the console's `attach` repeats if the switch was detached.
     public var keepOutcome: (@Sendable (FailoverReport) -> Void)?
     /// Supplies the console's API clients, whose connections stay open between commands.
-    public var cachedInspector: (@Sendable (PeerSource, Duration, CredentialChoice) throws(CommandError) -> Inspector)?
+    public var cachedClient: (@Sendable (PeerSource, Duration, CredentialChoice) throws(CommandError) -> ClusterClient)?
 }
 
 extension Invocation {
@@ -19,11 +19,11 @@ extension Invocation {
         set { self[PeerContext.self] = newValue }
     }
 
-    public func inspector(
+    public func client(
         _ source: PeerSource, timeout: Duration, _ choice: CredentialChoice
-    ) throws(CommandError) -> Inspector {
-        if let cached = peers.cachedInspector { return try cached(source, timeout, choice) }
-        return Inspector(
+    ) throws(CommandError) -> ClusterClient {
+        if let cached = peers.cachedClient { return try cached(source, timeout, choice) }
+        return ClusterClient(
             source: source, timeout: timeout,
             credentials: try choice.credentials(for: source, environment: environment),
             eventLoop: MultiThreadedEventLoopGroup(numberOfThreads: 1).next())

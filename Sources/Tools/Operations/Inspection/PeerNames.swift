@@ -106,7 +106,7 @@ extension ClusterView {
     }
 }
 
-extension Inspector {
+extension ClusterClient {
     /// Finds a peer, and asks the others only if their list lacks the name.
     /// - Returns: also all peers, with its region as the default one.
     public func locate(_ name: PeerName) throws(CommandError) -> (peer: PeerTarget, source: PeerSource) {

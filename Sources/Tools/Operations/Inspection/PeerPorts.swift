@@ -32,9 +32,11 @@ struct PeerPorts: Hashable, Sendable {
     private var candidates: [Peer] { configuration.peers.filter { !isSelfGiven || $0.id == configuration.selfID } }
 
     /// Finds the peer of this machine; an operator's own machine has none. Nil if the round needs no ports.
-    func localPeer(for purpose: Inspector.Purpose, timeoutMS: Int64, on eventLoop: any EventLoop) -> EventLoopFuture<
-        MachinePeer?
-    >? {
+    func localPeer(for purpose: ClusterClient.Purpose, timeoutMS: Int64, on eventLoop: any EventLoop)
+        -> EventLoopFuture<
+            MachinePeer?
+        >?
+    {
         guard purpose == .showing || configuration.peers.contains(where: hasHiddenAPI) else { return nil }
         return candidates.ofThisMachine(within: .milliseconds(timeoutMS), on: eventLoop).map(localPeer)
     }
@@ -154,7 +156,7 @@ struct PeerPorts: Hashable, Sendable {
 extension PeerPorts {
     /// Adds what the ports show about the peers whose APIs gave no status, and whether this machine's peer is among them.
     func complete(
-        _ inspection: inout Inspection, local lookUp: EventLoopFuture<MachinePeer?>, for purpose: Inspector.Purpose,
+        _ inspection: inout Inspection, local lookUp: EventLoopFuture<MachinePeer?>, for purpose: ClusterClient.Purpose,
         timeoutMS: Int64
     ) async {
         let own: [StatusReply] = inspection.reports.filter { $0.target.region == region }

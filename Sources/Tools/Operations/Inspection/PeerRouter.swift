@@ -16,7 +16,7 @@ final class PeerRouter {
         var path: String
         var body: [UInt8] = []
         var timeoutMS: Int64
-        var maxBytes = Inspector.maxAnswerBytes
+        var maxBytes = ClusterClient.maxAnswerBytes
         /// One of many with large answers. The route of the first status may be a relay's link, a single connection that
         /// the group's own messages need.
         var isBulk = false
@@ -38,7 +38,8 @@ final class PeerRouter {
         self.eventLoop = eventLoop
         (token, rootToken) = (credentials.token, credentials.rootToken)
         client = HTTPClient(
-            eventLoop: eventLoop, maxIdleConnectionsPerHost: Inspector.partsInFlight, security: credentials.security)
+            eventLoop: eventLoop, maxIdleConnectionsPerHost: ClusterClient.partsInFlight, security: credentials.security
+        )
     }
 
     // MARK: - Routes
@@ -121,7 +122,7 @@ final class PeerRouter {
             timeout: .milliseconds(request.timeoutMS), maxAnswerBytes: request.maxBytes)
         // A peer speaks plain HTTP on loopback only. Unless a proxy serves this address, a firewall drops the packets.
         if !api.keepsSecrets, target.origin != .given, !relays.contains(where: { $0.api == api }) {
-            call.connectTimeout = Inspector.probeTimeout(of: request.timeoutMS)
+            call.connectTimeout = ClusterClient.probeTimeout(of: request.timeoutMS)
         }
         return client.send(call)
     }

@@ -100,7 +100,7 @@ extension JSONValue {
     }
 }
 
-extension Inspector {
+extension ClusterClient {
     /// What the peers of a region run with, by their ids. A peer that refuses the credentials is left out.
     public func settings(of region: String, in inspection: Inspection) -> [Int: [String: JSONValue]] {
         let peers = inspection.reports.filter { $0.target.region == region && $0.answer != nil }

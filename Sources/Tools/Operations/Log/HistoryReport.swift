@@ -18,7 +18,7 @@ public struct RegionHistory: TreeValue, Hashable, Sendable {
     public var document: Tree { ["name": region, "told_by": peerID, "note": note, "entries": Tree(encoding: entries)] }
 }
 
-extension Inspector {
+extension ClusterClient {
     func history(of peer: PeerView) -> HistoryDocument? {
         try? document(Endpoints.history, of: peer.report.target)
     }

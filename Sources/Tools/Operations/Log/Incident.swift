@@ -213,7 +213,7 @@ extension RegionView {
     }
 }
 
-extension Inspector {
+extension ClusterClient {
     public func incident(region name: String?, lastSeconds: Int64?, progress: (String) -> Void) throws(CommandError)
         -> Incident
     {

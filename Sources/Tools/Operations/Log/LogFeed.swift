@@ -3,7 +3,7 @@ import APITypes
 import Checks
 import CommandKit
 
-extension Inspector {
+extension ClusterClient {
     private static let logPollInterval = Duration.milliseconds(200)
 
     /// Reads a region's committed log page by page. Any peer can supply it, because committed entries never differ.

@@ -38,7 +38,7 @@ public struct RegionLoss: Hashable, Sendable {
     }
 }
 
-extension Inspector {
+extension ClusterClient {
     /// - Parameters:
     ///   - regionName: nil selects all regions.
     ///   - isPacked: also fetch the packed transactions.

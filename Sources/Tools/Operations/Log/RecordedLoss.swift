@@ -18,7 +18,7 @@ public struct RecordedLoss: Hashable, Sendable {
     fileprivate var transactions: [OrphanedTransaction] { blocks.flatMap(\.transactions) }
 }
 
-extension Inspector {
+extension ClusterClient {
     typealias LossAnswer = (peer: PeerView, document: LossDocument)
 
     /// A peer waits for the first comparison of a new record, and reads a page from its disk.

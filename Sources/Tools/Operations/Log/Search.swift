@@ -83,7 +83,7 @@ private enum ChainAnswer {
     case failed(String)
 }
 
-extension Inspector {
+extension ClusterClient {
     private typealias TransactionAnswer = (peer: PeerTarget, document: TransactionDocument)
 
     /// Asks the peers' indexes and logs, their nodeos, and the records of losses.

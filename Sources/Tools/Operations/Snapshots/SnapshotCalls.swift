@@ -9,7 +9,7 @@ import NIOCore
 import Vocabulary
 
 /// The calls with which `prodha reinit` and `prodha snapshot` reach the peers. They block like `wait(for:)`.
-extension Inspector {
+extension ClusterClient {
     /// A peer has to ask its nodeos, which may be busy.
     private static let questionTimeoutMS: Int64 = 10_000
 

@@ -9,7 +9,7 @@ import HTTP
 import NIOCore
 import NIOHTTP1
 
-extension Inspector {
+extension ClusterClient {
     /// Parts that are on their way at once, each on a connection of its own. A lost packet slows only one of them.
     static let partsInFlight = 32
     /// Parts that are asked for and not yet taken, at most 24 MiB. The other connections continue while one part is late.

@@ -82,6 +82,6 @@ public struct RunningGroup {
     private static func replies(of source: PeerSource, token: String?) -> [StatusReply] {
         var invocation: Invocation = Invocation.current
         invocation.environment = token.map { ["PRODHA_TOKEN": $0] } ?? [:]
-        return (try? invocation.inspector(source, timeout: timeout, CredentialChoice()))?.inspectAndWait().reports ?? []
+        return (try? invocation.client(source, timeout: timeout, CredentialChoice()))?.inspectAndWait().reports ?? []
     }
 }

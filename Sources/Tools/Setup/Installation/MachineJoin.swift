@@ -49,10 +49,10 @@ public struct MachineJoin {
     public func finish(_ report: inout SetupReport, who: String) throws(CommandError) {
         let invocation: Invocation = Invocation.current
         let source: PeerSource = try TargetChoice(config: file, peer: nil).source(environment: invocation.environment)
-        let inspector: Inspector = try invocation.inspector(
+        let client: ClusterClient = try invocation.client(
             source, timeout: invocation.defaultTimeout, CredentialChoice())
         invocation.stopsOnInterrupt()
-        let own: MembersDocument.Member = try waitForVote(inspector)
+        let own: MembersDocument.Member = try waitForVote(client)
         report.summary.append("peer \(machine.id) of \(machine.region) has its vote")
         guard let replaced else { return }
         let line: ProgressLine = ProgressLine()
@@ -60,7 +60,7 @@ public struct MachineJoin {
         let metadata: RequestMetadata = RequestMetadata(
             operation: "member-replace-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: who,
             reason: "replaced by \(machine.name)")
-        let result: CommandResult = OperationRunner(inspector, progress: { line.show($0) }).replace(
+        let result: CommandResult = OperationRunner(client, progress: { line.show($0) }).replace(
             PeerName(id: replaced), with: MemberAddRequest(id: own.id, address: own.address),
             OperationRequest(region: machine.region, metadata))
         guard result.kind.isSuccess else { throw .halfway("\(result.message). \(RestartSequence.adviceToRepeat)") }
@@ -69,10 +69,10 @@ public struct MachineJoin {
     }
 
     /// The leader adds the peer when that dials it. Until then the peer has no link, and can pass no request on.
-    private func waitForVote(_ inspector: Inspector) throws(CommandError) -> MembersDocument.Member {
+    private func waitForVote(_ client: ClusterClient) throws(CommandError) -> MembersDocument.Member {
         let poll: Poll = Poll(every: Self.interval, timeout: .milliseconds(OperationRunner.joiningMS))
         let outcome: Poll.Outcome<MembersDocument.Member> = poll.run { () -> Poll.Step<MembersDocument.Member> in
-            guard let leader = inspector.clusterView().region(named: machine.region)?.leaderStatus else {
+            guard let leader = client.clusterView().region(named: machine.region)?.leaderStatus else {
                 return .waiting("peer \(machine.id) reaches no leader of \(machine.region)")
             }
             guard let own = MembersDocument(leader).members.first(where: { $0.id == machine.id }) else {

@@ -127,7 +127,7 @@ struct PolicyReport {
     /// Nil if it is not known.
     var headAgeMS: Double?
 
-    var isCurrent: Bool { headAgeMS.map { $0 <= Margin.currentHead.value } ?? false }
+    var isCurrent: Bool { headAgeMS.map { $0 <= Thresholds.currentHead.value } ?? false }
 }
 
 extension EffectiveOptions {

@@ -138,7 +138,7 @@ public struct MachineRestart {
 
 extension MachineRestart {
     /// - Parameter who: the operator, for the group's history.
-    public init(file: String, options: Options, inspector: Inspector, who: String, validate: @escaping Validation)
+    public init(file: String, options: Options, client: ClusterClient, who: String, validate: @escaping Validation)
         throws(CommandError)
     {
         let (configuration, folder) = try PeerFiles.load(file, selfID: options.selfID)
@@ -158,7 +158,7 @@ extension MachineRestart {
         let plan = RestartPlan(
             host: Invocation.hostName, region: configuration.regionName, id: id, folder: folder,
             unit: UsualFile.service(of: "\(folder)/\(file.lastPathPart)", peer: id), nodeos: commands, options)
-        let peer = RunningOwnPeer(configuration, files, inspector, who: who)
+        let peer = RunningOwnPeer(configuration, files, client, who: who)
         // The command of --run may install the program.
         try commands?.requireSafety(
             keepsState: !options.isForced, needsProgram: options.whileStopped == nil || peer.nodeos.runs)

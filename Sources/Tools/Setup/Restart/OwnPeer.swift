@@ -30,16 +30,16 @@ struct RunningOwnPeer: OwnPeer {
     let configuration: Configuration
     /// Nil if nodeos's file is not known, and nodeos is left alone.
     let restart: NodeosRestart?
-    let inspector: Inspector
+    let client: ClusterClient
     /// The operator, for the group's history.
     let who: String
 
-    init(_ configuration: Configuration, _ files: PeerFiles?, _ inspector: Inspector, who: String) {
+    init(_ configuration: Configuration, _ files: PeerFiles?, _ client: ClusterClient, who: String) {
         (self.configuration, restart) = (configuration, files.map { NodeosRestart($0) })
-        (self.inspector, self.who) = (inspector, who)
+        (self.client, self.who) = (client, who)
     }
 
-    func member() throws(CommandError) -> ClusterMember { try inspector.member(configuration) }
+    func member() throws(CommandError) -> ClusterMember { try client.member(configuration) }
 
     func nodeID(of member: ClusterMember) -> String? {
         guard member.status.nodeos?.p2p == nil, let processes = restart?.processes() else {
@@ -60,7 +60,7 @@ struct RunningOwnPeer: OwnPeer {
             reason: purpose.command + (isOn ? "; if it has ended, repeat it" : ""))
         let line = ProgressLine()
         defer { line.clear() }
-        let result: CommandResult = OperationRunner(inspector, progress: { line.show($0) })
+        let result: CommandResult = OperationRunner(client, progress: { line.show($0) })
             .setMaintenance(of: PeerName(id: configuration.selfID), isOn: isOn, OperationRequest(metadata))
         guard result.kind.isSuccess else { throw CommandError(result.kind, cause: result.cause, result.message) }
     }

@@ -223,9 +223,9 @@ package struct RestartSequence {
 
 extension RestartSequence {
     /// For a restore, which gives nodeos's links their time even with a short `--wait`.
-    package init(_ files: PeerFiles, _ inspector: Inspector, who: String, timeout: Duration?) {
+    package init(_ files: PeerFiles, _ client: ClusterClient, who: String, timeout: Duration?) {
         self.init(
-            peer: RunningOwnPeer(files.configuration, files, inspector, who: who),
+            peer: RunningOwnPeer(files.configuration, files, client, who: who),
             timeout: max(timeout ?? Self.usualTimeout, CatchUp.settleTime))
     }
 }

@@ -167,9 +167,9 @@ public struct MachineKeys {
 
 extension MachineKeys {
     /// - Parameter who: the operator, for the group's history.
-    public init(file: String, options: Options, inspector: Inspector, who: String) throws(CommandError) {
+    public init(file: String, options: Options, client: ClusterClient, who: String) throws(CommandError) {
         let files = try MachineFiles(group: file, selfID: options.selfID, nodeos: options.nodeosConfig)
         self.init(
-            files: files, peer: RunningOwnPeer(files.configuration, files.peer, inspector, who: who), options: options)
+            files: files, peer: RunningOwnPeer(files.configuration, files.peer, client, who: who), options: options)
     }
 }

@@ -138,12 +138,12 @@ import Vocabulary
 
     @Test func aPeerFindsDeadPeersByItsLinks() {
         var group = Group { $0.kill(3) }
-        let one = Facts(group.peers[0], others: [group.peers[1]], now: PeerFixture.inDays(0)).findings.complaints
+        let one = CheckInput(group.peers[0], others: [group.peers[1]], now: PeerFixture.inDays(0)).findings.complaints
         #expect(
             one.map(\.id) == [.init(check: "peers_answer", peer: 3)] && one.first?.remedy.contains("survive") == false)
         group.kill(2)
         group.loseLeader(1)
-        let two = Facts(group.peers[0], others: [], now: PeerFixture.inDays(0)).findings.complaints
+        let two = CheckInput(group.peers[0], others: [], now: PeerFixture.inDays(0)).findings.complaints
         #expect(two.map(\.peer) == [2, 3] && two.allSatisfy { $0.remedy.contains("prodha survive") })
         #expect(two.allSatisfy { $0.impact == .critical })
         #expect(group.status.contains("likewise for peer 3: 10.0.0.3, prodha@3"), "\(group.status)")
@@ -186,7 +186,7 @@ import Vocabulary
             group.peers[0].nodeos?.condition = .diverged
             (group.chain.steady, group.chain.turns) = (false, PeerFixture.turns(kept: 12, 0))
         }
-        let ofPeer = Facts(group.peers[0], others: Array(group.peers[1...]), now: PeerFixture.inDays(0)).findings
+        let ofPeer = CheckInput(group.peers[0], others: Array(group.peers[1...]), now: PeerFixture.inDays(0)).findings
         for findings in [group.findings, ofPeer] {
             #expect(findings.complaints.map(\.check) == [.safety] && findings.count == 3)
             #expect(findings.first?.remedy.contains("leave the group's running") == true)
@@ -296,7 +296,8 @@ import Vocabulary
         #expect(group.view.exitCode == 2)
         group.chain.linkedNodes.append("another")
         #expect(group.view.exitCode == 0 && group.status.contains("- peer 1's p2p gate has no link to seed:9876"))
-        #expect(!Facts(group.peers[0], others: [], now: PeerFixture.inDays(0)).peerResults.contains { $0.raisesAlert })
+        #expect(
+            !CheckInput(group.peers[0], others: [], now: PeerFixture.inDays(0)).peerResults.contains { $0.raisesAlert })
     }
 
     @Test func nobodyIsAdvisedToDeleteTheDataOfAnotherChain() {

@@ -304,7 +304,8 @@ import Vocabulary
         let (name, _, group) = Self.faulty[index]
         let finding = try #require(group.findings.first { $0.check.name == name })
         guard let status = group.peers.first(where: { $0.peer.id == finding.peer }) else { return }
-        let facts = Facts(status, others: group.peers.filter { $0.peer.id != finding.peer }, now: PeerFixture.inDays(0))
+        let facts = CheckInput(
+            status, others: group.peers.filter { $0.peer.id != finding.peer }, now: PeerFixture.inDays(0))
         let isReported =
             finding.severity >= .fault && [.reported, .reportedAmongOthers].contains(finding.check.bearing)
         #expect(facts.reportedFault?.check.name == (isReported ? name : nil))
@@ -313,14 +314,14 @@ import Vocabulary
     @Test func anUnlistedNodeAtOneGateDoesNotMoveASoleProducersLeadership() {
         var group = Group { $0.everywhere { $0.evidence.chain?.amongOthers = false } }
         group.chain.linkedNodes = ["node2", "node3"]
-        let facts = Facts(group.peers[0], others: Array(group.peers[1...]), now: PeerFixture.inDays(0))
+        let facts = CheckInput(group.peers[0], others: Array(group.peers[1...]), now: PeerFixture.inDays(0))
         #expect(facts.peerResults.obstacle?.check == .p2pLinks && facts.reportedFault == nil)
     }
 
     /// If each leader's actfinkey is refused, leadership would circle, and no alert would last.
     @Test func aFailedActivationOfAFinalizerKeyDoesNotMoveLeadership() {
         let group = Group { $0.peers[0].nodeos?.finalizerActivation?.state = .failed }
-        let facts = Facts(group.peers[0], others: Array(group.peers[1...]), now: PeerFixture.inDays(0))
+        let facts = CheckInput(group.peers[0], others: Array(group.peers[1...]), now: PeerFixture.inDays(0))
         #expect(facts.peerResults.obstacle?.check.name == "finalizer_key" && facts.reportedFault == nil)
     }
 

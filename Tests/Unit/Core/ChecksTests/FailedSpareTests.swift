@@ -10,7 +10,7 @@ import Testing
     @Test func aLossIsNotCalledSurvivedOnSparesThatHaveFailed() {
         var group = Group { $0.chain.productionTest?.failedBefore = true }
         func survival() -> Survival {
-            Facts(group.peers[1], others: [group.peers[0], group.peers[2]], now: PeerFixture.inDays(0)).survival(
+            CheckInput(group.peers[1], others: [group.peers[0], group.peers[2]], now: PeerFixture.inDays(0)).survival(
                 ofLosing: [3]
             )
         }

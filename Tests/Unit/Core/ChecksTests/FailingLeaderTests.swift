@@ -10,7 +10,7 @@ import Vocabulary
 /// Peer 2 leads.
 @Suite struct FailingLeaderTests {
     private func findings(_ group: Group) -> [Finding] {
-        Facts(group.peers[1], others: [group.peers[0], group.peers[2]], now: PeerFixture.inDays(0)).findings
+        CheckInput(group.peers[1], others: [group.peers[0], group.peers[2]], now: PeerFixture.inDays(0)).findings
     }
 
     @Test func theReasonForStayingIsShownBesideTheFault() throws {

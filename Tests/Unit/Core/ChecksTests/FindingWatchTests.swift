@@ -37,7 +37,7 @@ import Testing
 
     @Test func aPeerThatIsCutOffDoesNotAnnounceItsOwnReturn() {
         func showsReturn(_ group: Group) -> Bool {
-            Assessment(Facts(group.peers[0], others: [], now: PeerFixture.inDays(0))).showsEnd(
+            Assessment(CheckInput(group.peers[0], others: [], now: PeerFixture.inDays(0))).showsEnd(
                 of: .init(check: "peers_answer", peer: 1))
         }
         var group = Group { $0.cut(1, 3) }

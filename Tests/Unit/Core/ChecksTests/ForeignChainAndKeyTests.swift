@@ -26,7 +26,7 @@ import Vocabulary
     }
 
     private func fit(_ group: Group) -> Finding? {
-        Facts(group.peers[0], others: [], now: PeerFixture.inDays(0)).peerResults.first {
+        CheckInput(group.peers[0], others: [], now: PeerFixture.inDays(0)).peerResults.first {
             $0.check.name == "nodeos_fits"
         }?
         .finding

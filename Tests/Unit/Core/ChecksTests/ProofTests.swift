@@ -96,7 +96,7 @@ import Vocabulary
         var link = StatusDocument.PeerLink(peer: 3)
         link.outdated = OutdatedVersion("0.5.0")?.description
         group.peers[0].evidence.links = [link]
-        let findings = Facts(group.peers[1], others: [group.peers[0]], now: PeerFixture.inDays(0)).findings
+        let findings = CheckInput(group.peers[1], others: [group.peers[0]], now: PeerFixture.inDays(0)).findings
         let finding = try #require(findings.first { $0.check == .peersAnswer })
         #expect(finding.text.contains("0.5.0") && finding.remedy == OutdatedVersion.remedy)
     }

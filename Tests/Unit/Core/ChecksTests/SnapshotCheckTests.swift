@@ -26,7 +26,7 @@ import Testing
         #expect(faults.complaints.isEmpty == isPlanned)
         #expect(faults.contains { $0.check.name == "successor" } && group.status.contains("busy with a snapshot"))
         #expect(faults.allSatisfy { $0.check.alert == nil || $0.check.snapshotAllowance != nil })
-        #expect(Facts(group.peers[0], others: [], now: PeerFixture.inDays(0)).isInSnapshotPause == isPlanned)
+        #expect(CheckInput(group.peers[0], others: [], now: PeerFixture.inDays(0)).isInSnapshotPause == isPlanned)
     }
 
     @Test(arguments: [0, -1]) func onlyAnOldSnapshotAsksForANewOne(day: Int64) throws {

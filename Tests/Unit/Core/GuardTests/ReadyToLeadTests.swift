@@ -87,7 +87,7 @@ import Vocabulary
         case "vote": raft.progress[peer]?.isVoter = false
         case "log":
             trio.cut = [peer.value]
-            for slot in 1...UInt32(Margin.entries) + 1 {
+            for slot in 1...UInt32(Thresholds.entries) + 1 {
                 _ = try trio.answer(to: Chain.block(on: leader.state.head?.block, slot: slot), at: 0)
             }
             return

@@ -43,7 +43,7 @@ import Vocabulary
     @Test func theGaugesOfChecksKeepTheirReleasedLabels() {
         var status = PeerFixture(id: 1).status
         status.evidence = .init(service: "prodha@main-1")
-        let facts = Facts(status, others: [], now: UTCInstant(unixMilliseconds: PeerFixture.now))
+        let facts = CheckInput(status, others: [], now: UTCInstant(unixMilliseconds: PeerFixture.now))
         #expect(CheckGauges(facts: facts).samples("m", "l").hasPrefix("m{l,check="))
         let sample = CheckGauges(facts: facts).samples("m", "l").prefix { $0 != "\n" }
         #expect(sample.matches(of: /,(\w+)=/).map { String($0.1) } == CheckGauges.labels)

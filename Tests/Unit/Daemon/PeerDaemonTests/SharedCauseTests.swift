@@ -39,7 +39,7 @@ import Vocabulary
 
     private mutating func run(seconds: Int = 30) {
         let time = UTCInstant(unixMilliseconds: PeerFixture.now)
-        let assessment = Assessment(Facts(peers[0], others: Array(peers[1...]), now: time))
+        let assessment = Assessment(CheckInput(peers[0], others: Array(peers[1...]), now: time))
         for _ in 0..<seconds {
             now = now + .seconds(1)
             messages.judge(watch.update(assessment, at: now.sinceOrigin).lasting, in: assessment, at: now)

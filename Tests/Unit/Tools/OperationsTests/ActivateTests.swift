@@ -31,10 +31,10 @@ import Vocabulary
             }
             return net.loop.makeSucceededFuture(response)
         }
-        let inspector = net.inspector(.directory(try directory("east", [port])))
+        let client = net.client(.directory(try directory("east", [port])))
         let outcome = await withCheckedContinuation { continuation in
             Thread.detachNewThread {
-                let runner = OperationRunner(inspector, timeoutMS: 30_000)
+                let runner = OperationRunner(client, timeoutMS: 30_000)
                 continuation.resume(
                     returning: runner.activate(StartWord(), OperationRequest(RequestMetadata(operation: "test-1"))))
             }

@@ -169,7 +169,7 @@ private enum Secret {
         limits: SupportBundle.Limits = .usual
     ) async throws -> SupportBundle {
         let collector = BundleCollector(
-            net.inspector(source, timeout: timeout, token: Secret.token), logEntries: logEntries, toolVersion: "9.8.7",
+            net.client(source, timeout: timeout, token: Secret.token), logEntries: logEntries, toolVersion: "9.8.7",
             limits: limits)
         return try await offloaded { try collector.collect() }
     }
@@ -248,7 +248,7 @@ private enum Secret {
                 case "/v1/prodha/history": return loop.makeSucceededFuture(.text(.ok, "<html>"))
                 case "/v1/prodha/events":
                     return loop.makeSucceededFuture(
-                        .json(.ok, [UInt8](repeating: 0x20, count: Inspector.maxAnswerBytes + 1)))
+                        .json(.ok, [UInt8](repeating: 0x20, count: ClusterClient.maxAnswerBytes + 1)))
                 case "/v1/prodha/configuration":
                     let deep = String(repeating: "[", count: 400) + String(repeating: "]", count: 400)
                     return loop.makeSucceededFuture(

@@ -33,7 +33,7 @@ struct Operator: Sendable {
                 var time: Int64 = 0
                 var answers = typed ?? []
                 let runner = FailoverRunner(
-                    fakes.net.inspector(source), who: who, reason: "drill of the test", isVerbose: isVerbose,
+                    fakes.net.client(source), who: who, reason: "drill of the test", isVerbose: isVerbose,
                     interruptions: interruptions,
                     progress: { line in
                         told.withLockedValue { $0.append(line) }

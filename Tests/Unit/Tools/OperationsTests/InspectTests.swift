@@ -19,7 +19,7 @@ import Vocabulary
 @testable import Operations
 @testable import StatusFixtures
 
-/// Servers on loopback for one test, and the loop that they and the inspector live on.
+/// Servers on loopback for one test, and the loop that they and the client live on.
 final class Loopback: Sendable {
     let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.any()
 
@@ -58,8 +58,8 @@ final class Loopback: Sendable {
     /// A port that nothing listens on, and that nobody else takes.
     func closedPort() throws -> Int { try Ports.free() }
 
-    func inspector(_ source: PeerSource, timeout: Duration = .seconds(2), token: String? = nil) -> Inspector {
-        Inspector(
+    func client(_ source: PeerSource, timeout: Duration = .seconds(2), token: String? = nil) -> ClusterClient {
+        ClusterClient(
             source: source, timeout: timeout, credentials: Credentials(token: token), eventLoop: loop)
     }
 }
@@ -131,13 +131,13 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         let (loop, status) = (net.loop, PeerFixture.follower(2).status.json())
         let released = loop.makePromise(of: Void.self)
         let slow = try await net.serve { _ in released.futureResult.map { .json(.ok, status) } }
-        let inspector = net.inspector(
+        let client = net.client(
             .directory(try directory("east", [try await forwardingPeer(asked), slow])), timeout: .seconds(60))
-        let target = try await inspector.inspect().get().reports[1].target
+        let target = try await client.inspect().get().reports[1].target
         released.succeed()
         func isRelayed(isBulk: Bool) async throws -> Bool {
             asked.withLockedValue { $0 = [] }
-            _ = try await inspector.send(Endpoints.status, to: target, isBulk: isBulk).get()
+            _ = try await client.send(Endpoints.status, to: target, isBulk: isBulk).get()
             return asked.withLockedValue { !$0.isEmpty }
         }
         // The slow status is on its way.
@@ -149,12 +149,12 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
     @Test func aPeerWithAnUnreachableAPIIsAskedThroughAnother() async throws {
         let asked = NIOLockedValueBox<[String]>([])
         let ports = [try await forwardingPeer(asked), try net.closedPort(), try net.closedPort()]
-        let inspector = net.inspector(.directory(try directory("east", ports)))
-        let reports = try await inspector.inspect().get().reports
+        let client = net.client(.directory(try directory("east", ports)))
+        let reports = try await client.inspect().get().reports
         #expect(reports.map { $0.answer?.status.peer.id } == [1, 2, nil])
         #expect(reports[2].failure == .refused)
         // A change is forwarded in the same way, exactly once.
-        let answer = try await inspector.send(Endpoints.transfer, to: reports[1].target, body: [0]).get()
+        let answer = try await client.send(Endpoints.transfer, to: reports[1].target, body: [0]).get()
         #expect(answer.status == .ok)
         let transfers = asked.withLockedValue { $0.count { $0.hasPrefix("POST") } }
         #expect(transfers == 1)
@@ -170,8 +170,8 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
             },
             try await net.serve { path, _ in path == "/v1/prodha/status" ? successor : [] },
         ]
-        let inspector = net.inspector(.directory(try directory("east", ports)), timeout: .seconds(60))
-        return ClusterView(try await inspector.inspect().get()).regions[0].alarms
+        let client = net.client(.directory(try directory("east", ports)), timeout: .seconds(60))
+        return ClusterView(try await client.inspect().get()).regions[0].alarms
     }
 
     @Test func aHandOverBetweenTwoAnswersIsNoAlarm() async throws {
@@ -190,7 +190,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
         let whole = PeerFixture.leader(1) { $0.version = version }.status.json()
         let short = Array(#"{"schema_version": 1, "peer": {"version": "\#(version)"}}"#.utf8)
         let ports = [try await net.serve { _, _ in whole }, try await net.serve { _, _ in short }]
-        let inspection = try await net.inspector(.directory(try directory("east", ports))).inspect().get()
+        let inspection = try await net.client(.directory(try directory("east", ports))).inspect().get()
         let outdated = try #require(OutdatedVersion(version))
         #expect(inspection.reports.map(\.failure) == [.outdated(outdated), .outdated(outdated)])
         #expect(ClusterView(inspection).synopsis.contains("upgrade it to 0.6.0 first, or stop the whole group"))
@@ -200,9 +200,9 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
     @Test func aSilentAPIHoldsNobodyUp() async throws {
         let asked = NIOLockedValueBox<[String]>([])
         let ports = [try await forwardingPeer(asked), try await net.listen(writing: "", thenClose: false)]
-        let inspector = net.inspector(.directory(try directory("east", ports)), timeout: .seconds(60))
+        let client = net.client(.directory(try directory("east", ports)), timeout: .seconds(60))
         let began = ContinuousClock.now
-        let reports = try await inspector.inspect().get().reports
+        let reports = try await client.inspect().get().reports
         #expect(reports.map { $0.answer?.status.peer.id } == [1, 2])
         #expect(ContinuousClock.now - began < .seconds(30))
     }
@@ -225,10 +225,11 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
             try await net.serve { _, _ in Array("<html>hello</html>".utf8) },
             try await net.serve { _, _ in Array("{}".utf8) },
             try await net.serve { _, _ in ofOtherRegion },
-            try await net.serve { _, _ in Array(repeating: UInt8(ascii: " "), count: Inspector.maxAnswerBytes + 1) },
+            try await net.serve { _, _ in Array(repeating: UInt8(ascii: " "), count: ClusterClient.maxAnswerBytes + 1)
+            },
         ]
         let started = ContinuousClock.now
-        let inspection = try await net.inspector(.directory(try directory("east", ports)), timeout: .milliseconds(500))
+        let inspection = try await net.client(.directory(try directory("east", ports)), timeout: .milliseconds(500))
             .inspect().get()
         let took = ContinuousClock.now - started
         #expect(took >= .milliseconds(450))
@@ -259,7 +260,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
             Region(name: "west", peers: [.init(id: 7, api: api(west)), .init(id: 8, api: api(try net.closedPort()))]),
             Region(name: "east", peers: [.init(id: 1, api: api(east))]),
         ]
-        let inspection = try await net.inspector(.directory(try directory("east", [east], others: regions))).inspect()
+        let inspection = try await net.client(.directory(try directory("east", [east], others: regions))).inspect()
             .get()
         #expect(inspection.reports.map(\.target.region) == ["east", "west", "west"])
         #expect(inspection.reports.map { $0.answer != nil } == [true, true, false])
@@ -268,7 +269,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
     @Test func aHostThatCannotBeFoundIsOneFailureAmongOthers() async throws {
         var file = try directory("east", [try net.closedPort()])
         file.peers[0].api = ServiceURL(scheme: .http, endpoint: HostPort(host: "nosuchhost.invalid", port: 9988))
-        let inspection = try await net.inspector(.directory(file), timeout: .seconds(5)).inspect().get()
+        let inspection = try await net.client(.directory(file), timeout: .seconds(5)).inspect().get()
         let failure = try #require(inspection.reports[0].failure)
         // Which of them it is depends on this machine's name server.
         let ofSilentServer = "the name server is silent or has failed: Temporary failure in name resolution"
@@ -281,7 +282,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
     @Test func httpsWithoutTLSSettingsIsReported() async throws {
         var file = try directory("east", [4])
         file.peers[0].api.scheme = .https
-        let inspection = try await net.inspector(.directory(file)).inspect().get()
+        let inspection = try await net.client(.directory(file)).inspect().get()
         #expect(inspection.reports[0].failure?.name == "cannot_be_called")
     }
 
@@ -314,9 +315,9 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
 
     @Test func fromOnePeerTheOthersAreLearnt() async throws {
         let ports = try await group()
-        let inspector = net.inspector(.api(api(ports[0])), token: "secret")
+        let client = net.client(.api(api(ports[0])), token: "secret")
         for _ in 1...2 {
-            let inspection = try await inspector.inspect().get()
+            let inspection = try await client.inspect().get()
             #expect(inspection.reports.map(\.target.id) == [1, 2, 3])
             #expect(inspection.reports.map(\.target.region) == ["east", "east", "east"])
             #expect(inspection.reports.map { $0.target.api?.port } == ports)
@@ -341,11 +342,11 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
             }
             return Array("no".utf8)
         }
-        let inspector = net.inspector(.api(api(given)))
-        let before = try await inspector.inspect().get()
+        let client = net.client(.api(api(given)))
+        let before = try await client.inspect().get()
         #expect(before.reports.map(\.target.id) == [1, 2, 3])
         gate.ports = []
-        let after = try await inspector.inspect().get()
+        let after = try await client.inspect().get()
         #expect(after.reports.map(\.target.id) == [1, 2, 3])
         #expect(after.reports.map { $0.failure?.name } == ["garbage", nil, "connection_refused"])
         #expect(after.reports.map(\.target.region) == ["east", "east", "east"])
@@ -353,7 +354,7 @@ func directory(_ region: String, _ ports: [Int], others: [Region] = []) throws -
 
     @Test func nothingReachableIsNotHealthy() async throws {
         let port = try net.closedPort()
-        let view = ClusterView(try await net.inspector(.api(api(port))).inspect().get())
+        let view = ClusterView(try await net.client(.api(api(port))).inspect().get())
         #expect(view.verdict == .unreachable)
         #expect(view.exitCode == 69)
         #expect(view.headline == "nothing is known, 127.0.0.1:\(port) unreachable (connection refused)")

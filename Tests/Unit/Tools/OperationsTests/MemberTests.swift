@@ -112,7 +112,7 @@ private final class FakeGroup: Sendable {
         let source = PeerSource.directory(try directory("east", Array(ports.ports.prefix(3))))
         return await withCheckedContinuation { continuation in
             Thread.detachNewThread {
-                let runner = OperationRunner(self.net.inspector(source, timeout: .milliseconds(800)), timeoutMS: 4_000)
+                let runner = OperationRunner(self.net.client(source, timeout: .milliseconds(800)), timeoutMS: 4_000)
                 continuation.resume(returning: body(runner, OperationRequest(RequestMetadata(operation: "test-1"))))
             }
         }

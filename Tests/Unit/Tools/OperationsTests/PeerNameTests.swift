@@ -88,9 +88,9 @@ import Vocabulary
         own.peers = []
         var ports: [Int] = []
         for status in [own, foreign] { ports.append(try await net.serve { _, _ in status.json() }) }
-        let mixed = ClusterView(try await net.inspector(.apis(ports.map(api))).inspect().get())
+        let mixed = ClusterView(try await net.client(.apis(ports.map(api))).inspect().get())
         #expect(mixed.exitCode == 69 && mixed.synopsis.contains("different groups"), "\(mixed.synopsis)")
-        let spare = try await net.inspector(.apis([api(try net.closedPort()), api(ports[0])])).inspect().get()
+        let spare = try await net.client(.apis([api(try net.closedPort()), api(ports[0])])).inspect().get()
         #expect(spare.reports.map(\.target.label) == ["east/2"] && spare.reports[0].answer != nil)
     }
 

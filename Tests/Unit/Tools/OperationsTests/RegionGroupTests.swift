@@ -43,13 +43,13 @@ private func look(_ reports: [StatusReply]) -> RegionStatus { RegionStatus(name:
             try await net.serve { _, _ in PeerFixture.leader(2).status.json() },
             try await net.serve { _, _ in PeerFixture.follower(3).status.json() },
         ]
-        let inspector = net.inspector(.directory(try directory("east", ports)), timeout: .seconds(30))
+        let client = net.client(.directory(try directory("east", ports)), timeout: .seconds(30))
         let targets = try directory("east", ports).targets
         let region = RegionView(
             checking: RegionStatus(
                 name: "east",
                 reports: targets.map { StatusReply(target: $0, outcome: .failure(.refused)) }, quorumInFile: 2))
-        let group = RegionGroup(region, inspector, .init(statusMS: 30_000))
+        let group = RegionGroup(region, client, .init(statusMS: 30_000))
         let started = ContinuousClock.now
         let found = await withCheckedContinuation { continuation in
             Thread.detachNewThread { continuation.resume(returning: group.status()) }
@@ -145,10 +145,10 @@ private func look(_ reports: [StatusReply]) -> RegionStatus { RegionStatus(name:
         let document = BlockDocument(blockNum: 7, blockID: String(repeating: "0", count: 64), block: HexBytes(bytes))
         let answer = document.json()
         let ports = [try await net.serve { _, _ in answer }]
-        let inspector = net.inspector(.directory(try directory("east", ports)), timeout: .seconds(60))
+        let client = net.client(.directory(try directory("east", ports)), timeout: .seconds(60))
         let reports = try directory("east", ports).targets.map { StatusReply(target: $0, outcome: .failure(.refused)) }
         let group = RegionGroup(
-            RegionView(checking: RegionStatus(name: "east", reports: reports, quorumInFile: 1)), inspector, .init())
+            RegionView(checking: RegionStatus(name: "east", reports: reports, quorumInFile: 1)), client, .init())
         let found = await withCheckedContinuation { continuation in
             Thread.detachNewThread { continuation.resume(returning: group.block("num=7")?.block) }
         }
@@ -196,7 +196,7 @@ private func look(_ reports: [StatusReply]) -> RegionStatus { RegionStatus(name:
             (continuation: CheckedContinuation<[RegionLoss], any Error>) in
             Thread.detachNewThread {
                 do {
-                    continuation.resume(returning: try net.inspector(source).losses(region: nil))
+                    continuation.resume(returning: try net.client(source).losses(region: nil))
                 } catch {
                     continuation.resume(throwing: error)
                 }
@@ -323,7 +323,7 @@ private func look(_ reports: [StatusReply]) -> RegionStatus { RegionStatus(name:
         let source = try fakes.source()
         return await withCheckedContinuation { continuation in
             Thread.detachNewThread {
-                let runner = OperationRunner(fakes.net.inspector(source), timeoutMS: 2_000)
+                let runner = OperationRunner(fakes.net.client(source), timeoutMS: 2_000)
                 let metadata = RequestMetadata(operation: "confirm-1", who: "alice@ops-1", reason: nil)
                 continuation.resume(returning: runner.confirm(StartWord(), OperationRequest(region: region, metadata)))
             }

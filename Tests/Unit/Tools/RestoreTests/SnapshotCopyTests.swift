@@ -70,8 +70,8 @@ private final class Source: Sendable {
             place: .peer(peer), block: block, time: .init(unixMilliseconds: 0), bytes: UInt64(snapshot.count),
             format: 6,
             sha256: checksum ?? Checksum256.sha256(snapshot).description)
-        let inspector = Inspector(source: .api(api), timeout: .seconds(60), credentials: .none, eventLoop: loop)
-        try SnapshotSupply(inspector: inspector, who: "test") { _ in }
+        let client = ClusterClient(source: .api(api), timeout: .seconds(60), credentials: .none, eventLoop: loop)
+        try SnapshotSupply(client: client, who: "test") { _ in }
             .copy(offer, of: chainID, to: OpenFile(path, flags: O_RDWR))
         return try Data(contentsOf: URL(filePath: scratch.path + "/copy")) == Data(snapshot)
     }

@@ -74,7 +74,7 @@ private struct TakeOver {
     /// Blocks until the nodeos at that address has ended.
     init(afterEndOf old: HostPort, _ attempt: Attempt) throws {
         let watch: ListenerWatch
-        do { watch = try ListenerWatch(old, attempt.run.runner.inspector) } catch {
+        do { watch = try ListenerWatch(old, attempt.run.runner.client) } catch {
             if Invocation.current.isStopped { throw attempt.run.interruption }
             throw CommandError.refused(
                 .noProducer, "\(old) \(error). If that nodeos has ended already, leave out --take-over")

@@ -65,7 +65,7 @@ extension OperationRunner {
         var (hasShownLines, unknown, text) = (false, 0, "")
         let poll = Poll(every: Self.joiningInterval, timeout: .milliseconds(waitMS), progress: progress)
         let result = poll.run { () -> Poll.Step<Void> in
-            let region = inspector.clusterView().region(named: outcome.region)
+            let region = client.clusterView().region(named: outcome.region)
             text = region?.synopsis ?? "no peer answers"
             if let region, let status = region.leaderStatus {
                 let members = MembersDocument(status)
@@ -106,7 +106,7 @@ extension OperationRunner {
     /// What the leader knows about a newcomer that does not get on.
     private func problem(of id: Int, in region: RegionView) -> String? {
         guard let leader = region.leader, let target = region.target(of: leader.id),
-            let members = try? inspector.document(Endpoints.members, of: target).members,
+            let members = try? client.document(Endpoints.members, of: target).members,
             let problem = members.first(where: { $0.id == id })?.problem
         else { return nil }
         let isLinked = region.leaderStatus?.peers.contains { $0.id == id && $0.connected } == true
@@ -127,7 +127,7 @@ extension OperationRunner {
             added.message += ". Peer \(printable(old.text)) stays until then: give the same command again to continue"
             return added
         }
-        let (view, region): (ClusterView, String?) = (inspector.clusterView(), added.region ?? request.region)
+        let (view, region): (ClusterView, String?) = (client.clusterView(), added.region ?? request.region)
         if let region = view.region(named: region), region.leaderStatus != nil, region.peer(named: old) == nil {
             added.message = OutcomeKind.unchanged.withoutEffect(
                 "peer \(new.id) has its vote, and there is no peer \(printable(old.text)) in \(region.label)")

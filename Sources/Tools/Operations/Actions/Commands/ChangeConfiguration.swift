@@ -25,7 +25,7 @@ extension OperationRunner {
             return (led.first { prefersActive && $0.isActive == true } ?? led.first)?.name
         }
         let patient: OperationRunner = OperationRunner(
-            inspector, timeoutMS: timeoutMS + Self.spreadMS, progress: progress, ask: ask, skipsChecks: skipsChecks)
+            client, timeoutMS: timeoutMS + Self.spreadMS, progress: progress, ask: ask, skipsChecks: skipsChecks)
         return patient.perform(request, chooseRegion: ledRegion) { attempt in
             // The change is for all regions, so it does not matter which one is active.
             attempt.run.remark = nil
@@ -56,7 +56,7 @@ extension ClusterView {
     var respondents: [PeerTarget] { regions.flatMap(\.respondents).map(\.report.target) }
 }
 
-extension Inspector {
+extension ClusterClient {
     /// Sends one request to each of these peers at the same time. Blocks like `wait(for:)`.
     func ask(_ endpoint: some AnyEndpoint, body: [UInt8] = [], of peers: [PeerTarget]) -> [(PeerTarget, PeerReply)] {
         peers.map { ($0, send(endpoint, to: $0, body: body)) }.map { peer, call in

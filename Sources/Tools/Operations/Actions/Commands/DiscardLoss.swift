@@ -21,7 +21,7 @@ extension OperationRunner {
         let run: OperationRun = OperationRun(request, by: self)
         do throws(CommandError) {
             let region: RegionView = try run.inspect()
-            let answers = inspector.lossDocuments(of: region)
+            let answers = client.lossDocuments(of: region)
             let keepers = answers.filter { $0.document.records.contains { $0.superseded.epoch == epoch } }
             let silent = region.peers.compactMap(\.id).filter { id in !answers.contains { $0.peer.id == id } }
             var remaining = silent.isEmpty ? [] : ["\(peerNames(silent)) did not answer"]

@@ -16,7 +16,7 @@ extension OperationRunner {
         var hasShownDifference: Bool = false
         return performInAnyRegion(request) { attempt in
             _ = try attempt.leader()
-            let before: GroupSettingsView = try inspector.groupSettings(in: attempt.view)
+            let before: GroupSettingsView = try client.groupSettings(in: attempt.view)
             let after: GroupSettingsView = try check(settings, in: attempt, missing: before.missing)
             let old: [String: JSONValue] = Dictionary(before.groupValues) { $1 }
             let changed: [SettingsRequest.Setting] = settings.filter { old[$0.key] != $0.value }
@@ -47,7 +47,7 @@ extension OperationRunner {
         -> GroupSettingsView
     {
         let body: [UInt8] = RequestMetadata().body(requesting: SettingsRequest(settings))
-        let replies: [PeerReply] = inspector.ask(Endpoints.checkSettings, body: body, of: attempt.view.respondents).map(
+        let replies: [PeerReply] = client.ask(Endpoints.checkSettings, body: body, of: attempt.view.respondents).map(
             \.1)
         if let denial = replies.first(where: { $0.kind == .denied }) {
             throw CommandError.tokenRefused(clause(denial.text))

@@ -105,7 +105,7 @@ extension OperationRunner {
     private func activateSurvivor(_ word: StartWord, _ run: OperationRun) -> CommandResult {
         // The checks would find the missing peers.
         let runner: OperationRunner = OperationRunner(
-            inspector, timeoutMS: Self.survivorsTimeoutMS, progress: progress, skipsChecks: true)
+            client, timeoutMS: Self.survivorsTimeoutMS, progress: progress, skipsChecks: true)
         let deadline: ContinuousClock.Instant = .now + .milliseconds(Self.survivorsTimeoutMS)
         while true {
             let outcome: CommandResult = runner.activate(word, run.request.step("activate", in: run.request.region))

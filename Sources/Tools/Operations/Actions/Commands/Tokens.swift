@@ -37,7 +37,7 @@ extension OperationRunner {
     public func revokeToken(_ name: String, _ request: OperationRequest) -> CommandResult {
         performInAnyRegion(request) { attempt in
             _ = try attempt.leader()
-            let list: GroupTokenList = GroupTokenList(try inspector.documents(Endpoints.tokens, in: attempt.view))
+            let list: GroupTokenList = GroupTokenList(try client.documents(Endpoints.tokens, in: attempt.view))
             let rows: [GroupTokenList.Row] = list.rows(named: name)
             guard let first = rows.first else {
                 throw CommandError.usage("no peer that answers has a token \(printable(name)); see prodha token list")

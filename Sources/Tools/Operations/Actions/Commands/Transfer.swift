@@ -61,7 +61,7 @@ extension OperationRunner {
         else {
             return ("no block was committed since: see prodha status", nil)
         }
-        let slots: Int? = (try? inspector.document(Endpoints.history, of: target))?.missedSlots(before: block)
+        let slots: Int? = (try? client.document(Endpoints.history, of: target))?.missedSlots(before: block)
         return slots.map(missing) ?? ("it has committed a block, but has not said which slots were missed", nil)
     }
 
@@ -72,7 +72,7 @@ extension OperationRunner {
         let poll = Poll(every: Self.interval, timeout: .seconds(3), progress: progress)
         return poll.run { () -> Poll.Step<LogEntryDocument> in
             // After a block of the former leader, the new one's first block cannot be further back.
-            let read = try? inspector.newestLogEntries(Self.entriesAroundATransfer, of: target) { page in
+            let read = try? client.newestLogEntries(Self.entriesAroundATransfer, of: target) { page in
                 page.contains { $0.block != nil && $0.term < term }
             }
             guard let first = read?.first(where: { $0.block != nil && $0.term >= term }) else {

@@ -1,7 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 //
 // The Operations module implements the operators' commands, through the peers' HTTP API only. Most commands take the
-// same steps: `TargetChoice` finds the peers, `Inspector` asks them for their status, `ClusterView` evaluates the
+// same steps: `TargetChoice` finds the peers, `ClusterClient` asks them for their status, `ClusterView` evaluates the
 // answers, and `Report` formats the result.
 
 import APITypes
@@ -18,7 +18,7 @@ import Vocabulary
 /// The commands' client for the peers' APIs. It asks all peers for their status concurrently.
 ///
 /// It keeps connections and discovered peers from one round to the next, so that a peer that dies stays listed.
-public final class Inspector: Sendable {
+public final class ClusterClient: Sendable {
     /// A status of a group of any size is far below this.
     public static let maxAnswerBytes = 4 << 20
     /// A block of 8 MiB in hex, and the rest of its document.
@@ -50,7 +50,7 @@ public final class Inspector: Sendable {
     }
 
     /// The same client, with its connections, under another timeout.
-    init(_ other: Inspector, timeoutMS: Int64) {
+    init(_ other: ClusterClient, timeoutMS: Int64) {
         (source, credentials, eventLoop) = (other.source, other.credentials, other.eventLoop)
         (router, discovered, self.timeoutMS) = (other.router, other.discovered, timeoutMS)
     }
