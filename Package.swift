@@ -146,8 +146,8 @@ let tools = folder(
             "Setup",
             uses: [
                 "APITypes", "Antelope", "ChainFiles", "Checks", "CommandKit", "Configuration", "HTTP", "Keys",
-                "Networking", "NodeosAPI", "Operations", "POSIX", "Vocabulary", "Crypto", "NIOCore", "NIOPosix",
-                "SwiftASN1", "X509",
+                "Networking", "NodeosAPI", "Operations", "POSIX", "Vocabulary", "Crypto", "NIOConcurrencyHelpers",
+                "NIOCore", "NIOPosix", "SwiftASN1", "X509",
             ], resources: [.embedInCode("../../../Config/alerts.yaml")]),
         module(
             "Restore",

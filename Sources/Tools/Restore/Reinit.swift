@@ -33,6 +33,7 @@ public struct Reinit {
         public var isForced = false
         public var allowsLeader = false
         public var replacesBlockLog = false
+        public var origin: MachineWork.Origin = .local
 
         public init() {}
     }
@@ -103,10 +104,20 @@ public struct Reinit {
     /// - Parameter confirm: gets the lines of the plan, and throws unless it may be carried out. Nil for a dry run.
     public func run(confirm: (([String]) throws(CommandError) -> Void)?) throws(CommandError) -> ReinitReport {
         let lock = try PeerFiles.lock(files.folder)
-        defer {
-            close(lock)
-            waiting.end()
+        defer { close(lock) }
+        guard let confirm else { return try planAndRun(confirm: nil) }
+        let recorder: WorkRecorder = WorkRecorder(
+            .restore, of: ["nodeos"], files.configuration, origin: options.origin, who: who)
+        return try recorder.run(summary: \.lines) { () throws(CommandError) in
+            try planAndRun { plan throws(CommandError) in
+                try confirm(plan)
+                recorder.begin()
+            }
         }
+    }
+
+    private func planAndRun(confirm: (([String]) throws(CommandError) -> Void)?) throws(CommandError) -> ReinitReport {
+        defer { waiting.end() }
         let site = try Site(self)
         let commands = try files.commands(stop: options.stop, restart: options.restart)
         // Its restart policy would start a container again in the middle of the restore.

@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import ArgumentParser
 import CommandKit
 import Restore
@@ -106,6 +107,7 @@ struct ReinitCommand: ClientCommand {
         (options.nodeosConfig, options.nodeosCommand) = (nodeosConfig, nodeosCommand)
         (options.stop, options.restart, options.isForced) = (stop, restart, force)
         (options.allowsLeader, options.replacesBlockLog) = (allowLeader, replaceBlockLog)
+        options.origin = ifDirty ? .automatic : .local
         let peer = try own.resolved()
         options.selfID = peer.id
         let reinit = try Reinit(

@@ -31,6 +31,7 @@ enum RecordKind: String, CaseIterable {
     case start = "nodeos-start.json"
     case pendingRestore = "reinit.pending"
     case automaticRestore = "reinit.automatic"
+    case machineWork = "work-east-3.json"
     case copiedSnapshot = "snapshot.json"
     case snapshotAttempt = ".attempt"
     case consoleLines = "lines"
@@ -63,6 +64,9 @@ enum RecordKind: String, CaseIterable {
         case .pendingRestore: return try json(PendingRestore.read(in: folder))
         case .automaticRestore:
             return try json(AutomaticReinit.Mark(rawValue: String(contentsOf: file, encoding: .utf8))?.rawValue)
+        case .machineWork:
+            let records: [MachineWork] = MachineWorkFile(beside: file.path, region: "east", peer: 3).read()
+            return .array(try records.map { try JSON(parsing: $0.json()) })
         case .copiedSnapshot: return try Self.copiedSnapshot(in: URL(filePath: folder).deletingLastPathComponent().path)
         case .snapshotAttempt: return try JSON(parsing: try #require(SnapshotStore(folder: folder).attempt).json())
         case .consoleLines: return try json(LineHistory(folder: folder).lines)

@@ -2,6 +2,21 @@
 import APITypes
 import Vocabulary
 
+/// The part of an `Invocation` that passes its progress on to somebody who is not at its terminal.
+package struct ProgressContext: Sendable {
+    /// Gets what the command is waiting for, without the time so far, and nil when a wait has ended.
+    package var observer: (@Sendable (String?) -> Void)?
+    /// False if the observer shows the progress, so that a long wait needs no lines on standard error.
+    package var isNarrated: Bool = true
+}
+
+extension Invocation {
+    package var progress: ProgressContext {
+        get { self[ProgressContext.self] ?? ProgressContext() }
+        set { self[ProgressContext.self] = newValue }
+    }
+}
+
 /// A progress message on standard error, if that is a terminal. Each message overwrites the previous one. A terminal
 /// without escape sequences gets one line per message.
 package struct ProgressLine {
@@ -41,15 +56,19 @@ package final class Waiting {
         let (begun, nextLine) = times ?? (.now, .now + Self.firstLine)
         let timed = "\(Int((ContinuousClock.now - begun) / .seconds(1)).clockText) \(text)"
         times = (begun, nextLine)
+        let context: ProgressContext = Invocation.current.progress
+        context.observer?(text)
         if Invocation.current.errorTerminal.kind == .full { return line.show(timed) }
-        guard ContinuousClock.now >= nextLine else { return }
+        guard context.isNarrated, ContinuousClock.now >= nextLine else { return }
         times = (begun, .now + Self.lineInterval)
         Invocation.current.narrate("... \(timed)")
     }
 
     /// Call this before any other output.
     package func end() {
-        if times != nil { line.clear() }
+        guard times != nil else { return }
+        line.clear()
+        Invocation.current.progress.observer?(nil)
         times = nil
     }
 }

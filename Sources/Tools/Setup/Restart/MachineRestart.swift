@@ -29,6 +29,7 @@ public struct MachineRestart {
         /// For a spare to prove itself, and for nodeos to make progress.
         public var wait = MachineKeys.usualWait
         public var isForced = false
+        public var origin: MachineWork.Origin = .local
 
         public init() {}
     }
@@ -40,6 +41,7 @@ public struct MachineRestart {
     let peer: any OwnPeer
     let options: Options
     let validate: () throws(CommandError) -> [Diagnostic]
+    var recorder: WorkRecorder?
 
     private var name: String { "peer \(plan.id)" }
 
@@ -47,6 +49,11 @@ public struct MachineRestart {
     public func run(confirm: (([String]) throws(CommandError) -> Void)?) throws(CommandError) -> RestartReport {
         let lock = try PeerFiles.lock(plan.folder)
         defer { close(lock) }
+        guard let recorder else { return try planAndRun(confirm: confirm) }
+        return try recorder.run(summary: \.lines) { () throws(CommandError) in try planAndRun(confirm: confirm) }
+    }
+
+    private func planAndRun(confirm: (([String]) throws(CommandError) -> Void)?) throws(CommandError) -> RestartReport {
         let warnings = try validated()
         let before: ClusterMember = try firstRound()
         let formerNodeID: String? = peer.nodeID(of: before)
@@ -66,6 +73,7 @@ public struct MachineRestart {
         do throws(CommandError) {
             if !before.expectsTest { try sequence.requireSpare() }
             try confirm(lines)
+            recorder?.begin()
             try peer.run(plan.nodeos?.precondition ?? [])
             try sequence.begin(.restart, stopsNodeos: plan.nodeos != nil)
         } catch {
@@ -164,6 +172,7 @@ extension MachineRestart {
             keepsState: !options.isForced, needsProgram: options.whileStopped == nil || peer.nodeos.runs)
         self.init(
             plan: plan, peer: peer, options: options,
-            validate: { () throws(CommandError) in try validate(id, files?.nodeos.name) })
+            validate: { () throws(CommandError) in try validate(id, files?.nodeos.name) },
+            recorder: WorkRecorder(.restart, of: plan.parts, configuration, origin: options.origin, who: who))
     }
 }

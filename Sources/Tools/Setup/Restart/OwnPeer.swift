@@ -59,8 +59,16 @@ struct RunningOwnPeer: OwnPeer {
             operation: "\(purpose.rawValue)-\(String(UInt64.random(in: 0 ... .max), radix: 36))", who: who,
             reason: purpose.command + (isOn ? "; if it has ended, repeat it" : ""))
         let line = ProgressLine()
-        defer { line.clear() }
-        let result: CommandResult = OperationRunner(client, progress: { line.show($0) })
+        let observer: (@Sendable (String?) -> Void)? = Invocation.current.progress.observer
+        defer {
+            line.clear()
+            observer?(nil)
+        }
+        let progress: @Sendable (String) -> Void = { text in
+            line.show(text)
+            observer?(text)
+        }
+        let result: CommandResult = OperationRunner(client, progress: progress)
             .setMaintenance(of: PeerName(id: configuration.selfID), isOn: isOn, OperationRequest(metadata))
         guard result.kind.isSuccess else { throw CommandError(result.kind, cause: result.cause, result.message) }
     }
