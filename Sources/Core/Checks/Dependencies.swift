@@ -40,6 +40,8 @@ extension CheckInput {
             return doubt
         }
         guard !outage.machines.isEmpty || outage.region != nil else { return nil }
+        // Not for a restart: a peer of 0.6.0 never measures its disk, and its neighbour's upgrade must not wait for that.
+        if let doubt = doubtAboutDisks(without: outage.peers) { return doubt }
         func isPlaceUnknown(_ address: String) -> Bool {
             peers(at: address).isEmpty && outage.region?.peers(at: address, calledBy: self).isEmpty != false
                 && !hosts(of: address).contains(where: isNumeric)
@@ -104,7 +106,7 @@ extension CheckInput {
         let members = ownNodes.union(outage.region?.ownNodes ?? [])
         let outside = links.filter { !members.contains($0.nodeID) }.map(\.address)
         guard outside.allSatisfy({ dies($0, in: outage) }) else { return nil }
-        let remedy = "add a node on another machine to nodeos.p2p.peers in every file, and reload the peers"
+        let remedy = "add a node on another machine to nodeos.p2p.peers, with: prodha config edit"
         guard let region = outage.region else {
             let text = "the others' only p2p way out of the group, \(enumeration(outside)), runs there"
             return outside.isEmpty ? nil : Dependency(text: text, remedy: remedy)

@@ -12,7 +12,7 @@ extension Check {
         remedy: "on {host}, take other load off the disk of data_dir, or move that folder to a faster disk",
         alert: Alert("ProdhaDiskSlow"), explainedBy: [.own("disk_writes")]
     ) { facts in
-        guard let time = facts.status.evidence.writeMS else { return .skipped("it has written too little lately") }
+        guard let time = facts.status.evidence.writeMS else { return .skipped("it has not measured its disk yet") }
         return facts.status.hasSlowDisk ? .its("disk is slow: a write takes \(span(time.value))") : .passed
     }
 }
@@ -27,6 +27,14 @@ extension CheckInput {
         let voters: [StatusDocument] = all.filter { $0.canVote && !lost.contains($0.peer.id) }
         let slow: [Int] = voters.filter(\.hasSlowDisk).map(\.peer.id).sorted()
         return voters.count - slow.count < status.raft.quorumSize ? slow : []
+    }
+
+    /// Nil if the voters other than `lost` have a quorum of disks that were measured as fast.
+    func doubtAboutDisks(without lost: Set<Int>) -> String? {
+        let voters: [StatusDocument] = all.filter { $0.canVote && !lost.contains($0.peer.id) && !$0.hasSlowDisk }
+        let unmeasured: [Int] = voters.filter { $0.evidence.writeMS == nil }.map(\.peer.id).sorted()
+        guard voters.count - unmeasured.count < status.raft.quorumSize else { return nil }
+        return "the disk speed of \(peerNames(unmeasured)) is not known"
     }
 
     func needForFastDisks(without lost: Set<Int>) -> [Dependency] {

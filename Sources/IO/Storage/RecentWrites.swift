@@ -4,7 +4,9 @@
 public struct RecentWrites: Sendable {
     /// Less than half a turn's blocks cannot make a disk seem slow.
     static let count: Int = 13
-    /// Longer than a round of 21 producers. A standby rarely writes, and must not be judged by its last start for ever.
+    /// An idle store makes a test write after this time, so a standby notices a slow disk within a minute.
+    static let testInterval: Duration = .seconds(5)
+    /// Older writes prove nothing: the disk has been full or has hung since.
     static let lifetime: Duration = .seconds(600)
 
     /// Oldest first.
@@ -13,6 +15,12 @@ public struct RecentWrites: Sendable {
     mutating func add(_ duration: Duration, endedAt end: SuspendingClock.Instant) {
         if writes.count == Self.count { writes.removeFirst() }
         writes.append((duration, end))
+    }
+
+    /// Zero until there are enough writes for a median.
+    func delayOfTestWrite(at now: SuspendingClock.Instant) -> Duration {
+        guard writes.count == Self.count, let last = writes.last else { return .zero }
+        return max(.zero, last.end + Self.testInterval - now)
     }
 
     /// Nil unless there have been enough writes lately.

@@ -44,6 +44,7 @@ public final class Store {
     /// Locked while the store is open; nil for a store on its own VFS.
     private let directory: DataDirectory?
     let database: Database
+    private let format: Int
     private let insert, truncate, drop, droppable, setPeer, setSnapshot: Statement
     /// Nil until they are needed, because their tables may not exist.
     private var setRefusals, setWatermarks: Statement?
@@ -85,6 +86,7 @@ public final class Store {
     ) throws(StoreError) {
         self.directory = directory
         self.database = database
+        self.format = format
         try database.execute(
             """
             PRAGMA page_size=4096; PRAGMA locking_mode=EXCLUSIVE; PRAGMA temp_store=MEMORY; PRAGMA cache_size=-1024;
@@ -131,12 +133,19 @@ public final class Store {
     static let outlineColumns = "i, term, kind, height, size, payload_sum, commit_index, writes, sum"
 
     /// Writes all of these in order, as one transaction with one sync. On an error, nothing is written.
-    public func write(_ writes: [StoreWrite]) throws(StoreError) {
+    public func write(_ writes: [StoreWrite]) throws(StoreError) { try write(writes, isTest: false) }
+
+    /// Writes and syncs one page, like a small commit, and changes no data.
+    func testWrite() throws(StoreError) { try write([], isTest: true) }
+
+    private func write(_ writes: [StoreWrite], isTest: Bool) throws(StoreError) {
         // On a full disk, the database may have room although the log cannot grow.
         try checkpoint(at: wasFull ? 1 : max(Self.urgentCheckpoint, postponedCheckpoint))
         let before = (peer, oldest, newest)
         do {
             try database.transaction { () throws(StoreError) in
+                // SQLite skips an update that leaves a row as it is, but always writes its header.
+                if isTest { try database.execute("PRAGMA user_version = \(format)") }
                 var (added, addedBytes) = (0, 0)
                 var last: HardState?
                 for write in writes {

@@ -50,6 +50,7 @@ public final class StoreThread: Sendable {
     private let isAwake = ConditionLock(value: false)
     private let hasEnded = ConditionLock(value: false)
     private let deliver: @Sendable (Report) -> Void
+    private let measuresDisk: Bool
 
     /// After this time without work, the thread makes a checkpoint if one is due. By then the block that was just
     /// committed has been sent on, and the checkpoint takes no CPU from that.
@@ -57,7 +58,9 @@ public final class StoreThread: Sendable {
 
     private static let retryInterval: Duration = .milliseconds(250)
 
-    public init(store: sending Store, deliver: @escaping @Sendable (Report) -> Void) {
+    /// - Parameter measuresDisk: an idle store makes test writes, which keep `Timings.recent` current.
+    public init(store: sending Store, measuresDisk: Bool = false, deliver: @escaping @Sendable (Report) -> Void) {
+        self.measuresDisk = measuresDisk
         self.deliver = deliver
         var store: Store? = store
         do {
@@ -140,6 +143,8 @@ public final class StoreThread: Sendable {
         /// Set if the disk was full at the last attempt.
         var full: StoreError?
         var retryAt = SuspendingClock.now
+        /// Set after a test write that found the disk full.
+        var nextTestWrite: SuspendingClock.Instant = .now
     }
 
     private func run(_ store: inout Store?) {
@@ -196,6 +201,12 @@ public final class StoreThread: Sendable {
             if backlog.full != nil {
                 let wait = max(.zero, backlog.retryAt - .now)
                 guard isAwake.lock(whenValue: true, timeoutSeconds: wait.inMilliseconds / 1000) else { return true }
+            } else if store.isTidy, measuresDisk {
+                let delay: Duration = max(timings.recent.delayOfTestWrite(at: .now), backlog.nextTestWrite - .now)
+                guard isAwake.lock(whenValue: true, timeoutSeconds: delay.inMilliseconds / 1000) else {
+                    try testWrite(to: store, &backlog)
+                    continue
+                }
             } else if store.isTidy {
                 isAwake.lock(whenValue: true)
             } else if !isAwake.lock(whenValue: true, timeoutSeconds: Self.idleSeconds) {
@@ -204,6 +215,20 @@ public final class StoreThread: Sendable {
             }
             isAwake.unlock(withValue: false)
         }
+    }
+
+    /// A full disk is reported only when it holds up a real write.
+    private func testWrite(to store: Store, _ backlog: inout Backlog) throws(StoreError) {
+        let start: SuspendingClock.Instant = .now
+        do {
+            try store.testWrite()
+        } catch {
+            guard case .full = error else { throw error }
+            backlog.nextTestWrite = .now + RecentWrites.testInterval
+            return
+        }
+        let end: SuspendingClock.Instant = .now
+        box.withLockedValue { $0.timings.recent.add(end - start, endedAt: end) }
     }
 
     private func write(_ backlog: inout Backlog, to store: Store) throws(StoreError) {

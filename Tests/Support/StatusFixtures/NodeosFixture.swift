@@ -45,7 +45,6 @@ extension PeerFixture {
         (evidence.chain, evidence.files, evidence.clockOffsetMS) = (chain, .init(), 3)
         evidence.disk = .init(freeBytes: 500 << 30, totalBytes: 1000 << 30, path: "/var/lib/prodha")
         (evidence.file, evidence.services) = ("/etc/prodha/group.yaml", [])
-        evidence.writeMS = 2
         evidence.stopLimit = StopLimit(unit: "nodeos", timeoutMS: 90_000)
         status.evidence = evidence
         return status

@@ -110,6 +110,7 @@ struct PeerFixture {
     private var evidence: StatusDocument.Evidence {
         var evidence = StatusDocument.Evidence(service: "prodha@\(id)")
         evidence.file = "/etc/prodha/group.yaml"
+        evidence.writeMS = 2
         evidence.inQuorum = leader >= 0 && reason != .noQuorum
         evidence.disk = .init(freeBytes: 80 << 30, totalBytes: 100 << 30, path: "/var/lib/prodha")
         (evidence.files, evidence.forbiddenByFile) = (.init(), isForbiddenByFile)

@@ -101,7 +101,9 @@ public struct Daemon {
             let eventLoop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
             // The store's thread reports to the node, which can only be created after it.
             let receiver = NIOLoopBoundBox.makeEmptyBox(valueType: Node.self, eventLoop: eventLoop)
-            let thread = StoreThread(store: store) { report in eventLoop.execute { receiver.value?.stored(report) } }
+            let thread = StoreThread(store: store, measuresDisk: true) { report in
+                eventLoop.execute { receiver.value?.stored(report) }
+            }
             let services = try eventLoop.submit { [settings, security] in
                 let node = Node(
                     eventLoop: eventLoop, settings: settings, replica: recovery.replica,

@@ -22,6 +22,12 @@ import Vocabulary
         #expect(Group { $0.peers[2].evidence.writeMS = 700 }.view.regions[0].risk(ofRestarting: 1) != nil)
     }
 
+    @Test func aDiskThatWasNotMeasuredProvesNoSurvival() {
+        let group = Group { $0.peers[2].evidence.writeMS = nil }
+        #expect(losses(group) == ["unknown", "unknown", "survives"])
+        #expect(group.view.regions[0].risk(ofRestarting: 1) == nil)
+    }
+
     @Test func shortTurnsFollowFromASlowDiskOnlyIfTheQuorumNeedsIt() {
         var group = Group { $0.everywhere { $0.evidence.chain?.turns = PeerFixture.turns(kept: 7, 6) } }
         group.peers[2].evidence.writeMS = 700

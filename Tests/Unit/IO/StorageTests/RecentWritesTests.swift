@@ -19,6 +19,13 @@ import Testing
         #expect(writes(slow + slow + fast.prefix(7)).median(at: start) == .milliseconds(1))
     }
 
+    @Test func aTestWriteIsDueUntilThereIsAMedianAndThenWhenTheStoreIsIdle() {
+        #expect(writes(Array(repeating: 1, count: 12)).delayOfTestWrite(at: start) == .zero)
+        let enough = writes(Array(repeating: 1, count: 13))
+        #expect(enough.delayOfTestWrite(at: start + .seconds(1)) == .seconds(4))
+        #expect(enough.delayOfTestWrite(at: start + .seconds(9)) == .zero)
+    }
+
     @Test func oldWritesSayNothing() {
         let slow = writes(Array(repeating: 900, count: 13))
         #expect(slow.median(at: start + .seconds(600)) != nil && slow.median(at: start + .seconds(601)) == nil)

@@ -62,6 +62,23 @@ func startThread(_ place: Place, _ reports: Reports) throws -> StoreThread {
         }
     }
 
+    @Test func anIdleStoreMeasuresItsDiskAndChangesNoData() throws {
+        let thread = StoreThread(store: try place.open(), measuresDisk: true) { [reports] in reports.take($0) }
+        thread.write([persist(1)])
+        #expect(reports.wait { _ in thread.timings.recent.median(at: .now) != nil })
+        thread.stop(withinSeconds: 20)
+        #expect(reports.list == ["persisted"] && thread.timings.syncs == 1)
+        #expect(try Model(try place.open()).log == entries(1...1, bytes: 50))
+    }
+
+    @Test func aTestWriteReachesTheWriteAheadLog() throws {
+        let store = try place.open()
+        try store.testWrite()
+        let before = store.database.logPages
+        try store.testWrite()
+        #expect(store.database.logPages == before + 1)
+    }
+
     @Test func writesThatGatherShareSyncsAndAreReportedInOrder() throws {
         let thread = try startThread(place, reports)
         for number in 1...2000 as ClosedRange<UInt64> { thread.write([persist(number)]) }
