@@ -153,10 +153,12 @@ extension World {
         trace.add(time, host) { "has a disk that stalls for \((hosts[host].disk.stalledUntil - time) / 1_000_000) ms" }
     }
 
-    /// The time of day is set, as NTP does it, forth or back.
+    /// The time of day is set, as NTP does it, forth or back. A frozen machine runs no NTP client. If its time of day were
+    /// set back by the length of the pause, neither clock would show the pause, which no lease can survive (lease.md).
     private func setClock(_ host: Int) {
-        report.clocksSet += 1
         let error = random.milliseconds(-5000...5000)
+        guard hosts[host].frozenSince == nil else { return }
+        report.clocksSet += 1
         trace.add(time, host) { "has a time of day that is wrong by \(error / 1_000_000) ms" }
         hosts[host].clock.wallError = error
     }
