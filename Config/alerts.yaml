@@ -422,7 +422,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: no p2p link"
           description: "prodha doctor has the finding. Expected: nodeos has p2p links that need no other peer."
-          action: "on its machine, list nodes outside the group in nodeos.p2p.peers in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}"
+          action: "list nodes outside the group in nodeos.p2p.peers, with: prodha config edit"
       - alert: ProdhaP2PPeerDown
         expr: prodha_check_failed{check="p2p_peers"} == 1 unless on (job) prodha_snapshot_pause == 1
         for: 10m
@@ -430,7 +430,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: p2p peer down"
           description: "prodha doctor has the finding. Expected: all of nodeos.p2p.peers are linked."
-          action: "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: on its machine, take it out of nodeos.p2p.peers in its file, then: systemctl reload {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}. If that node closes the link, raise its max-clients and p2p-max-nodes-per-host; if the local nodeos does, give it max-clients = 0"
+          action: "start that node, or repair the network to it. Only if a node outside the group is gone for good, take it out of nodeos.p2p.peers, with: prodha config edit. If that node closes the link, raise its max-clients and p2p-max-nodes-per-host; if the local nodeos does, give it max-clients = 0"
       - alert: ProdhaNodeForked
         expr: prodha_check_failed{check="p2p_fork"} == 1
         for: 1m

@@ -30,7 +30,7 @@ extension Check {
         "p2p_links", .fault, about: .production, label: "no p2p link",
         promise: "nodeos has p2p links that need no other peer",
         remedy:
-            "on {host}, list nodes outside the group in nodeos.p2p.peers in {file}, then: systemctl reload {service}",
+            "list nodes outside the group in nodeos.p2p.peers, with: prodha config edit",
         alert: Alert("ProdhaNoP2PLinks"),
         explainedBy: [
             .own("group_current"), Cause(scope: .own, checks: ofLostLinks),
@@ -64,21 +64,21 @@ extension Check {
                     .its, "\(text): it cannot link to \(listing(down))",
                     remedy: chain.areOfOtherChains(down)
                         ? otherChainRemedy
-                        : "start the listed nodes, repair the network to them, or raise max-clients of one that closes the link; or on {host}, add others to nodeos.p2p.peers in {file}, then: systemctl reload {service}",
+                        : "start the listed nodes, repair the network to them, or raise max-clients of one that closes the link; or add others to nodeos.p2p.peers, with: prodha config edit",
                     severity: severity, involving: machines.contains([]) ? [] : Array(machines.joined())
                 ).from(sources))
         }
     }
 
     private static let otherChainRemedy =
-        "keep the gates of other regions listed, and follow that region's own finding. Otherwise, "
-        + "on {host}, list only nodes of this chain in nodeos.p2p.peers in {file}, then: systemctl reload {service}"
+        "for the gate of another region, follow that region's own finding. Otherwise, "
+        + "list only nodes of this chain in nodeos.p2p.peers, with: prodha config edit"
 
     private static let p2pPeers = Check(
         "p2p_peers", .warning, about: .reserve, label: "p2p peer down", promise: "all of nodeos.p2p.peers are linked",
         remedy:
-            "start that node, or repair the network to it. Keep the gates of other regions listed. Only if the node is gone for good: "
-            + "on {host}, take it out of nodeos.p2p.peers in {file}, then: systemctl reload {service}. "
+            "start that node, or repair the network to it. Only if a node outside the group is gone for good, "
+            + "take it out of nodeos.p2p.peers, with: prodha config edit. "
             + "If that node closes the link, raise its max-clients and p2p-max-nodes-per-host; if the local nodeos does, give it max-clients = 0",
         alert: Alert("ProdhaP2PPeerDown", after: "10m"),
         explainedBy: [
@@ -156,7 +156,7 @@ extension Check {
                     Symptom(
                         .its, "nodeos had a link past the gate, to \(enumeration(closed)), which the peer has closed",
                         remedy:
-                            "on {host}, list such nodes in nodeos.p2p.peers in {file}, and remove p2p-peer-address from "
+                            "list such nodes in nodeos.p2p.peers, with prodha config edit; on {host}, remove p2p-peer-address from "
                             + "nodeos's file and command line. This note ends when nodeos restarts",
                         severity: .note))
             }
@@ -199,11 +199,15 @@ extension CheckInput {
 
     /// The other region has the finding for that nodeos, and its gate takes no links without it.
     fileprivate func isGateOfDeadNodeosElsewhere(_ address: String) -> Bool {
-        peers(at: address).isEmpty
-            && regions.dropFirst().contains { other in
-                let owners: [Int] = other.peers(at: address, calledBy: self)
-                return !owners.isEmpty && owners.allSatisfy { other.status(of: $0)?.nodeos?.reachable == false }
+        regions.dropFirst().contains { other in
+            let onMachine: [Int] = other.peers(at: address, calledBy: self)
+            let listening: [Int] = onMachine.filter { peer in
+                other.status(of: peer)?.nodeos?.p2p?.ports?.contains { address.hasSuffix(":\($0)") } == true
             }
+            // Behind a port forwarding, only the machine tells whose gate it is.
+            let owners: [Int] = listening.isEmpty && peers(at: address).isEmpty ? onMachine : listening
+            return !owners.isEmpty && owners.allSatisfy { other.status(of: $0)?.nodeos?.reachable == false }
+        }
     }
 
     fileprivate func otherPeers(at address: String) -> [Int] { peers(at: address).filter { $0 != status.peer.id } }

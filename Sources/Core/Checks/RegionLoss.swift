@@ -74,7 +74,7 @@ extension CheckInput {
         return Dependency(
             duty: .outsideNodes, text: "only \(other.name) has a p2p link to \(listing(missing))",
             remedy:
-                "list each such node in nodeos.p2p.peers in the files of \(name), and reload its peers. Otherwise it gets no "
+                "list each such node in nodeos.p2p.peers, with prodha config edit. Otherwise it gets no "
                 + "blocks after a forced switch, and forks if it is ahead of \(name)")
     }
 

@@ -67,6 +67,9 @@ public struct SettingsRequest: Codable, Hashable, Sendable {
 
 /// The answer to a change of the shared configuration, once it is committed and the peers that answer have it.
 public struct ConfigurationChangeDocument: Document {
+    /// The leader answers when the other peers have the change, or after this time.
+    public static let spreadMS: Int64 = 8_000
+
     public var schemaVersion: SchemaVersion = .current
     public var changed: Bool
     /// The peers, like `west/2`, that are not known to have the change yet. They take it when they hear of it.

@@ -169,6 +169,8 @@ extension StatusDocument {
         public var duplicates: UInt64 = 0
         /// Blocks from outside that were dropped, by reason.
         public var dropped: [String: UInt64] = [:]
+        /// Those on which the gate listens for other nodes. Nil from a peer of 0.6.0.
+        public var ports: [Int]?
 
         public init() {}
 

@@ -71,18 +71,17 @@ public struct GeneratedFile: Codable, Hashable, Sendable {
     package mutating func takeDefaults(for keys: [String], fromYAML bytes: [UInt8]) {
         let document: DocumentNode? = try? DocumentReader.read(bytes, file: ".yaml").root
         for key in keys {
-            guard let node = document?[Self.parts(of: key)] else { continue }
+            guard let node = document?[SharedSettings.path(key)] else { continue }
             defaults = (defaults ?? [:]).merging([key: JSONValue(node)]) { $1 }
         }
     }
-
-    private static func parts(of key: String) -> [String] { key.split(separator: ".").map(String.init) }
 
     // MARK: - Loading
 
     func laid(over document: DocumentNode) -> DocumentNode {
         (defaults ?? [:]).sorted { $0.key < $1.key }.reduce(withKeys(document)) { result, setting in
-            result.setting(Self.parts(of: setting.key), to: DocumentNode(setting.value, at: .start), replacing: false)
+            result.setting(
+                SharedSettings.path(setting.key), to: DocumentNode(setting.value, at: .start), replacing: false)
         }
     }
 

@@ -57,7 +57,7 @@ struct Prompt: Equatable {
         role = status.raft.role == .leader ? "LEADER" : printable(status.raft.role.rawValue, limit: 16)
         head = status.production.head?.blockNum
         if !status.production.regionActive, let view, let region = view.region(named: status.peer.region) {
-            head = view.chainHead(seenFrom: region) ?? head
+            head = view.chainHeight(includingReportsTo: region) ?? head
         }
         let age = now - last.at
         if age > Self.freshFor {

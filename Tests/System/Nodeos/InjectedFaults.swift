@@ -114,7 +114,7 @@ struct InjectedFault: Sendable {
             try await scene.restart(machine) { $0["nodeos.p2p.node"] = .string("127.0.0.1:\(scene.closedPort)") }
         },
         InjectedFault(
-            "a p2p peer is down", ["p2p_peers"], remedy: [.edit("take it out of nodeos.p2p.peers in FILE"), .reload]
+            "a p2p peer is down", ["p2p_peers"], remedy: [.correctOutsideNodes("take it out of nodeos.p2p.peers")]
         ) { scene, machine in
             try await scene.restart(machine) { document in
                 let peers = document["nodeos.p2p.peers"]?.array ?? []
@@ -122,7 +122,8 @@ struct InjectedFault: Sendable {
             }
         },
         InjectedFault(
-            "a p2p peer is of another chain", ["p2p_peers"], remedy: [.edit("list only nodes of this chain"), .reload]
+            "a p2p peer is of another chain", ["p2p_peers"],
+            remedy: [.correctOutsideNodes("list only nodes of this chain")]
         ) { scene, machine in
             let other = try Nodeos(.nobody, genesisTime: "2024-05-05T00:00:00.000")
             try await other.startAndServe()
@@ -139,7 +140,7 @@ struct InjectedFault: Sendable {
         },
         InjectedFault(
             "only the group's gates are listed", ["p2p_links"],
-            remedy: [.edit("list nodes outside the group in nodeos.p2p.peers in FILE"), .reload]
+            remedy: [.correctOutsideNodes("list nodes outside the group in nodeos.p2p.peers")]
         ) { scene, machine in
             try await scene.restart(machine) { document in
                 let peers = document["nodeos.p2p.peers"]?.array ?? []

@@ -14,6 +14,15 @@ struct RemedyStep: Sendable {
     /// Corrects the files, and signals nobody.
     static func edit(_ words: String) -> Self { Self(words: words) { scene, _ in _ = try scene.restoreFiles() } }
 
+    /// Corrects `nodeos.p2p.peers`. Each machine of a scene reaches the outside over a relay port of its own, so the lists
+    /// stay in the files.
+    static func correctOutsideNodes(_ words: String) -> Self {
+        Self(words: words) { scene, machine in
+            _ = try scene.restoreFiles()
+            machine.peer.send(SIGHUP)
+        }
+    }
+
     /// Repairs something outside prodha: the network, a clock, or another program.
     static func repair(_ words: String) -> Self {
         Self(words: words) { scene, _ in try await scene.repairSurroundings() }

@@ -47,10 +47,7 @@ public struct PeerAnswer: Hashable, Sendable {
     package var id: Int { status.peer.id }
     package var term: UInt64 { status.raft.term }
     package var members: [Int] { (status.peers.map(\.id) + [id]).sorted() }
-    /// The leader according to this peer. Its own role takes precedence over its `leader_id`.
-    package var leaderID: Int? {
-        status.raft.role == .leader ? id : status.raft.leaderID >= 0 ? status.raft.leaderID : nil
-    }
+    package var leaderID: Int? { status.knownLeader }
 }
 
 /// Why a peer returned no status.

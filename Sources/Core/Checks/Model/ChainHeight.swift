@@ -28,6 +28,14 @@ extension ClusterView {
         }.max() ?? 0
     }
 
+    /// `chainHeight`, or what that region has heard of an active one that does not answer here. Nil if neither is known.
+    /// It is only for display: a report is no source of blocks, so a restore must not count on it.
+    package func chainHeight(includingReportsTo region: RegionView) -> UInt32? {
+        let reports: [RegionReportDocument] = hasActiveRegion ? [] : region.heardEverywhere.compactMap(\.report)
+        let reported: [UInt32] = reports.filter { $0.state == .active }.compactMap(\.head?.blockNum)
+        return (reported + [chainHeight()]).filter { $0 > 0 }.max()
+    }
+
     /// The highest irreversible block for which another nodeos of the continued chain vouches.
     package func irreversibleHeight(besides own: StatusDocument) -> UInt32 {
         guard let region = continuingRegion else { return 0 }

@@ -32,7 +32,7 @@ public struct ObservedRegion<Judgement: Hashable & Sendable>: Hashable, Sendable
         (self.name, self.quorumInFile, self.localPeer, judgement) = (name, quorumInFile, localPeer, Unjudged())
         answers = reports.compactMap(\.answer)
         changedMembers = reports.changedMembers
-        leader = Self.leader(answers)
+        leader = answers.map(\.status).leader
         // Every member is listed, even if it was not asked.
         let members = changedMembers?.members.map(\.id) ?? answers.flatMap(\.members)
         let unlisted = Set(members).subtracting(reports.compactMap(\.target.id)).sorted()
@@ -55,9 +55,11 @@ public struct ObservedRegion<Judgement: Hashable & Sendable>: Hashable, Sendable
     package var hasUnaskedPeer: Bool {
         peers.contains { if case .cannotBeCalled = $0.report.failure { true } else { false } }
     }
-    /// "2 of 3 up". Nil if a peer could not be asked, or if the fault may be this machine's, because the others may well
-    /// be up.
-    package var upText: String? { hasUnaskedPeer || up == 0 && stoppedLocalPeer != nil ? nil : "\(up) of \(total) up" }
+    /// "2 of 3 up". Nil if a peer could not be asked or read, or if the fault may be this machine's, because the others may
+    /// well be up.
+    package var upText: String? {
+        hasUnaskedPeer || unreadPeers > 0 || up == 0 && stoppedLocalPeer != nil ? nil : "\(up) of \(total) up"
+    }
     /// Enough peers answer, but too many of them came without data to elect a leader.
     var lacksVotes: Bool {
         let voters = answers.filter(\.status.evidence.voter)
@@ -71,29 +73,7 @@ public struct ObservedRegion<Judgement: Hashable & Sendable>: Hashable, Sendable
     /// The peers that report that they may produce.
     public var producers: [Int] { answers.filter(\.status.production.canProduce).map(\.id) }
 
-    /// The claim with the highest term wins. Within a term, a peer's own claim takes precedence over what others
-    /// report. A claim is ignored if the named peer denies it in that term or a later one.
-    private static func leader(_ answers: [PeerAnswer]) -> RegionLeader? {
-        func denies(_ answer: PeerAnswer, term: UInt64) -> Bool {
-            answer.term >= term && !(answer.status.raft.role == .leader && answer.term == term)
-        }
-        var claims: [RegionLeader] = []
-        for answer in answers {
-            guard let id = answer.leaderID else { continue }
-            if let named = answers.first(where: { $0.id == id }), denies(named, term: answer.term) { continue }
-            claims.append(.init(id: id, term: answer.term, isSelfDeclared: id == answer.id))
-        }
-        let term = claims.map(\.term).max()
-        let latest = claims.filter { $0.term == term }
-        if let declared = latest.first(where: \.isSelfDeclared) { return declared }
-        return latest.map(\.id).mostFrequent.flatMap { id in latest.first { $0.id == id } }
-    }
-
-    /// The leader's own status, if it confirms that it leads.
-    package var leaderStatus: StatusDocument? {
-        guard let leader, leader.isSelfDeclared else { return nil }
-        return answers.first { $0.id == leader.id }?.status
-    }
+    package var leaderStatus: StatusDocument? { statuses.leaderStatus }
 
     /// The answers that count if the leader does not answer: those of its followers, or all if there is no leader.
     private var followers: [PeerAnswer] {
@@ -171,14 +151,13 @@ public struct ObservedRegion<Judgement: Hashable & Sendable>: Hashable, Sendable
             if states.allSatisfy({ !$0.regionActive && $0.epoch.isSet }) { return .standby }
             if leader != nil, states.allSatisfy(\.paused) { return .paused }
         }
-        if leader != nil || mayHaveUnreadQuorum { return .unknown }
+        if leader != nil || unreadPeers >= quorum ?? .max { return .unknown }
         return .stopped(hasQuorum ? .noLeader : .noQuorum)
     }
 
-    /// The peers that refuse the token, or are too old to give a status, are a quorum by themselves.
-    private var mayHaveUnreadQuorum: Bool {
-        let failures: [PeerFailure] = peers.compactMap(\.report.failure)
-        return failures.count { $0.isDenial || $0.outdatedVersion != nil } >= quorum ?? .max
+    /// The number of peers that refuse the token, or are too old to give a status.
+    private var unreadPeers: Int {
+        peers.compactMap(\.report.failure).count { $0.isDenial || $0.outdatedVersion != nil }
     }
 
     private static func state(of status: StatusDocument) -> ProductionState {

@@ -2,13 +2,6 @@
 
 import Vocabulary
 
-public struct RegionLeader: Hashable, Sendable {
-    public var id: Int
-    public var term: UInt64
-    /// False if only other peers name it as the leader.
-    public var isSelfDeclared: Bool
-}
-
 /// Whether the region produces.
 public enum ProductionState: Hashable, Sendable {
     /// Exactly one peer reports that it may produce.

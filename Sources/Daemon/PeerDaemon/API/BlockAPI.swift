@@ -131,7 +131,7 @@ struct BlockAPI: APISection {
             guard let id = wanted ?? own?.block.id, let bytes = own?.block.id == id ? own?.bytes : other else {
                 return .error(.blockNotFound)
             }
-            if asBytes { return .other(.packedBlock(bytes)) }
+            if asBytes { return .other(.bytes(bytes)) }
             return .document(BlockDocument(blockNum: number, blockID: id.hex, block: HexBytes(bytes)))
         }
     }

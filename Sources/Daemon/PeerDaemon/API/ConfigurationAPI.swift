@@ -21,7 +21,7 @@ struct ConfigurationAPI: APISection {
         [
             show(Endpoints.settings) { settings(live.shared.settings) },
             show(Endpoints.tokens) { tokens },
-            serve(Endpoints.regionConfiguration, by: { _ in answer(.other(.packedBlock(live.shared.encoded()))) }),
+            serve(Endpoints.regionConfiguration, by: { _ in answer(.other(.bytes(live.shared.encoded()))) }),
             operation(Endpoints.checkSettings) { body, _ in answer(.document(try check(body))) },
             operation(Endpoints.setSettings) { body, act in try change(act) { try items(of: body) } },
             operation(Endpoints.addToken) { body, act in try change(act) { try items(of: body) } },
@@ -40,7 +40,7 @@ struct ConfigurationAPI: APISection {
         }
         try requireLeadership()
         if earlier(act) != nil { return spread(isChanged: true) }
-        if let peer = sync.outdatedPeers.min() { throw refused(ConfigurationSync.upgradeAdvice(peer)) }
+        if let peer = sync.outdatedPeer { throw refused(ConfigurationSync.upgradeAdvice(peer)) }
         let entries: [SharedConfiguration.Entry] = sync.entries(for: try items(), act)
         guard !entries.isEmpty else {
             // What the request asks for may only be proposed so far.
@@ -136,6 +136,9 @@ struct ConfigurationAPI: APISection {
     private func items(of request: TokenAddRequest) throws -> [Item] {
         try checked(name: request.name, hashes: [request.hash])
         guard !request.name.isEmpty else { throw Rejection.malformed("a new token needs a name") }
+        guard request.name != "root" else {
+            throw refused("the history could not tell a token named root from a machine's root")
+        }
         try requireRoom(for: 1)
         let known: [TokensDocument.Token] = tokens.tokens
         if known.contains(where: { $0.hash == request.hash }) { throw refused("this token is known already") }

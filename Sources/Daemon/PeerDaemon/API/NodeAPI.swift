@@ -132,7 +132,7 @@ extension Response {
         .json(status, document.json())
     }
 
-    static func packedBlock(_ bytes: [UInt8]) -> Response {
+    static func bytes(_ bytes: [UInt8]) -> Response {
         Response(status: .ok, headers: ["content-type": "application/octet-stream"], body: bytes)
     }
 

@@ -43,7 +43,7 @@ struct RegionAPI: APISection {
         guard group.replica.state.mayShare(id) else { return answer(.error(.blockNotFound)) }
         return group.committedBlock(id.blockNumber).map { found in
             guard let found, found.block.id == id else { return .error(.blockNotFound) }
-            return .other(.packedBlock(found.bytes))
+            return .other(.bytes(found.bytes))
         }
     }
 

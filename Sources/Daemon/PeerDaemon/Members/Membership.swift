@@ -141,7 +141,7 @@ final class Membership {
         return group.change(.member(request, act, entries: sync.entries(for: items, act)))
     }
 
-    var outdatedPeer: PeerID? { sync.outdatedPeers.min() }
+    var outdatedPeer: PeerID? { sync.outdatedPeer }
 
     /// Adds a peer, as `prodha member add` does.
     func add(_ peer: Peer, certificateName: String?, _ act: OperatorAct) -> EventLoopFuture<ChangeAnswer> {

@@ -117,7 +117,7 @@ final class RunningPeer {
         flags.readFlag(configuration.isActive)
         // The others need not wait for the next second.
         runPeriodicTasks()
-        let written: Configuration = (try? configuration.applying(live.shared.settings)) ?? configuration
+        let written: Configuration = configuration.effective(with: live.shared.settings)
         if live.running.reloaded(from: written) != written {
             node.logger.warning("other settings have changed too; they take effect at the next start")
         }

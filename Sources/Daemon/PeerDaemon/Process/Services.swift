@@ -106,7 +106,7 @@ final class Services {
 
     /// Puts in force what needs no restart, of the file and of the shared configuration.
     private func applySettings() {
-        let written: Configuration = (try? live.file.applying(live.shared.settings)) ?? live.file
+        let written: Configuration = live.file.effective(with: live.shared.settings)
         var running: Configuration = live.running.reloaded(from: written)
         // The keys are in force only once their files have been read.
         running.nodeos.signer = live.running.nodeos.signer

@@ -141,7 +141,7 @@ struct FileProbe: Sendable {
             files.problem = scrubber.scrubbed(result.diagnostics.first { $0.severity == .error }.map { "\($0)" } ?? "")
             return files
         }
-        let written: Configuration = (try? file.applying(input.sharedSettings)) ?? file
+        let written: Configuration = file.effective(with: input.sharedSettings)
         for file in written.namedFiles where stamps[file.path] == nil { stamps[file.path] = Self.stamp(file.path) }
         files.problem = Daemon.refusals(of: written).first.map(scrubber.scrubbed)
         let rewritten = running.namedFiles.filter { $0.isCompared && Self.digest($0.path) != loaded[$0.key] }

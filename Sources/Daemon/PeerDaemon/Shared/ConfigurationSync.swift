@@ -20,7 +20,7 @@ final class ConfigurationSync {
 
     private static let callTimeout: Duration = .seconds(2)
     /// How long the answer to a change waits for the other peers. Each step between two peers can take a second.
-    private static let spreadTimeout: Duration = .seconds(8)
+    private static let spreadTimeout: Duration = .milliseconds(ConfigurationChangeDocument.spreadMS)
     private static let spreadInterval: TimeAmount = .milliseconds(100)
 
     private let group: any Group
@@ -43,6 +43,8 @@ final class ConfigurationSync {
     private var fetching: Set<PeerKey> = []
     /// The linked peers that would not understand an entry or a snapshot with a shared configuration.
     private(set) var outdatedPeers: Set<PeerID> = []
+    /// The one that a refusal names.
+    var outdatedPeer: PeerID? { outdatedPeers.min() }
     /// The last write of the peer's own copy has not succeeded.
     private var mustStore: Bool = false
 

@@ -35,7 +35,7 @@ struct StartingConfiguration: Sendable {
     init(_ file: Configuration) {
         self.file = file
         shared = SharedConfigurationFile(dataDirectory: file.dataDirectory).read() ?? SharedConfiguration()
-        running = (try? file.applying(shared.settings)) ?? file
+        running = file.effective(with: shared.settings)
     }
 
     var withTopology: Configuration { running.withTopology(of: shared) }

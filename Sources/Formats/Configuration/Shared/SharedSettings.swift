@@ -29,6 +29,7 @@ public enum SharedSettings {
         if key == outsideNodesKey, !text.hasSuffix("]") {
             return .array(text.split { $0 == "," || $0.isWhitespace }.map { .string(String($0)) })
         }
+        guard !text.allSatisfy(\.isWhitespace) else { throw PlainError("the value is empty; use unset to remove one") }
         return JSONValue(try yaml(text))
     }
 
@@ -111,6 +112,9 @@ extension Configuration {
         if let addresses = amqp?.addresses { combined.amqp?.addresses = addresses }
         return combined
     }
+
+    /// This file as its peer runs it. A peer ignores the group's values if they do not fit, and `status` reports that.
+    public func effective(with settings: [String: String]) -> Configuration { (try? applying(settings)) ?? self }
 
     /// What `prodha validate` would newly report of this file if the group's settings changed. The mistakes that a Taurus
     /// file may have are errors here.

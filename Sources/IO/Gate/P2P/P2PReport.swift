@@ -51,6 +51,9 @@ extension P2PGate {
         var status = counters
         status.links = links.map(\.status)
         status.peers = peers.map(\.status)
+        status.ports = (settings.listeners.map(\.address) + [settings.groupListen].compactMap(\.self)).map {
+            Int($0.port)
+        }
         let working = links.filter {
             $0.isUp && $0.traffic.carries(.signedBlock) && $0.outside?.isUnresponsive == false
         }

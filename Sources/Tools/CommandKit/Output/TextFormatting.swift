@@ -15,8 +15,10 @@ package func tsvRow(_ fields: TSVRow) -> String {
 
 package func tsvTable(_ header: [String], _ rows: [TSVRow]) -> String { tsvRow(header) + rows.map(tsvRow).joined() }
 
-/// Removes the full stop, so that a sentence can become part of another.
-package func clause(_ sentence: String) -> String { sentence.hasSuffix(".") ? String(sentence.dropLast()) : sentence }
+/// Joins texts as sentences. A peer's message may bring its own full stop.
+package func paragraph(_ sentences: [String]) -> String {
+    (sentences.dropLast().map { $0.hasSuffix(".") ? $0 : "\($0)." } + sentences.suffix(1)).joined(separator: " ")
+}
 
 /// Splits text at its spaces, except within the quotes of a `ShellCommand`. An apostrophe begins no quotes. Like a shell,
 /// this sees a quote also where it forms one character with its neighbour.

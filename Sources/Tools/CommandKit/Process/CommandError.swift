@@ -10,7 +10,7 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
     public let exitCode: Int32
     /// The message, without the statement that the command had no effect. A command that fails later than the step that has thrown
     /// this error passes on only the reason.
-    public var reason: String { sentences.joined(separator: ". ") }
+    public var reason: String { paragraph(sentences) }
     private var sentences: [String]
     private var isRefusal: Bool = false
     /// The warnings and errors of the configuration file. Only errors of peer discovery have this list.

@@ -167,8 +167,7 @@ struct Attempt {
         case .notSent: throw retry(after: .refused(.leaderUnreachable, "\(name) leads, and \(reply.text)"))
         // The leader may be busy with an earlier attempt of this same request.
         case .postponed: throw retry(after: .refused(reply.cause, "\(name): \(reply.text)"))
-        case .denied:
-            throw CommandError(.denied, cause: reply.cause, "\(name): \(clause(reply.text)); \(CredentialChoice.hint)")
+        case .denied: throw reply.denial(by: name)
         case .failed:
             let text: String = reply.error == nil ? "\(name) answered \(reply.text) and no reason" : reply.text
             throw CommandError(.failed, cause: reply.cause, text)

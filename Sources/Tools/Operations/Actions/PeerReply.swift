@@ -34,6 +34,11 @@ struct PeerReply: Sendable {
 
     var cause: FailureCause { error.map { .reported($0.error.name) } ?? .httpError }
 
+    /// The error of a command whose request that peer has denied.
+    func denial(by peer: String) -> CommandError {
+        CommandError(.denied, cause: cause, "\(peer) denies the request (\(CredentialChoice.hint)): \(text)")
+    }
+
     /// - Parameter receive: waits for the answer.
     init(_ receive: () throws -> HTTPAnswer) {
         let answer: HTTPAnswer

@@ -52,7 +52,7 @@ extension OperationRunner {
             throw CommandError(
                 .unknown, cause: .peerError(.outcomeUnknown),
                 "whether it was done is unknown, see prodha status: \(text)")
-        case .denied: throw CommandError(.denied, cause: reply.cause, "\(clause(text)); \(CredentialChoice.hint)")
+        case .denied: throw reply.denial(by: peer.name)
         case .postponed, .refused, .failed: throw CommandError(.refused, cause: reply.cause, text)
         }
     }

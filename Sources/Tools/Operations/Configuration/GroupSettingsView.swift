@@ -34,7 +34,7 @@ public struct GroupSettingsView: Sendable {
 
     /// A file as its peer would run it.
     public func applied(to file: Configuration) -> Configuration {
-        (try? file.applying(Dictionary(groupValues.map { ($0.key, SharedSettings.text(of: $0.value)) }) { $1 })) ?? file
+        file.effective(with: Dictionary(groupValues.map { ($0.key, SharedSettings.text(of: $0.value)) }) { $1 })
     }
 
     /// The lines that `prodha config edit` shows.

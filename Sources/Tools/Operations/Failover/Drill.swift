@@ -112,9 +112,8 @@ extension FailoverRunner {
             ? "no region says that it is active: see prodha status" : "active now: \(enumeration(active))"
         result.kind = .failed
         result.cause = cause
-        result.message =
-            "there: \(there.message). Not back: \(clause(why)). \(now); "
-            + shell("prodha failover --region \(old)") + " brings it back"
+        let remedy: String = shell("prodha failover --region \(old)") + " brings it back"
+        result.message = paragraph(["there: \(there.message)", "Not back: \(why)", "\(now); \(remedy)"])
         return result
     }
 }

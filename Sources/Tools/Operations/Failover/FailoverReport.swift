@@ -84,7 +84,7 @@ public struct FailoverReport: Hashable, Sendable {
     }
 
     static func tokenRefused(_ why: String) -> FailoverReport {
-        FailoverReport(.tokenRefused("the token was refused: \(clause(why))"))
+        FailoverReport(.refused(.unauthorized, "the token was refused (\(CredentialChoice.hint)): \(why)", as: .denied))
     }
 }
 

@@ -241,16 +241,16 @@ final class SwitchRun {
             outcome.isWitnessed = isWitnessed
             return outcome
         case .rolledBack(let why):
-            return FailoverReport(.rolledBack, "rolled back: \(clause(why)). \(afterRollback)")
+            return FailoverReport(.rolledBack, paragraph(["rolled back: \(why)", afterRollback]))
         case .refused(let why) where denial != nil:
             return FailoverReport(.refused(.unauthorized, why, as: .denied))
         case .refused(let why): return FailoverReport(.refused(.regionsObject, why))
         case .halfway(let why, let states, let remedy) where job.isSeen:
-            return FailoverReport(.halfway, "halfway: \(clause(why)). \(states). \(remedy)\(lostRegionAdvice)")
+            return FailoverReport(.halfway, paragraph(["halfway: \(why)", states, remedy + lostRegionAdvice]))
         case .halfway(let why, _, let remedy):
             return FailoverReport(
                 .unknown, cause: .outcomeUnknown,
-                "unknown whether it has begun: \(clause(why)). \(remedy)\(lostRegionAdvice)")
+                paragraph(["unknown whether it has begun: \(why)", remedy + lostRegionAdvice]))
         case .overtaken(let states, let remedy):
             return FailoverReport(
                 .failed, cause: .overtaken,

@@ -136,10 +136,7 @@ public final class ClusterClient: Sendable {
         for member in members where !(reports.map(\.target) + new).contains(where: member.isSamePeer) {
             new.append(member)
         }
-        // A local reader needs no token for its own region. Without one, the command keeps to the regions that it knows.
-        let replies: [StatusReply] = await ask(new).filter { reply in
-            reply.failure?.isDenial != true || reports.contains { $0.target.region == reply.target.region }
-        }
+        let replies: [StatusReply] = await ask(new)
         discovered.value += replies.map(\.target)
         return replies
     }

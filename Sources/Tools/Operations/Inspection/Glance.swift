@@ -7,13 +7,6 @@ import Vocabulary
 // What the console's prompt shows of all regions.
 
 extension ClusterView {
-    /// The chain's head as far as a standby region can know it. Its own log ends where it last produced.
-    public func chainHead(seenFrom region: RegionView) -> UInt32? {
-        let reports: [RegionReportDocument] = hasActiveRegion ? [] : region.heardEverywhere.compactMap(\.report)
-        let reported: [UInt32] = reports.filter { $0.state == .active }.compactMap(\.head?.blockNum)
-        return (reported + [chainHeight()]).filter { $0 > 0 }.max()
-    }
-
     public var hasAlarm: Bool { !alarms.isEmpty || regions.contains { !$0.alarms.isEmpty } }
 
     /// The regions that `status` would complain about. One that only misses another is not in trouble itself.

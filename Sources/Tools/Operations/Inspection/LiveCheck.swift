@@ -54,7 +54,7 @@ public struct LiveCheck: Hashable, Sendable {
                 check, nil, text,
                 "unless that is intended, correct the file on each machine, and reload or restart its peer")
         }
-        timings = TimingAdvice(answers.map(\.status))
+        timings = TimingAdvice(leader: answers.map(\.status).leaderStatus)
         if let timings, timings.isUrgent {
             add(
                 .fileTimings, nil, timings.text,

@@ -11,8 +11,8 @@ public struct TimingAdvice: Hashable, Sendable {
     public var configuredExpiry: Milliseconds
 
     /// Nil while no leader has measured a quorum's round trips.
-    init?(_ answers: [StatusDocument]) {
-        guard let leader = answers.first(where: { $0.raft.role == .leader }),
+    init?(leader: StatusDocument?) {
+        guard let leader,
             let time = leader.peers.filter(\.connected).compactMap(\.rttMS).reachingQuorum(of: leader.raft.quorumSize)
         else { return nil }
         roundTrip = time

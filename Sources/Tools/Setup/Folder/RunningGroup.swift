@@ -53,8 +53,7 @@ public struct RunningGroup {
 
     /// Nil if no leader of that region answers.
     func members(of region: String) -> [MembersDocument.Member]? {
-        let leaders: [StatusDocument] = statuses.filter { $0.peer.region == region && $0.raft.role == .leader }
-        return leaders.max { $0.raft.term < $1.raft.term }.map { MembersDocument($0).members }
+        statuses.filter { $0.peer.region == region }.leaderStatus.map { MembersDocument($0).members }
     }
 
     /// A single peer may be the one that has missed an edit of the token files.

@@ -57,7 +57,7 @@ import Vocabulary
             }
         ),
         (
-            "p2p_links", 1, "list only nodes of this chain in nodeos.p2p.peers in /etc/prodha/group.yaml",
+            "p2p_links", 1, "list only nodes of this chain in nodeos.p2p.peers, with: prodha config edit",
             Group { group in
                 (group.chain.linkedNodes, group.chain.peersOfOtherChains) = (["node2"], ["relay:9876"])
                 group.unlink(1, from: "relay:9876")

@@ -68,6 +68,29 @@ import Vocabulary
         #expect(findings.complaints.contains { $0.text.contains("10.9.0.9") })
     }
 
+    @Test(arguments: [true, false]) func aDeadNodeosExplainsTheLinkToItsGateOnASharedMachine(isDead: Bool) {
+        var regions = TwoRegions()
+        regions.eachOfWest { peer in
+            peer.nodeos = .init(http: "", reachable: true)
+            peer.nodeos?.p2p = .init()
+            var entry = StatusDocument.P2P.Peer(address: "10.9.0.1:9871")
+            entry.failures = 5
+            peer.nodeos?.p2p?.peers = [entry]
+        }
+        let reports = regions.reports.map { report in
+            guard var answer = report.answer else { return report }
+            answer.status.peer.address = "10.9.0.1:8988"
+            if answer.status.peer.region == "east" {
+                answer.status.nodeos = .init(http: "", reachable: !isDead || answer.id != 1)
+                answer.status.nodeos?.p2p = .init()
+                answer.status.nodeos?.p2p?.ports = [9870 + (report.target.id ?? 0)]
+            }
+            for index in answer.status.peers.indices { answer.status.peers[index].address = "10.9.0.1:8988" }
+            return StatusReply(target: report.target, outcome: .success(answer))
+        }
+        #expect(view(reports).regions[1].findings.contains { $0.check.name == "p2p_peers" } == !isDead)
+    }
+
     @Test func theHeadlineKeepsTheCause() {
         var regions = lose("east")
         regions.eachOfWest { peer in

@@ -10,9 +10,6 @@ import Vocabulary
 // What `prodha config`, `token` and `region` have in common. Any region's leader takes a change, and the others learn of it.
 
 extension OperationRunner {
-    /// The leader answers when the other peers have the change, or after this time.
-    fileprivate static let spreadMS: Int64 = 8_000
-
     /// Like `perform`, in a region that has a leader at each attempt. A change may be repeated in another region, because
     /// equal entries merge.
     /// - Parameter prefersActive: the active region is asked even if the command's own has a leader.
@@ -25,7 +22,8 @@ extension OperationRunner {
             return (led.first { prefersActive && $0.isActive == true } ?? led.first)?.name
         }
         let patient: OperationRunner = OperationRunner(
-            client, timeoutMS: timeoutMS + Self.spreadMS, progress: progress, ask: ask, skipsChecks: skipsChecks)
+            client, timeoutMS: timeoutMS + ConfigurationChangeDocument.spreadMS, progress: progress, ask: ask,
+            skipsChecks: skipsChecks)
         return patient.perform(request, chooseRegion: ledRegion) { attempt in
             // The change is for all regions, so it does not matter which one is active.
             attempt.run.remark = nil
@@ -40,7 +38,7 @@ extension Attempt {
     func change<Change>(_ endpoint: ConfigurationEndpoint<Change>, _ change: Change, state: String) throws
         -> CommandResult
     {
-        let reply: PeerReply = try post(endpoint, change, extraMS: OperationRunner.spreadMS)
+        let reply: PeerReply = try post(endpoint, change, extraMS: ConfigurationChangeDocument.spreadMS)
         let answer: ConfigurationChangeDocument = try answer(in: reply)
         let pending: [String] = answer.pending.map { printable($0, limit: 80) }
         guard answer.changed else { return run.unchanged("\(state) already", ["pending": pending]) }
@@ -75,9 +73,10 @@ extension ClusterClient {
         }
         guard documents.isEmpty else { return documents }
         if view.isDenied { throw .tokenRefused(view.synopsis) }
-        if let denial = replies.first(where: { $0.1.kind == .denied }) { throw .tokenRefused(clause(denial.1.text)) }
+        if let (peer, reply) = replies.first(where: { $0.1.kind == .denied }) { throw reply.denial(by: peer.name) }
         guard let (peer, reply) = replies.first else { throw .refused(.noAnswer, view.synopsis, as: .unreachable) }
-        throw .refused(reply.cause, "\(peer.name): \(clause(reply.text)); if it runs an earlier version, upgrade it")
+        throw CommandError.refused(reply.cause, "\(peer.name): \(reply.text)")
+            .followed(by: "If it runs an earlier version, upgrade it")
     }
 }
 

@@ -42,20 +42,26 @@ extension OperationRunner {
         }
     }
 
-    /// The settings that the peers would have afterwards. Throws the first peer's refusal.
+    /// The settings that the peers would have afterwards. Throws the first peer's refusal. A peer that has given a status
+    /// must also give its verdict, because its silence is no agreement.
     private func check(_ settings: [SettingsRequest.Setting], in attempt: Attempt, missing: [String]) throws
         -> GroupSettingsView
     {
         let body: [UInt8] = RequestMetadata().body(requesting: SettingsRequest(settings))
-        let replies: [PeerReply] = client.ask(Endpoints.checkSettings, body: body, of: attempt.view.respondents).map(
-            \.1)
-        if let denial = replies.first(where: { $0.kind == .denied }) {
-            throw CommandError.tokenRefused(clause(denial.text))
-        }
-        if let refusal = replies.first(where: { $0.cause == .peerError(.configurationRefused) }) {
+        let replies: [(peer: PeerTarget, reply: PeerReply)] = client.ask(
+            Endpoints.checkSettings, body: body, of: attempt.view.respondents)
+        if let (peer, reply) = replies.first(where: { $0.reply.kind == .denied }) { throw reply.denial(by: peer.name) }
+        if let refusal = replies.map(\.reply).first(where: { $0.cause == .peerError(.configurationRefused) }) {
             throw CommandError(.refused, cause: refusal.cause, refusal.text)
         }
-        return GroupSettingsView(documents: replies.compactMap { $0.document() }, missing: missing)
+        let documents: [SettingsDocument] = try replies.map { peer, reply in
+            if let document: SettingsDocument = reply.document() { return document }
+            let obstacle: CommandError = .refused(
+                reply.cause, "\(peer.label) has not checked the change: \(reply.text)")
+            if reply.kind == .refused { throw obstacle.followed(by: "If it runs an earlier version, upgrade it") }
+            throw attempt.retry(after: obstacle)
+        }
+        return GroupSettingsView(documents: documents, missing: missing)
     }
 
     private static func difference(

@@ -21,6 +21,12 @@ extension RegionView {
         }
         return known.name
     }
+
+    /// The leader knows only that another peer has a fault. That peer's own status says which.
+    fileprivate func fault(ofSuccessor id: Int?) -> String? {
+        guard let id, let peer = peers.first(where: { $0.id == id }), peer.status != nil else { return nil }
+        return results(of: peer).obstacleToLeading.map { "peer \(id) could not take over: \($0.text)" }
+    }
 }
 
 extension OperationRunner {
@@ -32,7 +38,11 @@ extension OperationRunner {
                 to: try peer.map(attempt.id(of:)), site: try attempt.lookUp { try site.map(region.fullName(ofSite:)) })
             try attempt.confirm(.transferring(region.label, to: peer, site: site))
             try attempt.waitForEndOfTurn()
-            let answer: TransferDocument = try attempt.send(Endpoints.transfer, change)
+            let reply: PeerReply = try attempt.post(Endpoints.transfer, change)
+            if reply.cause == .peerError(.transferRefused) {
+                throw CommandError.refused(reply.cause, region.fault(ofSuccessor: change.to) ?? reply.text)
+            }
+            let answer: TransferDocument = try attempt.answer(in: reply)
 
             let facts: Tree = [
                 "leader_id": answer.leaderID, "term": answer.term, "previous_leader_id": run.before?.leader?.id,
