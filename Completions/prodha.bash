@@ -173,13 +173,13 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    status|doctor|history|log|find|bundle|console|restart|transfer|maintenance|pause|resume|snapshot|reinit|failover|confirm|discard-loss|survive|rejoin|setup|validate|activate|deactivate|config|member|region|token|key|certificate|demo|bench|run|reload|after-turn|stop-nodeos|help)
+    status|doctor|history|log|find|bundle|console|restart|transfer|maintenance|pause|resume|snapshot|reinit|failover|confirm|discard-loss|survive|rejoin|setup|validate|activate|deactivate|config|member|region|token|key|certificate|demo|bench|run|reload|after-turn|stop-nodeos|serve-request|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'status doctor history log find bundle console restart transfer maintenance pause resume snapshot reinit failover confirm discard-loss survive rejoin setup validate activate deactivate config member region token key certificate demo bench run reload after-turn stop-nodeos help' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'status doctor history log find bundle console restart transfer maintenance pause resume snapshot reinit failover confirm discard-loss survive rejoin setup validate activate deactivate config member region token key certificate demo bench run reload after-turn stop-nodeos serve-request help' -- "${cur}"))
         ;;
     esac
 }
@@ -519,13 +519,17 @@ _prodha_console() {
 
 _prodha_restart() {
     repeating_flags=()
-    non_repeating_flags=(--dry-run --yes -y --force --no-color --version -h --help)
+    non_repeating_flags=(--all --dry-run --yes -y --force --no-color --version -h --help)
     repeating_options=(--peer)
-    non_repeating_options=(--run --nodeos-config --stop --restart --restart-peer --wait --self --config --cacert --cert --key --timeout --output -o)
-    __prodha_offer_flags_options 1
+    non_repeating_options=(--region --run --nodeos-config --stop --restart --restart-peer --wait --self --config --cacert --cert --key --timeout --output -o)
+    __prodha_offer_flags_options 2
 
     # Offer option value completions
     case "${prev}" in
+    '--region')
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion restart -- --region "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
     '--run')
         return
         ;;
@@ -580,6 +584,10 @@ _prodha_restart() {
     # Offer positional completions
     case "${positional_number}" in
     1)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion restart -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    2)
         __prodha_add_completions -W 'nodeos'$'\n''peer'$'\n''both'
         return
         ;;
@@ -803,7 +811,7 @@ _prodha_snapshot() {
     non_repeating_flags=(--list --force --no-color --version -h --help)
     repeating_options=(--peer)
     non_repeating_options=(--keep --self --config --cacert --cert --key --timeout --output -o)
-    __prodha_offer_flags_options 0
+    __prodha_offer_flags_options 1
 
     # Offer option value completions
     case "${prev}" in
@@ -841,6 +849,14 @@ _prodha_snapshot() {
         return
         ;;
     esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion snapshot -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
+        return
+        ;;
+    esac
 }
 
 _prodha_reinit() {
@@ -848,7 +864,7 @@ _prodha_reinit() {
     non_repeating_flags=(--dry-run --yes -y --allow-leader --replace-block-log --force --if-dirty --no-color --version -h --help)
     repeating_options=(--peer)
     non_repeating_options=(--from --nodeos-url --nodeos-config --nodeos-command --stop --restart --wait --self --config --cacert --cert --key --timeout --output -o)
-    __prodha_offer_flags_options 0
+    __prodha_offer_flags_options 1
 
     # Offer option value completions
     case "${prev}" in
@@ -903,6 +919,14 @@ _prodha_reinit() {
         ;;
     '--output'|'-o')
         __prodha_add_completions -W 'table'$'\n''json'$'\n''yaml'$'\n''tsv'
+        return
+        ;;
+    esac
+
+    # Offer positional completions
+    case "${positional_number}" in
+    1)
+        __prodha_add_completions -W "$(__prodha_custom_complete ---completion reinit -- positional@0 "${COMP_CWORD}" "$(__prodha_cursor_index_in_current_word)")"
         return
         ;;
     esac
@@ -2523,6 +2547,14 @@ _prodha_stop-nodeos() {
         return
         ;;
     esac
+}
+
+_prodha_serve-request() {
+    repeating_flags=()
+    non_repeating_flags=(--version -h --help)
+    repeating_options=()
+    non_repeating_options=()
+    __prodha_offer_flags_options 1
 }
 
 _prodha_help() {

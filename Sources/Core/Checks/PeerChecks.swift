@@ -435,7 +435,8 @@ extension Check {
         let step = files.needsRestart ? "restart" : "reload"
         return .it(
             "needs a \(step) to apply the changes to \(enumeration(files.changed))",
-            remedy: "on {host}: systemctl \(step) {service}")
+            remedy: (files.needsRestart ? "prodha restart --all{config}; or for this peer alone, " : "")
+                + "on {host}: systemctl \(step) {service}")
     }
 
     /// The outcome for one peer, whatever the others say.

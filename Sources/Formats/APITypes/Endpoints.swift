@@ -61,15 +61,17 @@ public enum Endpoints {
     public static let regionOutline = ReadEndpoint<BlockOutlineDocument>(
         [.get], "/v1/prodha/region/outline", needs: .chain)
 
-    // MARK: - Snapshots of nodeos
+    // MARK: - Snapshots of nodeos, and work on the peer's machine
 
-    static let ofSnapshots: [any AnyEndpoint] = [snapshots, snapshotContent, blockID]
+    static let ofSnapshots: [any AnyEndpoint] = [snapshots, snapshotContent, blockID, machine]
 
     public static let snapshots: ReadEndpoint<SnapshotsDocument> = .read("/v1/prodha/snapshots")
     /// A snapshot has the whole state of a chain, which may be private.
     public static let snapshotContent = ReadEndpoint<OtherContent>(
         [.get], "/v1/prodha/snapshots/content", needs: .operating)
     public static let blockID: ReadEndpoint<BlockIDDocument> = .read("/v1/prodha/block_id", needs: .inspecting)
+    /// Root's answers have the output of the operator's own scripts.
+    public static let machine: ReadEndpoint<MachineDocument> = .read("/v1/prodha/machine", needs: .operating)
 
     // MARK: - The calls of EOSIO-Taurus
 

@@ -73,6 +73,7 @@ extension ErrorKind {
         "maintenance_refused", 409, "No other peer could lead", remedy: "make one available first")
     public static let snapshotRefused: Self = refusal(
         "snapshot_refused", 409, "This peer's nodeos must not make a snapshot now")
+    public static let requestRefused: Self = refusal("request_refused", 409, "This peer cannot ask root for that")
     public static let transferFailed = Self(
         "transfer_failed", 409, "That peer did not take over in time; check prodha status.")
     public static let unknownPeer: Self = refusal("unknown_peer", 409, "The group has no such peer")
@@ -101,7 +102,7 @@ extension ErrorKind {
             methodNotAllowed, requestTimeout, waitTimeout, transactionUnknown, bodyTooLarge, headersTooLarge, notLeader,
             noQuorum, epochChanged, busy, switchRunning, noSuchSwitch, otherRegionActive, otherRegionSilent,
             blocksArrive, baseRefused, transferRefused, maintenanceRefused, memberRefused, configurationRefused,
-            snapshotRefused,
+            snapshotRefused, requestRefused,
             transferFailed,
             unknownPeer,
             outcomeUnknown, internalError, overloaded, tooManyConnections, noActiveRegion, unhealthy, peerUnreachable,

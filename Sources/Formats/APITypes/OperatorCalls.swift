@@ -8,7 +8,7 @@ extension Endpoints {
     static let ofOperators: [any AnyEndpoint] = [
         transfer, maintenance, addMember, removeMember, setMember, survive, rejoin, pause, resume, deactivate, activate,
         rebase, confirm, beginSwitch, endSwitch, discardLoss, createSnapshot, reportReinit, checkSettings, setSettings,
-        addToken, revokeToken, addRegion, removeRegion,
+        addToken, revokeToken, addRegion, removeRegion, requestOfMachine,
     ]
 
     public static let transfer = OperatorEndpoint<TransferRequest, TransferDocument>("transfer")
@@ -38,6 +38,8 @@ extension Endpoints {
     public static let endSwitch = OperatorEndpoint<SwitchEndRequest, RegionDocument>("region/switch/end")
 
     public static let discardLoss = OperatorEndpoint<LossDiscardRequest, LossDiscardDocument>("loss/discard")
+
+    public static let requestOfMachine: OperatorEndpoint<MachineRequest, MachineDocument> = .init("machine/request")
 
     public static let createSnapshot = OperatorEndpoint<SnapshotRequest, SnapshotsDocument>("snapshots/create")
     public static let reportReinit = OperatorEndpoint<ReinitResult, ReinitResult>("reinit/report")

@@ -30,7 +30,9 @@ struct CommandTable: Sendable {
 
     func parse(_ words: [String]) throws(CommandError) -> Parsed {
         let parsed = try parseAny(words)
-        if case .command(let command, _) = parsed, command.needsShell { throw .needsShell("prodha \(words[0])") }
+        if case .command(let command, _) = parsed, command.needsShell {
+            throw .needsShell("prodha \(words[0])").followed(by: "From here, name the peer, as in: \(words[0]) 2")
+        }
         return parsed
     }
 

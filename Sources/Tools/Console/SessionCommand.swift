@@ -14,7 +14,7 @@ public protocol SessionCommand: ParsableCommand {
     var printsAsItGoes: Bool { get }
     /// The peer that it acts on. Its name can select the region.
     var namedPeer: PeerName? { get }
-    /// With these options it works on one machine's files, which a session does not do.
+    /// It names no peer, and so would work on this machine's files, which a session does not do.
     var needsShell: Bool { get }
 }
 
@@ -60,7 +60,7 @@ public enum Confirmation: Hashable, Sendable {
     case question(ConfirmationPrompt)
     /// A change that concerns no region, but the machine on which the session runs.
     case ofThisMachine(ConfirmationPrompt)
-    /// A change for all regions, whose command asks by itself, after it has shown what would change.
+    /// A change whose command asks by itself, after it has shown what would change.
     case byCommand
     /// A switch between regions. It continues after ^C, and the peers finish it if the session ends.
     case `switch`(FailoverRequest)

@@ -57,7 +57,11 @@ public struct KeptSnapshots {
     }
 
     /// Has this machine's nodeos make one, and then deletes all but the newest `count`.
-    public static func make(file: String, selfID: Int?, keeping count: Int, isForced: Bool, _ client: ClusterClient)
+    /// - Parameter owner: the peer's user, if that is known without asking the peer.
+    public static func make(
+        file: String, selfID: Int?, keeping count: Int, isForced: Bool, _ client: ClusterClient,
+        as owner: Account? = nil
+    )
         throws(CommandError) -> Self
     {
         let configuration = try PeerFiles.load(file, selfID: selfID).0
@@ -65,7 +69,7 @@ public struct KeptSnapshots {
         let own: ClusterMember = try client.member(configuration)
         let list = try client.snapshots(of: own.target)
         let store = SnapshotStore(folder: list.folder)
-        let account: Account = Account(user: list.user)
+        let account: Account = owner ?? Account(user: list.user)
         let claim: Int32
         do {
             claim = try awaitClaim(on: store, as: account, isForced: isForced, configuration, client)
@@ -91,14 +95,12 @@ public struct KeptSnapshots {
     }
 
     /// Makes the snapshot that the peer has ordered. The peer has judged whether the group can do without its nodeos.
-    /// - Parameter request: a file of the peer's user, with the folder of the kept snapshots.
-    public static func make(file: String, selfID: Int?, request: String) throws(CommandError) -> Self {
+    /// - Parameter account: the peer's. So `folder` leads root nowhere that the peer could not write.
+    public static func supply(file: String, selfID: Int?, to folder: String, as account: Account) throws(CommandError)
+        -> Self
+    {
         let configuration = try PeerFiles.read(file, selfID: selfID).0
-        // The request leads root nowhere that its author could not write.
-        guard let account = Account(owningLink: request),
-            let bytes = try account.perform({ (try? OpenFile(reading: request))?.bytes(at: 0, count: Int(PATH_MAX)) })
-        else { throw .usage("cannot read \(request)") }
-        let store = SnapshotStore(folder: String(decoding: bytes, as: UTF8.self))
+        let store = SnapshotStore(folder: folder)
         let earlier = try account.perform { store.attempt }
         let claim = try awaitClaim(on: store, as: account)
         defer { close(claim) }

@@ -33,6 +33,8 @@ public struct Reinit {
         public var isForced = false
         public var allowsLeader = false
         public var replacesBlockLog = false
+        /// The `RestorePlan.losses` of a plan that the operator has confirmed before this run.
+        var confirmedLosses: [String]?
         public var origin: MachineWork.Origin = .local
 
         public init() {}
@@ -168,6 +170,7 @@ public struct Reinit {
                 facts, dataFolder: site.launch.dataFolder, stop: commands.stop, start: commands.start)
             if isLeftByFailedLoad(site) { lines[0] = "An earlier run has not loaded its snapshot." }
             guard let confirm else { return ReinitReport(outcome: .wouldBegin, plan: plan, lines: [heading] + lines) }
+            try plan.requireConsent(toLose: options.confirmedLosses)
             try confirm([heading] + lines)
             try MachineShell.run(commands.precondition)
             let fetched: RestoreFacts.Offer

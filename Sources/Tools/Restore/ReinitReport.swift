@@ -70,6 +70,18 @@ extension RestorePlan {
             } + warnings.map { "! \($0)" }
     }
 
+    /// What it moves aside or deletes, beyond the state that every restore moves.
+    var losses: [String] {
+        let fates: [(String, Fate)] = [("block_log", blockLog), ("state_history", history), ("traces", traces)]
+        return fates.filter { $1 != .kept && $1 != .absent }.map(\.0) + (state == .deleted ? ["state"] : [])
+    }
+
+    /// The operator of another machine confirms the plan of a dry run, and nodeos's files may change before the real one.
+    func requireConsent(toLose confirmed: [String]?) throws(CommandError) {
+        guard let confirmed, !losses.allSatisfy(confirmed.contains) else { return }
+        throw .refused(.planOutdated, "the restore would now replace more than the plan said, so repeat this command")
+    }
+
     var fateLines: [String] {
         [("block log", blockLog), ("state history", history), ("trace API's log", traces)].compactMap { name, fate in
             switch fate {

@@ -49,7 +49,10 @@ struct Prodha: ParsableCommand {
             CommandGroup(name: "Evaluation", subcommands: [DemoCommand.self, BenchCommand.self]),
             CommandGroup(
                 name: "Service and script",
-                subcommands: [RunCommand.self, ReloadCommand.self, AfterTurnCommand.self, StopNodeosCommand.self]),
+                subcommands: [
+                    RunCommand.self, ReloadCommand.self, AfterTurnCommand.self, StopNodeosCommand.self,
+                    ServeRequestCommand.self,
+                ]),
         ]
     )
 

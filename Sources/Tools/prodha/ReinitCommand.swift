@@ -3,15 +3,17 @@
 import APITypes
 import ArgumentParser
 import CommandKit
+import Console
+import Operations
 import Restore
 import Setup
 
-struct ReinitCommand: ClientCommand {
+struct ReinitCommand: MachineCommand {
     static let configuration = CommandConfiguration(
         commandName: "reinit",
-        abstract: "Restore this machine's dirty, diverged or empty nodeos from a snapshot.",
+        abstract: "Restore a peer's dirty, diverged or empty nodeos from a snapshot.",
         discussion: """
-            Run it as root, while the machine's peer runs. It copies a snapshot from a peer of any region, and verifies \
+            Name a peer, or run it as root on the machine itself; the peer must run. It copies a snapshot from a peer of any region, and verifies \
             it against the chain. Then it stops nodeos, loads the snapshot, starts nodeos with its own unit or script, \
             and waits until it has caught up. It shows its plan and asks first.
 
@@ -19,7 +21,11 @@ struct ReinitCommand: ClientCommand {
             dirty state whose disk has no room for a second one, and the plan then says so. It waits for as long as nodeos \
             is at work. After an interruption, repeat it: it continues where it has stopped.
 
+            With a peer's name it needs an operator's credentials, and takes only --dry-run and --yes of the options \
+            that change the restore. The restore continues if the command ends, and a repetition follows it again.
+
             Examples:
+              prodha reinit east/3
               prodha reinit --dry-run
               prodha reinit --from west/2 --yes
               prodha reinit --from snapshot.bin.zst --nodeos-url https://api.example.org
@@ -33,7 +39,11 @@ struct ReinitCommand: ClientCommand {
                         .done: "restored, nothing to do, or shown with --dry-run",
                         .failed: "the start script is missing", .halfway: "begun and not finished, repeat the command",
                         .unreachable: "a peer does not answer", .badConfiguration: "a file cannot be used",
+                        .unknown: "the named peer has stopped answering",
                     ]))
+
+    @Argument(help: .peerOfMachine, completion: .peers)
+    var peer: PeerName?
 
     @Option(
         help: ArgumentHelp(
@@ -91,9 +101,17 @@ struct ReinitCommand: ClientCommand {
 
     @OptionGroup var own: OwnPeerOptions
 
-    var target: TargetOptions { own.target }
+    var needsShell: Bool { peer == nil }
 
     func validate() throws {
+        if peer != nil {
+            try refuseLocalOptions([
+                "--from": from != nil, "--allow-leader": allowLeader, "--replace-block-log": replaceBlockLog,
+                "--force": force, "--if-dirty": ifDirty, "--nodeos-url": nodeosUrl != nil,
+                "--nodeos-config": nodeosConfig != nil, "--nodeos-command": nodeosCommand != nil, "--stop": stop != nil,
+                "--restart": restart != nil, "--wait": wait != nil,
+            ])
+        }
         if ifDirty, dryRun || force { throw ValidationError("--if-dirty excludes --dry-run and --force") }
         if from == Reinit.standardInput, !yes, !dryRun {
             throw ValidationError(
@@ -102,6 +120,9 @@ struct ReinitCommand: ClientCommand {
     }
 
     func execute() throws {
+        if let peer {
+            return try request(.reinit, of: peer, consent("Restore this nodeos?", isDryRun: dryRun, isConfirmed: yes))
+        }
         var options = Reinit.Options()
         (options.from, options.nodeosURL, options.wait) = (from, nodeosUrl, wait?.duration)
         (options.nodeosConfig, options.nodeosCommand) = (nodeosConfig, nodeosCommand)

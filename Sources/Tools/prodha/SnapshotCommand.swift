@@ -1,23 +1,27 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import ArgumentParser
 import CommandKit
 import Console
+import Glibc
+import Operations
 import Restore
 import Setup
 
-struct SnapshotCommand: ClientCommand, SessionCommand {
+struct SnapshotCommand: MachineCommand {
     static let configuration = CommandConfiguration(
         commandName: "snapshot",
-        abstract: "Make a snapshot of this machine's nodeos, or list the kept ones.",
+        abstract: "Make a snapshot of a peer's nodeos, or list the kept ones.",
         discussion: """
             The peer keeps the snapshot in its data directory or in nodeos.kept_snapshots_dir, and serves it to `prodha reinit` \
-            on any machine. Run it as root. nodeos does nothing else while it writes, so the command refuses on the leader, and \
+            on any machine. Name a peer, or run it as root on the machine itself. nodeos does nothing else while it writes, so the command refuses on the leader, and \
             wherever the group would lose blocks or votes. It asks nodeos only if all disks have room, and deletes nodeos's \
             own file. It waits, for up to three hours, while another nodeos of the region writes one. The timer \
             prodha-snapshot@ID.timer runs it every six hours.
 
             Examples:
+              prodha snapshot west/2
               prodha snapshot --keep 5
               prodha snapshot --list
 
@@ -29,7 +33,12 @@ struct SnapshotCommand: ClientCommand, SessionCommand {
                         .done: "done", .unreachable: "the peer or nodeos does not answer",
                         .cannotWrite: "a file cannot be written, or a disk has no room",
                         .badConfiguration: "a file cannot be used", .interrupted: "interrupted",
+                        .halfway: "it continues on the peer's machine",
+                        .unknown: "the named peer has stopped answering",
                     ]))
+
+    @Argument(help: .peerOfMachine, completion: .peers)
+    var peer: PeerName?
 
     @Flag(help: "List the snapshots of all peers, and make none.")
     var list = false
@@ -43,31 +52,43 @@ struct SnapshotCommand: ClientCommand, SessionCommand {
     )
     var force = false
 
-    /// For the peer, and for prodha-snapshot-request@.service: the file with the peer's request.
+    /// For a peer without the package's units, which starts this command itself: the folder of its kept snapshots.
     @Option(help: .private)
-    var requested: String?
+    var supplyTo: String?
 
     @OptionGroup var own: OwnPeerOptions
 
-    var target: TargetOptions { own.target }
-    var needsShell: Bool { !list }
+    var needsShell: Bool { !list && peer == nil }
+    var canBeWatched: Bool { list }
+    func confirmation(region _: String) -> Confirmation? { list ? nil : .byCommand }
 
     func validate() throws {
         let counts = KeptSnapshots.counts
         guard counts.contains(keep) else {
             throw ValidationError("--keep takes \(counts.lowerBound) to \(counts.upperBound)")
         }
+        guard peer != nil else { return }
+        if list { throw ValidationError("--list shows the snapshots of all peers, so name none") }
+        try refuseLocalOptions([
+            "--keep": keep != KeptSnapshots.usualCount, "--force": force, "--supply-to": supplyTo != nil,
+        ])
     }
 
     func execute() throws {
+        if let peer {
+            // Only an interactive console asks, because a snapshot needs no confirmation on the command line.
+            let isAsked: Bool = !Invocation.current.ownsProcess && Invocation.current.ask != nil
+            return try request(.snapshot, of: peer, consent("Make it?", isDryRun: false, isConfirmed: !isAsked))
+        }
         let result = try list ? KeptSnapshots.list(own.targetOfGroup().client()) : make()
         try target.print(target.output.text(table: result.text, document: result.document, tsv: result.tsv))
     }
 
     private func make() throws -> KeptSnapshots {
-        if let requested {
-            let file = try own.targetOfGroup().config ?? usualFile()
-            return try KeptSnapshots.make(file: file, selfID: own.instance.flatMap { Int($0) }, request: requested)
+        if let supplyTo {
+            return try KeptSnapshots.supply(
+                file: own.targetOfGroup().config ?? usualFile(), selfID: own.instance.flatMap { Int($0) }, to: supplyTo,
+                as: Account(user: geteuid()))
         }
         let peer = try own.resolved()
         return try KeptSnapshots.make(file: peer.file, selfID: peer.id, keeping: keep, isForced: force, peer.client)

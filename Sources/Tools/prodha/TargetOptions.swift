@@ -67,8 +67,9 @@ struct TargetOptions: ParsableArguments {
             let named: PeerTarget = try self.client(for: group()).locate(name).peer
             guard named.region == own.regionName, named.id == own.selfID else {
                 throw CommandError.usage(
-                    "--peer names \(named.label), and this command acts only on the machine that it runs on, that of "
-                        + "\(own.regionName)/\(own.selfID); run it on the other machine")
+                    "--peer names \(named.label), and only chooses whom to ask; this command would act on the machine of "
+                        + "\(own.regionName)/\(own.selfID). restart, reinit and snapshot take \(named.label) as an "
+                        + "argument; run any other command on that machine")
             }
         }
         return (file, client)

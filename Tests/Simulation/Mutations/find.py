@@ -42,7 +42,7 @@ QUICK_SECONDS = 0.2
 TESTED_IN = {"Raft": ["Raft", "ReplicatedState"], "Guard": ["Guard", "Gate", "PeerDaemon", "ReplicatedState", "RegionRules"],
              "ReplicatedState": ["ReplicatedState", "RegionRules", "Leadership", "Guard"], "Leadership": ["Leadership", "Guard"],
              "RegionRules": ["RegionRules", "ReplicatedState", "PeerDaemon"],
-             "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks"], "Checks": ["Checks", "Operations"],
+             "Antelope": ["Antelope", "Transactions"], "Operations": ["Operations", "Checks", "Restore"], "Checks": ["Checks", "Operations"],
              "Vocabulary": ["CommandKit", "Operations", "SwitchEngine"], "ChainFiles": ["Restore"],
              "CommandKit": ["CommandKit", "Operations", "Console"], "Setup": ["Setup", "Restore"]}
 # Those that need a real nodeos.

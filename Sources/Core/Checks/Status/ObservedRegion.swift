@@ -100,7 +100,7 @@ public struct ObservedRegion<Judgement: Hashable & Sendable>: Hashable, Sendable
         return peers.filter { $0.status != nil }.sorted { rank($0) > rank($1) }
     }
 
-    func wasRemoved(_ id: Int) -> Bool { changedMembers?.members.contains { $0.id == id } == false }
+    package func wasRemoved(_ id: Int) -> Bool { changedMembers?.members.contains { $0.id == id } == false }
 
     package func target(of id: Int) -> PeerTarget? { peers.first { $0.id == id }?.report.target }
 

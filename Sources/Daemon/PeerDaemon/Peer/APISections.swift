@@ -21,6 +21,7 @@ extension RunningPeer {
             RegionAPI(group: node, calls: regionCalls, sync: sync, gatePort: membership.gatePort),
             ConfigurationAPI(group: node, live: live, sync: sync),
             LossAPI(group: node, losses: losses),
+            MachineAPI(group: node),
             SnapshotAPI(group: node, attachment: attachment, live: live),
         ]
         let admission = Admission(group: node, live: live, traffic: apiTraffic)

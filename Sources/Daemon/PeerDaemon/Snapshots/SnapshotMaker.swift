@@ -14,7 +14,7 @@ import Vocabulary
 /// call may. Runs on the node's loop.
 ///
 /// The peer does not ask nodeos itself: under its unit it can neither see nodeos's disks nor delete nodeos's file. There
-/// it writes a request, for which `prodha-snapshot-request@.path` runs the command as root. Elsewhere the command is its child.
+/// it writes a request, for which `prodha-request@.path` runs the command as root. Elsewhere the command is its child.
 final class SnapshotMaker {
     /// What the store shows at one moment.
     struct Reading: Sendable {
@@ -25,8 +25,6 @@ final class SnapshotMaker {
         init(of store: SnapshotStore) { (isClaimed, attempt) = (store.isClaimed, store.attempt) }
     }
 
-    /// The unit names the file that its path unit watches.
-    private static let variable = "PRODHA_SNAPSHOT_REQUEST"
     /// For the command to begin.
     private static let patience = Duration.seconds(30)
 
@@ -45,18 +43,22 @@ final class SnapshotMaker {
         (creation, aliveAt) = (SnapshotsDocument.Creation(), .now)
         earlier = reading.attempt.map { $0.number &- ($0.outcome == .running && reading.isClaimed ? 1 : 0) } ?? 0
         group.announce(.nodeos, "nodeos makes a snapshot for \(act.who.isEmpty ? act.from : act.who)")
-        let watched = getenv(Self.variable).map { String(cString: $0) }
-        let request = watched ?? "\(group.settings.atStart.dataDirectory)/snapshot-request"
-        let command = ["prodha", "snapshot", "--config", file, "--self", "\(group.id.value)", "--requested", request]
-        Workers.snapshotLoop.submit { [folder = store.folder] in
-            try writeRequest(folder, to: request)
-            guard watched == nil else { return }
+        let id: String = "\(group.id.value)"
+        let command: [String] = ["prodha", "snapshot", "--config", file, "--self", id, "--supply-to", store.folder]
+        Workers.snapshotLoop.submit {
+            if let files = RootRequestFiles.ofThisPeer {
+                // A snapshot that root is already making will do.
+                let active: RootRequest? = try files.submit(RootRequest(running: .supply)).before.active
+                    .flatMap(RootRequest.init(line:))
+                if let action = active?.action, action.hasPlan { throw PlainError("root runs \(action.command)") }
+                return
+            }
             let child = try spawn(
                 command, program: "/proc/self/exe", environment: [:], isolation: .session,
                 output: .descriptor(STDERR_FILENO))
             try startThread { child.wait() }
         }.hop(to: group.eventLoop).assumeIsolated().whenFailure { [self] in
-            end(problem: "cannot start prodha snapshot with \(request): \($0)")
+            end(problem: "cannot start prodha snapshot: \($0)")
         }
     }
 
@@ -74,7 +76,7 @@ final class SnapshotMaker {
         } else if hasWaited {
             end(
                 problem: "prodha snapshot has not begun. On that machine, see the log of the peer and of the unit "
-                    + "prodha-snapshot-request@, or run as root: prodha snapshot")
+                    + "prodha-request@, or run as root: prodha snapshot")
         }
         return creation
     }

@@ -42,6 +42,19 @@ public indirect enum Tree: Hashable, Sendable {
         }
     }
 
+    /// For an API document. The members lose their order.
+    package var value: JSONValue {
+        switch self {
+        case .null: .null
+        case .bool(let value): .bool(value)
+        case .integer(let value): .integer(value)
+        case .number(let value): .number(value)
+        case .string(let value): .string(value)
+        case .list(let items): .array(items.map(\.value))
+        case .map(let fields): .object(Dictionary(fields.map { ($0.key, $0.value.value) }) { $1 })
+        }
+    }
+
     private init(_ value: JSONValue) {
         switch value {
         case .null: self = .null

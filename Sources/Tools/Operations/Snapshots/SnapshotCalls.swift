@@ -42,7 +42,7 @@ extension ClusterClient {
 }
 
 extension PeerReply {
-    fileprivate func document<Result: Document>(of peer: PeerTarget) throws(CommandError) -> Result {
+    func document<Result: Document>(of peer: PeerTarget) throws(CommandError) -> Result {
         let json = try success(of: peer).body.readableBytesView
         do { return try Result(json: json) } catch { throw .unreachable("\(peer.name) gives a bad answer: \(error)") }
     }

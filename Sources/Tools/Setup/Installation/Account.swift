@@ -23,13 +23,6 @@ public struct Account: Hashable, Sendable, Codable {
         (user, group) = (status.st_uid, status.st_gid)
     }
 
-    /// Of the link itself, if the file is one.
-    package init?(owningLink path: String) {
-        var status = stat()
-        guard lstat(path, &status) == 0 else { return nil }
-        (user, group) = (status.st_uid, status.st_gid)
-    }
-
     init(user: uid_t, group: gid_t) { (self.user, self.group) = (user, group) }
     package init(user: uid_t) { (self.user, group) = (user, getpwuid(user)?.pointee.pw_gid ?? user) }
 

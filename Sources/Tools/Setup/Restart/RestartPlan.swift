@@ -72,7 +72,7 @@ struct RestartPlan {
 
 /// The plan or the result of `prodha restart`.
 public struct RestartReport {
-    var outcome: OutcomeKind
+    package var outcome: OutcomeKind
     var plan: RestartPlan
     public var lines: [String]
     var warnings: [Diagnostic]

@@ -286,3 +286,17 @@ extension RestoreRefusal {
         #expect(refusal(facts)?.lastCopy == .history(from: 2))
     }
 }
+
+@Suite struct ConfirmedPlanTests {
+    @Test func aRestoreThatReplacesMoreThanTheConfirmedPlanIsRefused() throws {
+        let confirmed: RestorePlan = try plan(facts())
+        var later: RestorePlan = confirmed
+        try later.requireConsent(toLose: confirmed.losses)
+        later.blockLog = .replaced(because: "it is damaged")
+        #expect(throws: CommandError.self) { try later.requireConsent(toLose: confirmed.losses) }
+        try confirmed.requireConsent(toLose: later.losses)
+        (later.blockLog, later.state) = (.kept, .deleted)
+        #expect(throws: CommandError.self) { try later.requireConsent(toLose: confirmed.losses) }
+        try later.requireConsent(toLose: nil)
+    }
+}

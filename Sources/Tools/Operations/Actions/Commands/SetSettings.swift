@@ -36,7 +36,7 @@ extension OperationRunner {
             if !stale.isEmpty {
                 result.message +=
                     ". It takes effect on \(after.text(ofPeers: stale)) with a restart, one machine at a time: "
-                    + "prodha restart peer"
+                    + "prodha restart peer --all"
             }
             return result
         }
