@@ -13,7 +13,7 @@ extension Smoke {
             try await withCluster { cluster in
                 let file = try cluster.peer(1).configurationFile.path
                 let done = try await Program.run(command + ["--config", file, "--peer", "2"], in: cluster.directory)
-                #expect(done.ending == .exit(64) && done.errors.contains("run it on the other machine"), "\(done)")
+                #expect(done.ending == .exit(64) && done.errors.contains("/2 as an argument"), "\(done)")
             }
         }
     }
