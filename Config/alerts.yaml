@@ -382,7 +382,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos down"
           description: "prodha doctor has the finding. Expected: nodeos answers."
-          action: "on its machine, after a crash or a power failure: prodha reinit. Otherwise start nodeos; if it does not start, its log says why, such as a full disk or a full state database. If it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory). If it runs, correct nodeos.http in its file, then: systemctl restart {{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}{{ . | first | label `unit` }}{{ end }}"
+          action: "prodha status says why nodeos is down, and names the command"
       - alert: ProdhaNodeosWrong
         expr: prodha_check_failed{check="nodeos_fits"} == 1
         for: 1m

@@ -54,12 +54,7 @@ extension CheckInput {
         let isUnsteady: Bool = status.nodeosFaults.contains(.unsteady)
         var symptom: Symptom = Symptom(.its, fault.text)
         switch fault {
-        case .unreachable:
-            // A nodeos that cannot start with its state is a common reason why such a command has not finished.
-            symptom.remedy = remedyForUnfinishedCommand.map {
-                "\($0). If nodeos cannot start with its state, first run: prodha reinit{config}"
-            }
-            symptom.isExpected = isInMaintenance(status.peer.id)
+        case .unreachable: return symptomOfOutage
         case .unsupported:
             symptom.remedy =
                 "on {host}, run Spring 1.x, Leap 4 or Leap 5, with chain_api_plugin and producer_api_plugin"

@@ -150,10 +150,7 @@ extension Check {
 
     public static let nodeosAnswers = Check(
         "nodeos_answers", .fault, about: .chainHead, label: "nodeos down", promise: "nodeos answers",
-        remedy:
-            "on {host}, after a crash or a power failure: prodha reinit{config}. Otherwise start nodeos; if it does not start, its log says why, "
-            + "such as a full disk or a full state database. If it hangs, \(restartUnlessBusy). "
-            + "If it runs, correct nodeos.http in {file}, then: systemctl restart {service}",
+        remedy: "prodha status says why nodeos is down, and names the command",
         alert: Alert("ProdhaNodeosDown"),
         explainedBy: [.own("snapshot_pause", "disk_space", "state_space")], bearing: .observed
     ) { facts in

@@ -107,6 +107,16 @@ extension StatusDocument.Disk {
 }
 
 extension CheckInput {
+    /// A disk has reached the limit at which nodeos stops itself.
+    var hasFullDiskOfNodeos: Bool {
+        let evidence: StatusDocument.Evidence = status.evidence
+        let limit: DiskLimit = DiskLimit(percent: evidence.diskThreshold, gibibytes: evidence.diskReserveGibibytes)
+        let listed: [StatusDocument.Disk] = evidence.nodeosDisks ?? []
+        return (listed.isEmpty ? [evidence.disk].compactMap(\.self) : listed).contains {
+            $0.totalBytes > 0 && $0.hasReached(limit)
+        }
+    }
+
     fileprivate func symptom(of disk: StatusDocument.Disk, holdsStore: Bool, holdsChain: Bool) -> Symptom? {
         let path = disk.path.map { shell("\($0)") } ?? "data_dir"
         let stopsNodeos = holdsChain && status.nodeos != nil
@@ -114,7 +124,7 @@ extension CheckInput {
             percent: status.evidence.diskThreshold,
             gibibytes: stopsNodeos ? status.evidence.diskReserveGibibytes : nil)
         guard disk.hasReached(limit.warning) else { return nil }
-        let hasStoppedNodeos = stopsNodeos && disk.hasReached(limit) && status.nodeos?.reachable == false
+        let hasStoppedNodeos = stopsNodeos && disk.hasReached(limit) && mayHaveEnded
         // nodeos does not report `resource-monitor-not-shutdown-on-threshold-exceeded`.
         let isLimitDisabled: Bool = disk.hasReached(limit) && !hasStoppedNodeos
         let goal =
@@ -126,7 +136,7 @@ extension CheckInput {
                 + (stopsNodeos && !isLimitDisabled ? "; nodeos stops itself at \(limit.text)" : ""),
             remedy: "on {host}, free space on that disk until it \(goal)"
                 + (holdsStore ? ", but remove nothing in \(path)" : "")
-                + (hasStoppedNodeos ? "; then start nodeos" : ""),
+                + (hasStoppedNodeos ? "; \(stepAfterMakingRoom)" : ""),
             label: hasStoppedProdha || disk.freeBytes < 1 << 20 ? "disk full" : nil,
             relation: hasStoppedNodeos || hasStoppedProdha ? .usual : .harmless)
     }

@@ -30,6 +30,8 @@ extension StatusDocument {
         public var stopLimit: StopLimit?
         /// Absent unless the state lies in a folder of `nodeos.data_dirs` that the peer can see.
         public var stateFile: StateFile?
+        /// Absent while nodeos answers, and if nothing shows why it does not.
+        public var outage: NodeosOutage?
         /// The path of the configuration file, for remedies.
         @Nullable public var file: String?
         public var links: [PeerLink] = []

@@ -45,19 +45,20 @@ struct InjectedFault: Sendable {
             machine.send(SIGSTOP, to: .prodha)
             scene.later { machine.send(SIGCONT, to: .prodha) }
         },
-        InjectedFault("nodeos is stopped", ["nodeos_answers"], remedy: [.restartNodeos("start nodeos")]) { _, machine in
+        InjectedFault("nodeos is stopped", ["nodeos_answers"], remedy: [.restartNodeos("prodha restart")]) {
+            _, machine in
             try await machine.nodeos.terminate()
         },
         InjectedFault(
             "nodeos is frozen", ["nodeos_answers", "nodeos_obeys"], needsFollower: true,
-            remedy: [.restartNodeos("If it hangs, restart nodeos")]
+            remedy: [.restartNodeos("prodha restart")]
         ) { scene, machine in
             machine.send(SIGSTOP, to: .nodeos)
             scene.later { machine.send(SIGCONT, to: .nodeos) }
         },
         InjectedFault(
             "nodeos.http is a closed port", ["nodeos_answers"], needsFollower: true,
-            remedy: [.edit("correct nodeos.http in FILE"), .restart]
+            remedy: [.edit("check nodeos.http"), RemedyStep(words: "prodha restart", act: RemedyStep.restart.act)]
         ) { scene, machine in
             try await scene.restart(machine) { $0["nodeos.http"] = .string("http://127.0.0.1:\(scene.closedPort)") }
         },

@@ -32,6 +32,7 @@ enum RecordKind: String, CaseIterable {
     case pendingRestore = "reinit.pending"
     case automaticRestore = "reinit.automatic"
     case machineWork = "work-east-3.json"
+    case nodeosWatch = "watch-east-3.json"
     case copiedSnapshot = "snapshot.json"
     case snapshotAttempt = ".attempt"
     case consoleLines = "lines"
@@ -67,6 +68,7 @@ enum RecordKind: String, CaseIterable {
         case .machineWork:
             let records: [MachineWork] = MachineWorkFile(beside: file.path, region: "east", peer: 3).read()
             return .array(try records.map { try JSON(parsing: $0.json()) })
+        case .nodeosWatch: return try JSON(parsing: try #require(NodeosWatchRecord.read(file.path)).json())
         case .copiedSnapshot: return try Self.copiedSnapshot(in: URL(filePath: folder).deletingLastPathComponent().path)
         case .snapshotAttempt: return try JSON(parsing: try #require(SnapshotStore(folder: folder).attempt).json())
         case .consoleLines: return try json(LineHistory(folder: folder).lines)

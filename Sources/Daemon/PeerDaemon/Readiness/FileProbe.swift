@@ -41,6 +41,8 @@ struct FileProbe: Sendable {
     private(set) var disk: StatusDocument.Disk?
     private(set) var nodeosDisks: [StatusDocument.Disk] = []
     private(set) var stateFile: StatusDocument.StateFile?
+    /// Where the peer has found it.
+    private(set) var statePath: String?
     private var service = NodeosServiceFacts()
     var stopLimit: StopLimit? { service.stopLimit }
     private(set) var unreadable = StatusDocument.Unreadable()
@@ -65,7 +67,9 @@ struct FileProbe: Sendable {
         measureDisks(ofNodeos: folders)
         if readsUnit {
             let states = folders.prefix(1).map { NodeosLayout(data: $0).state } + folders.dropFirst()
-            stateFile = states.lazy.compactMap { NodeosLayout(state: FolderView.reachable($0)).measuredStateFile }.first
+            let layout: NodeosLayout? = states.map { NodeosLayout(state: FolderView.reachable($0)) }
+                .first { $0.measuredStateFile != nil }
+            (stateFile, statePath) = (layout?.measuredStateFile, layout?.stateFile)
         }
         if nodeos.http != nil {
             let store = SnapshotStore(dataDirectory: input.running.dataDirectory, chosen: nodeos.keptSnapshotsDirectory)

@@ -23,6 +23,7 @@ final class Readiness {
     struct Probes: Sendable {
         var files: FileProbe
         var nodeos: NodeosProbe?
+        var outage: NodeosOutage?
         var others: [StatusDocument] = []
     }
 
@@ -142,6 +143,9 @@ final class Readiness {
             var probes = probes
             probes.files.run(files)
             if let nodeos { probes.nodeos?.run(nodeos) }
+            probes.outage =
+                nodeos?.status.isReachable == false
+                ? OutageProbe.run(files.running, stateFile: probes.files.statePath) : nil
             probes.others = statuses.compactMap { try? StatusDocument(json: $0) }
             return probes
         }.assumeIsolated().whenSuccess { [self] results in

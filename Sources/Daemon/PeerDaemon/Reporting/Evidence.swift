@@ -35,6 +35,7 @@ extension PeerSnapshot {
         evidence.diskReserveGibibytes = configuration.nodeos.diskReserveGibibytes
         evidence.stopLimit = probes.files.stopLimit
         evidence.stateFile = probes.files.stateFile
+        evidence.outage = probes.outage
         evidence.file = configuration.file
         evidence.links = links.sorted { $0.key < $1.key }.map { peer, link in
             let problem = link.address == nil ? link.lastFailure.map { printable($0, limit: 300) } : nil

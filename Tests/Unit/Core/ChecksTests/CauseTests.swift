@@ -23,7 +23,7 @@ import Vocabulary
             }
         ),
         (
-            "disk_space", 1, "remove nothing in /var/lib/prodha; then start nodeos",
+            "disk_space", 1, "remove nothing in /var/lib/prodha; then: prodha restart east/1",
             Group { group in
                 group.peers[0].evidence.disk?.freeBytes = 0
                 group.peers[0].evidence.diskBlocked = true
@@ -33,7 +33,7 @@ import Vocabulary
             }
         ),
         (
-            "disk_space", 1, "less than 85 % full; then start nodeos",
+            "disk_space", 1, "less than 85 % full; then: prodha restart east/1",
             Group { group in
                 group.peers[0].evidence.nodeosDisks = [
                     .init(freeBytes: 9 << 30, totalBytes: 100 << 30, path: "/chain")
