@@ -808,7 +808,7 @@ _prodha_resume() {
 
 _prodha_snapshot() {
     repeating_flags=()
-    non_repeating_flags=(--list --force --no-color --version -h --help)
+    non_repeating_flags=(--list --force --if-first --no-color --version -h --help)
     repeating_options=(--peer)
     non_repeating_options=(--keep --self --config --cacert --cert --key --timeout --output -o)
     __prodha_offer_flags_options 1

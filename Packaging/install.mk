@@ -20,6 +20,7 @@ PROGRAM ?= .build-static/prodha
 
 UNITS := $(wildcard Config/*.service Config/*.timer Config/*.path)
 WEBHOOK := Packaging/notify-webhook
+NOTICE := Packaging/timers-notice
 GENERATOR := Packaging/prodha-generator
 SYSTEM := $(UNITS) Config/prodha.sysusers Config/prodha.tmpfiles Config/prodha.needrestart
 
@@ -34,6 +35,7 @@ RELINK := -e 's,\]\(Documentation/README\.md,]($(INDEX),g' -e 's,\]\((\.\./\.\./
 
 # Pairs of a file and its place.
 INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha $(WEBHOOK):$(PREFIX)/share/prodha/$(notdir $(WEBHOOK)) \
+    $(NOTICE):$(PREFIX)/share/prodha/$(notdir $(NOTICE)) \
     $(foreach page,$(wildcard Man/*.[1-9]),$(page):$(MANDIR)/man$(patsubst .%,%,$(suffix $(page)))/$(notdir $(page))) \
     $(foreach file,$(wildcard Completions/*.bash),$(file):$(BASHDIR)/$(basename $(notdir $(file)))) \
     $(foreach file,$(wildcard Completions/_*),$(file):$(ZSHDIR)/$(notdir $(file))) \
@@ -53,7 +55,7 @@ INSTALLED = $(PROGRAM):$(PREFIX)/bin/prodha $(WEBHOOK):$(PREFIX)/share/prodha/$(
 
 install: $(PROGRAM)
 	@set -e; for pair in $(INSTALLED); do \
-	    case "$${pair%%:*}" in "$(PROGRAM)" | $(WEBHOOK) | $(GENERATOR)) mode=755 ;; *) mode=644 ;; esac; \
+	    case "$${pair%%:*}" in "$(PROGRAM)" | $(WEBHOOK) | $(NOTICE) | $(GENERATOR)) mode=755 ;; *) mode=644 ;; esac; \
 	    echo "$(DESTDIR)$${pair##*:}"; \
 	    install -D -m $$mode "$${pair%%:*}" "$(DESTDIR)$${pair##*:}"; \
 	done

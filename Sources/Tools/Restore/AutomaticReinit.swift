@@ -4,6 +4,7 @@ import APITypes
 import ChainFiles
 import Checks
 import CommandKit
+import Configuration
 import Glibc
 import Operations
 import Setup
@@ -11,59 +12,186 @@ import Vocabulary
 
 /// `prodha reinit --if-dirty`, which a systemd timer runs as root. The daemon takes no part but to publish the result.
 enum AutomaticReinit {
-    /// What has been done about the present unusable state. It is forgotten when nodeos answers again.
+    /// What has been done about the present unusable state. It is forgotten when nodeos answers again, and at a boot.
     enum Mark: String {
         /// The plan was refused. That has changed nothing, and other machines may still be booting, so it is made again.
         case refused
         case tried
     }
 
-    static func isDue(state: StateDatabase, isInMaintenance: Bool, mark: Mark?) -> Bool {
-        // After a power failure, a state on a tmpfs is missing.
-        state != .clean && state != .inUse && !isInMaintenance && mark != .tried
+    /// What is known about a nodeos that does not answer.
+    struct Facts {
+        /// `inUse` whenever a process exists, which may be replaying its blocks for the operator.
+        var state: StateDatabase
+        var unit: UnitActivity = .unknown
+        /// See `NodeosWatchRecord` for these two.
+        var hadUsableState: Bool = false
+        var wasStopped: Bool = false
+        var mark: Mark?
+        /// An operator has interrupted a restore while it was replacing nodeos's files.
+        var hasInterruptedRestore: Bool = false
+        var isInMaintenance: Bool = false
+        /// Without a leader, the peer may not know of a maintenance, or which blocks are committed.
+        var hasLeader: Bool = true
+
+        /// Whether nodeos is down because somebody wants that. A unit that has failed since the boot was meant to run.
+        var isStopped: Bool {
+            state == .clean || unit == .stopped || wasStopped && (hadUsableState || unit != .failed)
+        }
+    }
+
+    enum Decision: Equatable {
+        case notNeeded, leaveToOperator, awaitLeader, hasFailed, restore
+
+        var report: NodeosOutage.AutomaticRestore? {
+            switch self {
+            case .notNeeded: nil
+            case .leaveToOperator: .leftToOperator
+            case .awaitLeader, .restore: .due
+            case .hasFailed: .failed
+            }
+        }
+    }
+
+    static func decide(_ facts: Facts) -> Decision {
+        guard facts.state != .clean, facts.state != .inUse else { return .notNeeded }
+        guard facts.mark != .tried else { return .hasFailed }
+        // The operator stops nodeos, and moves its state away to load a snapshot by hand. A restore would start nodeos in the
+        // middle of that. Only a boot empties a tmpfs, so a state that has vanished since the boot is an operator's work, also
+        // if no run has seen the stop.
+        let isChangedByHand: Bool = facts.hadUsableState && facts.state != .dirty
+        guard !facts.isStopped, !isChangedByHand, !facts.isInMaintenance, !facts.hasInterruptedRestore else {
+            return .leaveToOperator
+        }
+        return facts.hasLeader ? .restore : .awaitLeader
+    }
+
+    static func report(ofRefusal cause: FailureCause?) -> NodeosOutage.AutomaticRestore {
+        switch cause {
+        case .noRoom?: .noRoom
+        case .noSnapshot?: .noSnapshot
+        case .onlyLeader?: .onlyLeader
+        case .onlyBlockLog?: .onlyBlockLog
+        default: .refused
+        }
     }
 }
 
 extension Reinit {
+    /// For a run whose plan is refused to end. It watches the other nodeos for 10 s, and starts a trial.
+    private static let planningTimeout: Duration = .seconds(60)
+
     private var markFile: String { "\(files.folder)/reinit.automatic" }
+    private var mark: AutomaticReinit.Mark? {
+        contents(ofFile: markFile).flatMap { AutomaticReinit.Mark(rawValue: String(decoding: $0, as: UTF8.self)) }
+    }
+
+    private var watchFile: String {
+        let peer: Configuration = files.configuration
+        return NodeosWatchRecord.path(beside: peer.file, region: peer.regionName, peer: peer.selfID)
+    }
 
     /// Nil if there is nothing to do.
     public func runIfDirty(show: @escaping ([String]) -> Void) throws(CommandError) -> ReinitReport? {
-        let mark = contents(ofFile: markFile).flatMap {
-            AutomaticReinit.Mark(rawValue: String(decoding: $0, as: UTF8.self))
+        var watch: NodeosWatchRecord = watchOfThisBoot()
+        guard !answers else {
+            noteAnswer(in: &watch)
+            return nil
         }
-        if answers { unlink(markFile) }
-        // A nodeos that runs without an answer may be replaying its blocks for the operator.
-        guard !answers, processes.isEmpty else { return nil }
-        let own: ClusterMember = try member()
+        let peer: Configuration = files.configuration
+        let work: [MachineWork] = MachineWorkFile(beside: peer.file, region: peer.regionName, peer: peer.selfID).read()
+        guard work.last?.state != .running else { return nil }
+        let state: StateDatabase = processes.isEmpty ? try Site(self).state : .inUse
+        let own: ClusterMember? = try? member()
+        let facts: AutomaticReinit.Facts = AutomaticReinit.Facts(
+            state: state, unit: files.unitActivity, hadUsableState: watch.hadUsableState, wasStopped: watch.isStopped,
+            mark: mark, hasInterruptedRestore: pending?.isLoaded == false && work.last?.origin != .automatic,
+            isInMaintenance: own?.isInMaintenance == true, hasLeader: own?.status.evidence.inQuorum == true)
+        let decision: AutomaticReinit.Decision = AutomaticReinit.decide(facts)
+        // A failed try has stopped the unit itself.
+        if facts.mark != .tried { watch.isStopped = facts.isStopped }
+        watch.hadUsableState = watch.hadUsableState || state == .clean
+        // The last refusal stands while the plan is made again.
+        let refusal: NodeosOutage.AutomaticRestore? =
+            decision == .restore && facts.mark == .refused ? watch.outage?.automaticRestore : nil
+        watch.outage = NodeosOutage(.init(state), automaticRestore: refusal ?? decision.report)
+        store(watch)
+        guard decision == .restore, let own else { return nil }
+        return try restore(own, &watch, show: show)
+    }
+
+    private func restore(_ own: ClusterMember, _ watch: inout NodeosWatchRecord, show: @escaping ([String]) -> Void)
+        throws(CommandError) -> ReinitReport?
+    {
         func note(_ new: AutomaticReinit.Mark) throws(CommandError) {
             try NewFile.update(markFile, Array(new.rawValue.utf8))
         }
         func publish(restored: Bool, _ message: String) throws(CommandError) {
             _ = try client.call(
-                Endpoints.reportReinit, ReinitResult(restored: restored, message: message), at: own.target,
-                who: who)
+                Endpoints.reportReinit, ReinitResult(restored: restored, message: message), at: own.target, who: who)
         }
-        var hasBegun = false
+        let isFirstPlan: Bool = mark == nil
+        var hasBegun: Bool = false
         let report: ReinitReport
         do throws(CommandError) {
-            guard AutomaticReinit.isDue(state: try Site(self).state, isInMaintenance: own.isInMaintenance, mark: mark)
-            else {
-                return nil
-            }
             report = try run { lines throws(CommandError) in
                 try note(.tried)
                 hasBegun = true
                 show(lines)
             }
         } catch {
-            guard hasBegun || mark == nil else { throw error }
-            try publish(restored: false, "the automatic restore of nodeos has failed: \(error)")
+            // An operator has come first, and nothing has changed. That does not use up the try.
+            guard error.cause != .otherWork else {
+                if hasBegun { unlink(markFile) }
+                return nil
+            }
+            watch.outage?.automaticRestore = hasBegun ? .failed : AutomaticReinit.report(ofRefusal: error.cause)
+            store(watch)
+            guard hasBegun || isFirstPlan else { throw error }
+            try publish(
+                restored: false, "the automatic restore of nodeos \(hasBegun ? "has failed" : "cannot begin"): \(error)"
+            )
             if !hasBegun { try note(.refused) }
             throw error
         }
-        unlink(markFile)
+        noteAnswer(in: &watch)
         try publish(restored: true, "nodeos could not start with its state. " + report.lines.joined(separator: " "))
         return report
+    }
+
+    /// The power may fail again during a restore, so each boot has one try.
+    private func watchOfThisBoot() -> NodeosWatchRecord {
+        var fresh: NodeosWatchRecord = NodeosWatchRecord(boot: NodeosWatchRecord.currentBoot)
+        guard let stored = NodeosWatchRecord.read(watchFile) else { return fresh }
+        guard stored.boot != fresh.boot else { return stored }
+        unlink(markFile)
+        fresh.isStopped = stored.isStopped
+        return fresh
+    }
+
+    private func noteAnswer(in watch: inout NodeosWatchRecord) {
+        unlink(markFile)
+        (watch.hadUsableState, watch.isStopped, watch.outage) = (true, false, nil)
+        store(watch)
+    }
+
+    /// A full disk may refuse the file. The peer then reports what it sees itself.
+    private func store(_ watch: NodeosWatchRecord) {
+        guard (try? NewFile.update(watchFile, watch.json())) != nil else { return }
+        // The peer must read it. Its folder keeps other users out.
+        chmod(watchFile, 0o644)
+        if watch.outage != nil { utimes(watchFile, nil) }
+    }
+
+    /// The lock of the machine's commands. While its plan is refused, the timer's run holds it again and again, which must
+    /// not turn away the operator who comes to help.
+    func lock() throws(CommandError) -> Int32 {
+        let outcome: Poll.Outcome<Int32?> = Poll(timeout: Self.planningTimeout).run { () -> Poll.Step<Int32?> in
+            guard !isAutomatic, mark == .refused else { return .done(nil) }
+            return (try? PeerFiles.lock(files.folder)).map(Poll.Step.done)
+                ?? .waiting("the automatic restore is planning")
+        }
+        if case .done(let descriptor?) = outcome { return descriptor }
+        return try PeerFiles.lock(files.folder)
     }
 }

@@ -96,8 +96,10 @@ public struct Reinit {
     private var supply: SnapshotSupply { SnapshotSupply(client: client, who: who, progress: waiting.show) }
     private var consent: RestorePlan.Consent {
         .init(
-            isForced: options.isForced, allowsLeader: options.allowsLeader, replacesBlockLog: options.replacesBlockLog)
+            isForced: options.isForced, allowsLeader: options.allowsLeader, replacesBlockLog: options.replacesBlockLog,
+            isAutomatic: isAutomatic)
     }
+    var isAutomatic: Bool { options.origin == .automatic }
 
     var processes: [NodeosProcess] { (try? NodeosProcess.all(reading: files.nodeos.name)) ?? [] }
     var answers: Bool { files.configuration.nodeos.http.flatMap { try? RunningNodeos.info(at: $0) } != nil }
@@ -105,7 +107,7 @@ public struct Reinit {
 
     /// - Parameter confirm: gets the lines of the plan, and throws unless it may be carried out. Nil for a dry run.
     public func run(confirm: (([String]) throws(CommandError) -> Void)?) throws(CommandError) -> ReinitReport {
-        let lock = try PeerFiles.lock(files.folder)
+        let lock = try lock()
         defer { close(lock) }
         guard let confirm else { return try planAndRun(confirm: nil) }
         let recorder: WorkRecorder = WorkRecorder(
@@ -238,7 +240,8 @@ public struct Reinit {
         let outsideHeight = outside.flatMap { try? RunningNodeos.info(at: $0) }?.irreversible.blockNumber
         var known: [UInt32: [RestoreFacts.Testimony]] = [:]
         var facts = RestoreFacts(
-            nodeos: condition, risk: own.region.risk(ofRestartingNodeosOf: own.id),
+            nodeos: condition, isInMaintenance: own.isInMaintenance,
+            risk: own.region.risk(ofRestartingNodeosOf: own.id),
             hasLastBlocks: !cluster.statuses.isAmongOthers && cluster.hasLastBlocks(status, in: own.region)
                 && !hasEnded, isAmongOthers: cluster.statuses.isAmongOthers,
             isAlone: !cluster.hasActiveRegion && cluster.irreversibleHeight(besides: status) == 0
@@ -293,9 +296,11 @@ public struct Reinit {
             room = RestoreRoom(
                 work: (site.folder.parent, try DiskRoom(of: site.folder.path)),
                 state: (layout.state, try DiskRoom(of: layout.state)),
-                limit: layout.limit ?? .full, snapshotBytes: snapshot - min(snapshot, site.folder.snapshotBytes),
+                limit: layout.limit ?? (isAutomatic ? files.configuration.nodeos.diskLimit : .full),
+                snapshotBytes: snapshot - min(snapshot, site.folder.snapshotBytes),
                 newStateBytes: max(state, snapshot), oldStateBytes: old,
-                isOldStateWorthless: facts.nodeos == .ended(.dirty) || isLeftByFailedLoad(site))
+                isOldStateWorthless: facts.nodeos == .ended(.dirty) || isLeftByFailedLoad(site),
+                isAutomatic: isAutomatic)
         } catch {
             throw .cannotWrite("\(error)")
         }

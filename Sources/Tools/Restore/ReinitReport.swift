@@ -57,7 +57,7 @@ extension RestorePlan {
             switch state {
             case .movedAside: "Move its state in \(dataFolder) aside."
             case .moved(let folder): "Move its state to \(folder), because its own disk has no room for a second one."
-            case .deleted: "Delete its state, which no nodeos can use, because its disk has no room for a second one."
+            case .deleted: "Delete its state, which no nodeos can use, to make room for the new one."
             }
         let steps = [
             [first], ["Stop nodeos\(stop.first.map { ": \($0)" } ?? ".")"],

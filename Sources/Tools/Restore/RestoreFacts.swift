@@ -83,6 +83,7 @@ struct RestoreFacts {
     }
 
     var nodeos: Nodeos
+    var isInMaintenance: Bool = false
     /// What the group would lose without this nodeos.
     var risk: String?
     /// The region is standby, nobody produces, and this running nodeos has later blocks than any other.

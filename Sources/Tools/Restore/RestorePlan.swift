@@ -16,6 +16,8 @@ struct RestorePlan: Equatable {
         var allowsLeader = false
         /// The block log is moved aside even if it fits, or has history that no other nodeos has.
         var replacesBlockLog = false
+        /// Nobody has seen the plan.
+        var isAutomatic: Bool = false
     }
 
     enum Source: Hashable {
@@ -56,6 +58,9 @@ struct RestorePlan: Equatable {
 
     /// The part of the decision that needs no snapshot.
     static func isNeeded(_ facts: RestoreFacts, _ consent: Consent) throws(RestoreRefusal) -> Bool {
+        // The copy of a snapshot takes minutes, in which the operator may have started a replay. This is asked again before
+        // nodeos is stopped.
+        if consent.isAutomatic, !facts.cannotStart || facts.isInMaintenance { throw .operatorIsAtWork }
         switch facts.nodeos {
         case .producing: throw .producing
         case .writingSnapshot where !consent.isForced: throw .writingSnapshot
@@ -171,16 +176,17 @@ struct RestorePlan: Equatable {
         }
     }
 
-    /// A sole producer's blocks may exist nowhere else.
+    /// A sole producer's blocks may exist nowhere else. Other producers have the chain, but only an operator may give up the
+    /// group's last log with its history.
     private func requireOtherCopies(_ facts: RestoreFacts, _ consent: Consent) throws(RestoreRefusal) {
-        guard case .replaced(let reason) = blockLog, !facts.isAmongOthers else { return }
+        guard case .replaced(let reason) = blockLog, !facts.isAmongOthers || consent.isAutomatic else { return }
         guard let blocks = facts.blockLog.blocks else {
             if consent.replacesBlockLog { return }
             throw .onlyCopy(of: .unknown, replacedBecause: reason)
         }
         // All machines have lost power at block 900, and the peers' logs begin at 800. From a snapshot of block 100,
         // only a block log leads there.
-        if case .existing(let offer) = source, offer.block.blockNumber < blocks.last.blockNumber {
+        if !facts.isAmongOthers, case .existing(let offer) = source, offer.block.blockNumber < blocks.last.blockNumber {
             let needed = [max(blocks.first, offer.block.blockNumber + 1), blocks.last.blockNumber]
             if !facts.localBranch.isForeign, let number = needed.first(where: { facts.testimonies($0).isEmpty }) {
                 throw .onlyCopy(of: .needed(number), replacedBecause: reason)
@@ -231,6 +237,10 @@ extension RestoreFacts.Offer {
 }
 
 extension RestoreFacts {
+    fileprivate var cannotStart: Bool {
+        if case .ended(let state) = nodeos { state != .clean && state != .inUse } else { false }
+    }
+
     fileprivate func hasBlocks(after number: UInt32) -> Bool {
         isAmongOthers || number >= chainHeight || !testimonies(number + 1).isEmpty
     }

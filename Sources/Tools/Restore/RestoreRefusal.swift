@@ -25,6 +25,8 @@ enum RestoreRefusal: Error, Equatable {
 
     case producing
     case writingSnapshot
+    /// An operator has begun to work on nodeos since the automatic restore made its plan.
+    case operatorIsAtWork
     case neededByGroup(risk: String)
     case branchUndecided
     case finalBranch(FinalBranch, isDirty: Bool)
@@ -38,8 +40,10 @@ enum RestoreRefusal: Error, Equatable {
     private var cause: FailureCause {
         switch self {
         case .producing, .neededByGroup: .neededByGroup
-        case .writingSnapshot: .otherWork
-        case .branchUndecided, .finalBranch, .hasLastBlocks, .onlyCopy: .blocksNeeded
+        case .writingSnapshot, .operatorIsAtWork: .otherWork
+        case .branchUndecided, .finalBranch, .hasLastBlocks, .onlyCopy(of: .needed, _): .blocksNeeded
+        case .onlyCopy: .onlyBlockLog
+        case .noSnapshot(_, .onlyLeader): .onlyLeader
         case .noSnapshot: .noSnapshot
         }
     }
@@ -49,6 +53,7 @@ enum RestoreRefusal: Error, Equatable {
         case .producing: return "this nodeos produces. Let another peer lead first: prodha transfer"
         case .writingSnapshot:
             return "this nodeos is busy with a snapshot. Wait until it has caught up, or give --force"
+        case .operatorIsAtWork: return "an operator has started nodeos, or has put its peer into maintenance"
         case .neededByGroup(let risk): return "the group needs this nodeos: \(risk)"
         case .branchUndecided:
             return

@@ -26,13 +26,17 @@ struct RestoreRoom {
     var oldStateBytes: UInt64
     /// No nodeos could ever start with the old state.
     var isOldStateWorthless: Bool
+    /// Nobody is there to delete what is moved aside, so each crash would leave another state on the disk.
+    var isAutomatic: Bool = false
 
     func decide() throws(CommandError) -> StateFate {
         let snapshot = DiskNeed("the snapshot", bytes: snapshotBytes, in: work.folder, on: work.disk, limit: limit)
         var new = DiskNeed("the new state", bytes: newStateBytes, in: state.folder, on: state.disk, limit: limit)
         // The old state goes only when the snapshot is on the disk.
         if let shortage = [snapshot].shortage { throw .refused(.noRoom, "\(shortage); free some space") }
-        guard let shortage = [snapshot, new].shortage else { return .movedAside }
+        guard let shortage = [snapshot, new].shortage else {
+            return isAutomatic && isOldStateWorthless ? .deleted : .movedAside
+        }
         var beside = snapshot
         new.disk.freeBytes += oldStateBytes
         if work.disk.device == state.disk.device { beside.disk = new.disk }

@@ -31,6 +31,8 @@ struct SnapshotRun {
     private let nodeos: MachineNodeos?
     private let waiting = Waiting()
     private var attempt: SnapshotAttempt
+    /// Nobody waits for this snapshot, so it must leave nodeos room to grow.
+    private var keepsMargin: Bool = false
 
     /// Deletes what an earlier run has left.
     init(_ settings: NodeosSettings, store: SnapshotStore, as account: Account) throws(CommandError) {
@@ -43,6 +45,7 @@ struct SnapshotRun {
     /// - Parameter isHopeful: see `SnapshotAttempt.estimate`.
     mutating func make(isRequested: Bool, isHopeful: Bool) throws(CommandError) -> KeptSnapshot {
         defer { waiting.end() }
+        keepsMargin = !isRequested && !isHopeful
         do throws(CommandError) {
             guard let nodeos, let url = settings.http else {
                 throw .cannotWrite(
@@ -82,6 +85,11 @@ struct SnapshotRun {
         )
     }
 
+    /// - Parameter stop: the limit at which nodeos stops itself, if it has one.
+    private func limit(_ stop: DiskLimit?) -> DiskLimit {
+        keepsMargin ? (stop ?? settings.diskLimit).warning : stop ?? .full
+    }
+
     /// - Parameter atNodeos: nodeos's file is yet to be written.
     private func requireRoom(for bytes: UInt64, ofState state: UInt64, atNodeos: Bool, _ nodeos: MachineNodeos)
         throws(CommandError)
@@ -94,10 +102,10 @@ struct SnapshotRun {
             needs = [
                 DiskNeed(
                     "nodeos's file", bytes: bytes, in: layout.snapshots, on: try DiskRoom(of: layout.snapshots),
-                    limit: layout.limit ?? .full),
+                    limit: limit(layout.limit)),
                 DiskNeed(
                     "the kept snapshot", bytes: bytes, in: store.folder, on: ofStore,
-                    limit: isWatched ? layout.limit ?? own : own),
+                    limit: limit(isWatched ? layout.limit ?? own : own)),
             ]
         } catch {
             throw .cannotWrite("\(error)")
@@ -130,7 +138,7 @@ struct SnapshotRun {
         let outcome = Poll(every: Self.interval).run { () -> Poll.Step<Void> in
             guard answer.withLockedValue({ $0 == nil }) else { return .done(()) }
             guard let file = files.first else { return .waiting("nodeos has not begun the snapshot yet") }
-            if (try? DiskRoom(of: folder))?.usableBytes(below: nodeos.layout.limit ?? .full) == 0 {
+            if (try? DiskRoom(of: folder))?.usableBytes(below: limit(nodeos.layout.limit)) == 0 {
                 tooLarge = file
                 return .done(())
             }

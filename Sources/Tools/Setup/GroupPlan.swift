@@ -242,6 +242,11 @@ public struct GroupPlan: Hashable, Sendable {
     /// The unit that runs the peer. Only this name tells whether it is enabled.
     func instance(of machine: Machine) -> String { "prodha@\(name ?? "\(machine.id)")" }
 
+    /// The units that keep snapshots of the machine's nodeos, and restore it after a crash.
+    func timers(of machine: Machine) -> [String] {
+        ["snapshot", "reinit"].map { "prodha-\($0)@\(name ?? "\(machine.id)").timer" }
+    }
+
     /// The same plan with one more peer in its region.
     func including(_ machine: Machine) -> Self {
         var plan: Self = self

@@ -52,6 +52,9 @@ struct SnapshotCommand: MachineCommand {
     )
     var force = false
 
+    @Flag(help: "For the systemd timer: make one only if the region has none, and nothing else is under way there.")
+    var ifFirst: Bool = false
+
     /// For a peer without the package's units, which starts this command itself: the folder of its kept snapshots.
     @Option(help: .private)
     var supplyTo: String?
@@ -63,6 +66,9 @@ struct SnapshotCommand: MachineCommand {
     func confirmation(region _: String) -> Confirmation? { list ? nil : .byCommand }
 
     func validate() throws {
+        if ifFirst, list || force || peer != nil {
+            throw ValidationError("--if-first excludes a peer, --list and --force")
+        }
         let counts = KeptSnapshots.counts
         guard counts.contains(keep) else {
             throw ValidationError("--keep takes \(counts.lowerBound) to \(counts.upperBound)")
@@ -79,6 +85,10 @@ struct SnapshotCommand: MachineCommand {
             // Only an interactive console asks, because a snapshot needs no confirmation on the command line.
             let isAsked: Bool = !Invocation.current.ownsProcess && Invocation.current.ask != nil
             return try request(.snapshot, of: peer, consent("Make it?", isDryRun: false, isConfirmed: !isAsked))
+        }
+        if ifFirst {
+            let local = try own.resolved()
+            guard try KeptSnapshots.isFirstDue(file: local.file, selfID: local.id, local.client) else { return }
         }
         let result = try list ? KeptSnapshots.list(own.targetOfGroup().client()) : make()
         try target.print(target.output.text(table: result.text, document: result.document, tsv: result.tsv))

@@ -54,7 +54,7 @@ struct InstallTests {
         try await TemporaryDirectory.with { directory in
             try await make("install", "DESTDIR=\(directory.path)", "PREFIX=/usr", "PROGRAM=/bin/true")
             let programs: Set = [
-                "usr/bin/prodha", "usr/share/prodha/notify-webhook",
+                "usr/bin/prodha", "usr/share/prodha/notify-webhook", "usr/share/prodha/timers-notice",
                 "usr/lib/systemd/system-generators/prodha-generator",
             ]
             var wanted = programs
@@ -88,6 +88,29 @@ struct InstallTests {
             try await make("uninstall", "DESTDIR=\(directory.path)", "PREFIX=/usr", "PROGRAM=/bin/true")
             #expect(try files(under: directory).isEmpty)
             #expect(!FileManager.default.fileExists(atPath: directory.appending(path: "usr/share/doc/prodha").path))
+        }
+    }
+
+    @Test func anUpgradedMachineWithANodeosIsToldOnceOfTheTimersThatItLacks() async throws {
+        let machine: String = """
+            mkdir -p etc/prodha/wax etc/prodha/witness etc/systemd/system/multi-user.target.wants
+            echo 'nodeos:' > etc/prodha/group.yaml; echo '{"nodeos": {}}' > etc/prodha/wax/group.json
+            echo '# nodeos: none' > etc/prodha/witness/group.yaml
+            cd etc/systemd/system; mkdir timers.target.wants; ln -s /unit timers.target.wants/prodha-snapshot@2.timer
+            for name in 2 wax witness; do ln -s /unit multi-user.target.wants/prodha@$name.service; done
+            """
+        try await TemporaryDirectory.with { directory in
+            let made: Finished = try await Finished.running(["/bin/sh", "-ec", machine], in: directory)
+            try #require(made.ending == .exit(0), "\(made)")
+            let notice: [String] = [
+                "/usr/bin/env", "DESTDIR=\(directory.path)", project.appending(path: "Packaging/timers-notice").path,
+            ]
+            let first: Finished = try await Finished.running(notice, in: directory)
+            let command: String =
+                "systemctl enable --now prodha-reinit@2.timer prodha-snapshot@wax.timer prodha-reinit@wax.timer\n"
+            #expect(first.output.hasSuffix(command), "\(first)")
+            let second: Finished = try await Finished.running(notice, in: directory)
+            #expect(second.ending == .exit(0) && second.everything.isEmpty, "\(second)")
         }
     }
 

@@ -30,7 +30,7 @@ SECTIONS = {
 TAKE_OVER = ('4. Start the witness and the backup', '5. Let the group wait for the producer', '6. Restart the producer')
 ONLY_FIRST_DAY = (
     '1. Make the files', '2. Register the finalizer keys', '3. Switch off the failover script', '7. Check the group',
-    '8. Keep snapshots', 'Go back')
+    'Go back')
 # What differs from run to run. How many peers are up does not.
 MASKS = [
     (r'PUB_BLS_[\w-]*', 'KEY'), (r'\bv\d+\.\d+\.\d+\S*', 'VERSION'), (r'\b\d+(\.\d+)? (ms|s|min)\b', 'TIME'),

@@ -255,8 +255,8 @@ class Reader(PageReader):
     def places(self, machine):
         first, others = self.machines[:1], self.machines[1:]
         return {
-            'In the folder above prodha-setup': [self.outside], 'On one of them': self.west[:1],
-            **dict.fromkeys(['On all machines of the new region', 'On each machine of the new region that has a nodeos'], self.west),
+            'In the folder above prodha-setup': [self.outside],
+            'On all machines of the new region': self.west,
             **dict.fromkeys(['On each machine', 'On all machines'], self.machines),
             **dict.fromkeys(['On the new machine', 'On the old machine', 'On that machine'], (machine,)),
             **dict.fromkeys(

@@ -39,6 +39,10 @@ public enum FailureCause: Hashable, Sendable {
     case noRoom
     /// No snapshot can be made or used.
     case noSnapshot
+    /// Only the leader's nodeos could make a snapshot.
+    case onlyLeader
+    /// A restore would move a block log aside that may be the only one with its blocks.
+    case onlyBlockLog
     /// The chain is another one than the region's, or it is not known.
     case chainUnproved
     /// A restore would give up blocks that nothing else has, or that must stay.
@@ -93,7 +97,7 @@ public enum FailureCause: Hashable, Sendable {
         case .outputFailed: "output_failed"
         case .benchFailed: "bench_failed"
         case .noAnswer, .planOutdated, .regionsObject, .neededByGroup, .keyNeeded, .otherWork, .noRoom, .noSnapshot,
-            .chainUnproved, .blocksNeeded, .cannotRestartNodeos, .files:
+            .onlyLeader, .onlyBlockLog, .chainUnproved, .blocksNeeded, .cannotRestartNodeos, .files:
             nil
         }
     }

@@ -17,6 +17,10 @@ struct SetupStep: Hashable, Sendable, Codable {
     var lines: [String] { text + ShellCommand.lines(commands.map(ShellCommand.init(stringLiteral:))) }
 }
 
+extension ShellCommand {
+    static func enabling(_ units: [String]) -> Self { units.reduce("systemctl enable --now") { "\($0) \($1)" } }
+}
+
 /// The commands that put the archives of `prodha setup` to work, in an order that keeps the chain going.
 struct InstallationSteps {
     /// The machine whose plain nodeos produces now.
@@ -66,7 +70,7 @@ struct InstallationSteps {
             commands += service.install("\(plan.folder)/nodeos.ini")
             commands += service.restart(after: wait)
         }
-        commands.append("systemctl enable --now \(plan.unit)")
+        commands.append(.enabling([plan.unit] + (service == nil ? [] : plan.timers(of: machine))))
         if let replaced {
             commands.append(
                 "prodha member replace \(replaced) \(machine.id) \(machine.address)\(machine.memberOptions)\(plan.configOption)"

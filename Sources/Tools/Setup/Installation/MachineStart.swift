@@ -49,7 +49,9 @@ public struct MachineStart {
 
     public func run(isDryRun: Bool = false) throws(CommandError) -> SetupReport {
         try ArchiveInstallation.requireWritable(root)
-        let unit = GroupPlan(regions: [], name: archive.groupName).instance(of: archive.machine)
+        let plan: GroupPlan = GroupPlan(regions: [], name: archive.groupName)
+        let unit: String = plan.instance(of: archive.machine)
+        let timers: [String] = archive.hasNodeos ? plan.timers(of: archive.machine) : []
         // The unit is enabled last. From then on nodeos may produce for the group, and must not be restarted here.
         let isFinished = isBehindItsGate ? try MachineShell.succeeds("systemctl is-enabled --quiet \(unit)") : false
         let change = isFinished ? nil : try plannedChange()
@@ -57,11 +59,16 @@ public struct MachineStart {
         if let change { choices.user = change.service.user }
         var report = try ArchiveInstallation.run(path, choices, in: root, isDryRun: isDryRun, precedesCopy: !isFinished)
         if isFinished, !isDryRun { try recordRestartCommand(&report, started: []) }
+        var units: [String] = [unit] + timers
         if isFinished, try MachineShell.succeeds("systemctl is-active --quiet \(unit)") {
             report.summary.append("\(unit) runs already")
-            return report
+            units = []
+            for timer in timers where try !MachineShell.succeeds("systemctl is-enabled --quiet \(timer)") {
+                units.append(timer)
+            }
+            if units.isEmpty { return report }
         }
-        let enable: [ShellCommand] = ["systemctl enable --now \(unit)"]
+        let enable: [ShellCommand] = [.enabling(units)]
         report.isChanged = true
         if let warning = change?.commands.warning {
             report.notes.append(SetupNote(.warning, at: SourcePlace(file: path), warning))
@@ -93,7 +100,8 @@ public struct MachineStart {
             try recordRestartCommand(&report, started: nodeos.processes())
         }
         try MachineShell.run(enable)
-        report.summary.append("started \(unit)")
+        if units.contains(unit) { report.summary.append("started \(unit)") }
+        if !timers.isEmpty { report.summary.append("snapshots and the automatic restore of nodeos are on") }
         return report
     }
 

@@ -195,7 +195,7 @@ package struct NodeosService: Hashable, Sendable, Codable {
         }
     }
 
-    private static func systemctl(of owner: String?) -> ShellCommand {
+    static func systemctl(of owner: String?) -> ShellCommand {
         owner.map { "systemctl --user -M \($0)@" } ?? "systemctl"
     }
     private static func unit(_ name: String?) -> ShellCommand { name.map { "\($0)" } ?? #""${NODEOS_UNIT:?}""# }

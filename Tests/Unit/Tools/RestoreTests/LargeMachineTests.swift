@@ -71,6 +71,16 @@ private func layout(_ lines: String...) -> NodeosLayout {
         #expect(throws: CommandError.self) { try room.decide() }
     }
 
+    @Test func theAutomaticRestoreLeavesNoWorthlessStateOnTheDiskAndDeletesNoOther() throws {
+        let large: DiskRoom = disk(1, free: 400, of: 500)
+        var room: RestoreRoom = RestoreRoom(
+            work: ("/data", large), state: ("/data", large), limit: .usual, snapshotBytes: gibibyte,
+            newStateBytes: gibibyte, oldStateBytes: gibibyte, isOldStateWorthless: true, isAutomatic: true)
+        #expect(try room.decide() == .deleted)
+        room.isOldStateWorthless = false
+        #expect(try room.decide() == .movedAside)
+    }
+
     @Test func theFirstSnapshotMayBeAsLargeAsTheStateAndLaterOnesGrowWithIt() {
         var attempt = SnapshotAttempt(after: nil, at: .now)
         #expect(attempt.estimate(forState: 1000, isHopeful: false) == 1000)

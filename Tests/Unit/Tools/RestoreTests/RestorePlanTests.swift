@@ -266,16 +266,29 @@ extension RestoreRefusal {
         #expect(refusal(facts) == .noSnapshot([:], .obstacles(["production is paused"])))
     }
 
-    @Test func theAutomaticRestoreTriesOnceAndOnlyIfNodeosCannotStart() {
-        for state in [StateDatabase.dirty, .missing, .unusable(because: "")] {
-            #expect(AutomaticReinit.isDue(state: state, isInMaintenance: false, mark: nil))
-            #expect(AutomaticReinit.isDue(state: state, isInMaintenance: false, mark: .refused))
-            #expect(!AutomaticReinit.isDue(state: state, isInMaintenance: false, mark: .tried))
-            #expect(!AutomaticReinit.isDue(state: state, isInMaintenance: true, mark: nil))
+    @Test func theAutomaticRestoreYieldsToAnOperatorWhoHasBegunMeanwhile() throws {
+        let automatic: RestorePlan.Consent = .init(isAutomatic: true)
+        var facts: RestoreFacts = facts()
+        facts.offers = [offer(880)]
+        #expect(try plan(facts, automatic).blockLog == .kept)
+        for nodeos in [RestoreFacts.Nodeos.faulty("it replays"), .ended(.inUse), .ended(.clean)] {
+            var changed: RestoreFacts = facts
+            changed.nodeos = nodeos
+            #expect(refusal(changed, automatic) == .operatorIsAtWork)
+            #expect(refusal(changed) == nil)
         }
-        for state in [StateDatabase.clean, .inUse] {
-            #expect(!AutomaticReinit.isDue(state: state, isInMaintenance: false, mark: nil))
-        }
+        facts.isInMaintenance = true
+        #expect(refusal(facts, automatic) == .operatorIsAtWork)
+        #expect(refusal(facts) == nil)
+    }
+
+    @Test(arguments: [false, true])
+    func theAutomaticRestoreKeepsTheOnlyLogWithTheOldestBlocks(isAmongOthers: Bool) throws {
+        let automatic: RestorePlan.Consent = .init(isAutomatic: true)
+        var (only, copied): (RestoreFacts, RestoreFacts) = (facts(inNodeos: 700...1000), facts())
+        (only.isAmongOthers, copied.isAmongOthers) = (isAmongOthers, isAmongOthers)
+        #expect(refusal(only, automatic)?.error.cause == .onlyBlockLog)
+        #expect(try plan(copied, automatic).blockLog != .kept)
     }
 
     @Test func theLogOfANodeosThatHasOnlyBegunAChainIsMovedAsideWithoutConsent() throws {

@@ -148,7 +148,8 @@ import Testing
         }
         #expect(changes == [nil, true, true, false])
         #expect(
-            try scratch.read("systemctl.log") == "stop n\nstop n\nreset-failed n\nrestart n\nenable --now prodha@2\n")
+            try scratch.read("systemctl.log") == "stop n\nstop n\nreset-failed n\nrestart n\n"
+                + "enable --now prodha@2 prodha-snapshot@2.timer prodha-reinit@2.timer\n")
         #expect(
             try scratch.read("config.ini") == scratch.read("nodeos.ini") && scratch.read("config.ini.~1~") == producer)
     }

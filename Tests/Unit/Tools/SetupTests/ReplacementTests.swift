@@ -76,7 +76,8 @@ extension RunningGroup {
         #expect(report.steps.compactMap(\.host) == ["192.0.2.4", "192.0.2.3"])
         let commands: [String] = report.steps.flatMap(\.commands)
         #expect(commands.contains("sudo cat \(folder.path)/east-4.tar | ssh 192.0.2.4 'umask 077; cat > east-4.tar'"))
-        #expect(commands.contains("systemctl enable --now prodha\(name.map { "@\($0)" } ?? "")"))
+        let timers: String = "prodha-snapshot@\(name ?? "4").timer prodha-reinit@\(name ?? "4").timer"
+        #expect(commands.contains("systemctl enable --now prodha\(name.map { "@\($0)" } ?? "") \(timers)"))
         // Without a script of nodeos there is no --start, which would remove the old member.
         #expect(commands.contains { $0.hasPrefix("prodha member replace 3 4 192.0.2.4:") })
         // The old member may lead, so the new one must dial it. A reinstalled one must not admit it.

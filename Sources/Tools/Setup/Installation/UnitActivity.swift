@@ -1,0 +1,39 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import Vocabulary
+
+/// What systemd knows about the end of a nodeos.
+package enum UnitActivity: Sendable {
+    /// Somebody has stopped or masked the unit. systemd may have killed nodeos for taking too long.
+    case stopped
+    /// The unit was started, and nodeos has crashed or has refused to start.
+    case failed
+    /// No known unit runs nodeos, or the unit shows neither.
+    case unknown
+
+    static let properties: ShellCommand =
+        "LoadState,ActiveState,SubState,Result,InactiveEnterTimestampMonotonic"
+
+    /// - Parameter shown: the answer of `systemctl show` for `properties`.
+    init(shown: String) {
+        let settings: [SystemdUnit.Setting] = SystemdUnit.settings(in: shown)
+        func value(_ name: String) -> String? { settings.first { $0.name == name }?.value }
+        // A unit that has not run in this boot is inactive, too.
+        let hasRun: Bool = value("InactiveEnterTimestampMonotonic") ?? "0" != "0"
+        if value("LoadState") == "masked" || value("Result") == "timeout" || value("ActiveState") == "deactivating"
+            || value("ActiveState") == "inactive" && hasRun
+        {
+            self = .stopped
+        } else {
+            self = value("ActiveState") == "failed" || value("SubState") == "auto-restart" ? .failed : .unknown
+        }
+    }
+}
+
+extension PeerFiles {
+    package var unitActivity: UnitActivity {
+        guard case .unit(let name?, let owner)? = service?.manager else { return .unknown }
+        let show: ShellCommand = "\(NodeosService.systemctl(of: owner)) show -p \(UnitActivity.properties) \(name)"
+        return UnitActivity(shown: MachineShell.output(of: "\(show) 2> /dev/null") ?? "")
+    }
+}
