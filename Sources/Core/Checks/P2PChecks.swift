@@ -58,11 +58,13 @@ extension Check {
             let lost = down + p2p.peers.filter { facts.peers(at: $0.address).isEmpty }
             let sources = lost.isEmpty ? ["the nodes that dial in"] : lost.map { facts.sharedForm(of: $0.address) }
             guard !down.isEmpty else { return .failed(Symptom(.its, text, severity: severity).from(sources)) }
-            let machines = down.map { facts.otherPeers(at: $0.address) }
+            // If none is left, the remedy refers to the findings of the other regions.
+            let unexplained: [StatusDocument.P2P.Peer] = down.filter { !facts.isGateOfDeadNodeosElsewhere($0.address) }
+            let machines = unexplained.map { facts.otherPeers(at: $0.address) }
             return .failed(
                 Symptom(
                     .its, "\(text): it cannot link to \(listing(down))",
-                    remedy: chain.areOfOtherChains(down)
+                    remedy: chain.areOfOtherChains(unexplained)
                         ? otherChainRemedy
                         : "start the listed nodes, repair the network to them, or raise max-clients of one that closes the link; or add others to nodeos.p2p.peers, with: prodha config edit",
                     severity: severity, involving: machines.contains([]) ? [] : Array(machines.joined())
@@ -200,15 +202,23 @@ extension CheckInput {
     /// The other region has the finding for that nodeos, and its gate takes no links without it.
     fileprivate func isGateOfDeadNodeosElsewhere(_ address: String) -> Bool {
         regions.dropFirst().contains { other in
-            let onMachine: [Int] = other.peers(at: address, calledBy: self)
-            let listening: [Int] = onMachine.filter { peer in
-                other.status(of: peer)?.nodeos?.p2p?.ports?.contains { address.hasSuffix(":\($0)") } == true
-            }
+            let listening: [Int] = other.peers(listeningAt: address, calledBy: self)
             // Behind a port forwarding, only the machine tells whose gate it is.
-            let owners: [Int] = listening.isEmpty && peers(at: address).isEmpty ? onMachine : listening
+            let owners: [Int] =
+                listening.isEmpty && peers(at: address).isEmpty ? other.peers(at: address, calledBy: self) : listening
             return !owners.isEmpty && owners.allSatisfy { other.status(of: $0)?.nodeos?.reachable == false }
         }
     }
 
-    fileprivate func otherPeers(at address: String) -> [Int] { peers(at: address).filter { $0 != status.peer.id } }
+    private func peers(listeningAt address: String, calledBy caller: CheckInput? = nil) -> [Int] {
+        peers(at: address, calledBy: caller).filter { peer in
+            status(of: peer)?.nodeos?.p2p?.ports?.contains { address.hasSuffix(":\($0)") } == true
+        }
+    }
+
+    /// The peer whose gate has this address, or else those on its machine.
+    fileprivate func otherPeers(at address: String) -> [Int] {
+        let listening: [Int] = peers(listeningAt: address)
+        return (listening.isEmpty ? peers(at: address) : listening).filter { $0 != status.peer.id }
+    }
 }

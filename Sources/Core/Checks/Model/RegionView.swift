@@ -60,7 +60,8 @@ extension RegionView {
     }
 
     private func symptom(of readiness: SwitchReadiness) -> Symptom? {
-        let refusals: [Finding] = readiness.refusals
+        // Peers that this command cannot read have a finding of their own, and may well be ready.
+        let refusals: [Finding] = readiness.refusals.filter { ![.denied, .outdated].contains($0.check) }
         // An open switch is a finding already, and so is a silent region that produces.
         guard openSwitch == nil, !refusals.isEmpty else { return nil }
         if !surroundings.silentRegions.isEmpty, refusals.allSatisfy({ $0.check == .blocksArrive }) { return nil }

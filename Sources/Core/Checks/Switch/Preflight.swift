@@ -376,6 +376,11 @@ public struct Preflight: Sendable {
 
     private mutating func checkLeader(_ region: RegionView) {
         let remedy = "see which of its peers are down or cannot reach each other: prodha status"
+        if let leader = region.peers.first(where: \.isLeader), leader.report.failure?.isDenial == true {
+            return add(
+                .denied, region, "\(leader.name) leads \(region.label) and refuses the token",
+                PeerFailure.remedyForDenial)
+        }
         guard let leader = region.leader, leader.isSelfDeclared else {
             return add(.noLeader, region, "no peer of \(region.label) says that it leads", remedy)
         }

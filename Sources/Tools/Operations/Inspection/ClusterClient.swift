@@ -202,14 +202,16 @@ public final class ClusterClient: Sendable {
         }
 
         // A promise keeps its first result, so whichever of the three triggers comes first starts the relayed request.
-        let startRelay = eventLoop.makePromise(of: Void.self)
+        // The result is the region that the relay must be in, if any.
+        let startRelay = eventLoop.makePromise(of: String?.self)
         let direct = status(of: target, timeoutMS, via: router.sendDirectly)
         router.track(direct)
-        if router.prefersRelay(target) { startRelay.succeed() }
-        eventLoop.scheduleTask(in: Self.relayDelay) { startRelay.succeed() }
+        if router.prefersRelay(target) { startRelay.succeed(nil) }
+        eventLoop.scheduleTask(in: Self.relayDelay) { startRelay.succeed(nil) }
         direct.assumeIsolated().whenSuccess { report in
             accept(report, isRelayed: false)
-            startRelay.succeed()
+            // A relay of its own region vouches for the caller. Any other passes on the token that was just refused.
+            startRelay.succeed(report.failure?.isDenial == true ? target.region : nil)
         }
         startRelay.futureResult.assumeIsolated().flatMap(router.waitForRelay).whenSuccess {
             guard !isAnswered else { return }

@@ -39,7 +39,9 @@ extension ClusterView {
     private func sentence(_ detail: Detail) -> String {
         let open = regions.contains { $0.openSwitch != nil } ? ["a switch has not ended"] : []
         let idle = isAllStandby ? ["no region is active, so nothing produces"] : []
-        let shown = regions.filter { detail < .gravest || verdict == .well || $0.verdict != .well }
+        let isCritical: (RegionView) -> Bool = { $0.findings.complaints.first?.impact == .critical }
+        let ordered: [RegionView] = regions.filter(isCritical) + regions.filter { !isCritical($0) }
+        let shown = ordered.filter { detail < .gravest || verdict == .well || $0.verdict != .well }
         return detail.sentence(
             alarms: alarms + regions.flatMap(\.alarms), shown.map { $0.summary(detail) } + open + idle)
     }

@@ -32,7 +32,7 @@ final class PeerRouter {
     private var relayed: [PeerTarget] = []
     /// The number of direct status requests in flight. Each may find a relay.
     private var probes = 0
-    private var waiting: [EventLoopPromise<Void>] = []
+    private var waiting: [(region: String?, promise: EventLoopPromise<Void>)] = []
 
     init(credentials: Credentials, eventLoop: any EventLoop) {
         self.eventLoop = eventLoop
@@ -62,19 +62,23 @@ final class PeerRouter {
             } else {
                 relays.removeAll { $0.api == report.target.api }
             }
-            guard probes == 0 || !relays.isEmpty else { return }
-            let promises = waiting
-            waiting = []
-            for promise in promises { promise.succeed() }
+            let served: [EventLoopPromise<Void>] = waiting.filter { isSearchOver(in: $0.region) }.map(\.promise)
+            waiting.removeAll { isSearchOver(in: $0.region) }
+            for promise in served { promise.succeed() }
         }
     }
 
-    /// Completes when there is a relay, or when all probes have failed.
-    func waitForRelay() -> EventLoopFuture<Void> {
-        guard relays.isEmpty, probes > 0 else { return eventLoop.makeSucceededVoidFuture() }
+    /// Completes when there is a relay, or when all probes have ended.
+    /// - Parameter region: nil if a relay of any region will do.
+    func waitForRelay(in region: String?) -> EventLoopFuture<Void> {
+        guard !isSearchOver(in: region) else { return eventLoop.makeSucceededVoidFuture() }
         let promise = eventLoop.makePromise(of: Void.self)
-        waiting.append(promise)
+        waiting.append((region, promise))
         return promise.futureResult
+    }
+
+    private func isSearchOver(in region: String?) -> Bool {
+        probes == 0 || relays.contains { region == nil || $0.region == region }
     }
 
     // MARK: - Sending

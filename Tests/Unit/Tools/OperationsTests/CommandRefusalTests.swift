@@ -52,6 +52,16 @@ import Vocabulary
         #expect(result.message == "nothing was done: peer 3 could not take over: its nodeos does not answer")
     }
 
+    @Test func aRefusedTransferToAnyPeerNamesTheFaultOfEach() async throws {
+        var statuses = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.withNodeos)
+        for index in [0, 2] { statuses[index].nodeos?.reachable = false }
+        let refusal = ErrorDocument(.transferRefused)
+        let result = try await result(statuses: statuses, respond: { _, _ in .json(.conflict, refusal.json()) }) {
+            $0.transfer(request)
+        }
+        #expect(result.message.hasSuffix("peer 1: its nodeos does not answer; peer 3: its nodeos does not answer"))
+    }
+
     @Test func aSettingIsNotChangedUntilEachPeerThatAnswersHasCheckedIt() async throws {
         let paths = NIOLockedValueBox<[String]>([])
         let respond: @Sendable (Int, String) -> Response = { peer, path in

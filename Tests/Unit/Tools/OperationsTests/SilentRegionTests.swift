@@ -91,6 +91,24 @@ import Vocabulary
         #expect(view(reports).regions[1].findings.contains { $0.check.name == "p2p_peers" } == !isDead)
     }
 
+    @Test func aRefusedTokenIsOneFindingAndNoOutage() throws {
+        let denial = PeerFailure.httpError(status: 401, name: "unauthorized", message: "")
+        var ofLeader = TwoRegions()
+        ofLeader.silent["east"] = [try #require(ofLeader.view.regions[0].leader?.id): denial]
+        for regions in [ofLeader, lose("east", heard: 300, by: denial)] {
+            #expect(regions.view.regions.flatMap(\.findings.complaints).count == 1, "\(screen(regions))")
+            #expect(
+                !screen(regions).contains("0 of 3 up") && !screen(regions).contains("are down"), "\(screen(regions))")
+        }
+    }
+
+    @Test func theHeadlineBeginsWithTheRegionThatLosesBlocks() {
+        var regions = TwoRegions()
+        regions.eachOfEast { ($0.can, $0.reason) = (false, .noQuorum) }
+        #expect(view(regions.reports.reversed()).headline.hasPrefix("east"))
+        #expect(view(TwoRegions().reports.reversed()).headline.hasPrefix("west"))
+    }
+
     @Test func theHeadlineKeepsTheCause() {
         var regions = lose("east")
         regions.eachOfWest { peer in

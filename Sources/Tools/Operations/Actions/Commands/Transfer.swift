@@ -22,10 +22,18 @@ extension RegionView {
         return known.name
     }
 
-    /// The leader knows only that another peer has a fault. That peer's own status says which.
-    fileprivate func fault(ofSuccessor id: Int?) -> String? {
-        guard let id, let peer = peers.first(where: { $0.id == id }), peer.status != nil else { return nil }
-        return results(of: peer).obstacleToLeading.map { "peer \(id) could not take over: \($0.text)" }
+    /// The leader knows only that another peer has a fault. That peer's own status says which. Nil unless the statuses
+    /// explain why none of the requested peers can lead.
+    fileprivate func refusal(of request: TransferRequest) -> String? {
+        let candidates: [PeerView] = peers.filter { peer in
+            !peer.isLeader && request.to ?? peer.id == peer.id && request.site ?? peer.site == peer.site
+        }
+        let obstacles: [String] = candidates.compactMap { peer in
+            obstacleToLeading(peer).map { request.to == nil ? "\(peer.name): \($0)" : $0 }
+        }
+        guard !obstacles.isEmpty, obstacles.count == candidates.count else { return nil }
+        let subject: String = request.to.map { "peer \($0) could not" } ?? "no peer could"
+        return "\(subject) take over: \(obstacles.joined(separator: "; "))"
     }
 }
 
@@ -40,7 +48,7 @@ extension OperationRunner {
             try attempt.waitForEndOfTurn()
             let reply: PeerReply = try attempt.post(Endpoints.transfer, change)
             if reply.cause == .peerError(.transferRefused) {
-                throw CommandError.refused(reply.cause, region.fault(ofSuccessor: change.to) ?? reply.text)
+                throw CommandError.refused(reply.cause, region.refusal(of: change) ?? reply.text)
             }
             let answer: TransferDocument = try attempt.answer(in: reply)
 
