@@ -46,6 +46,7 @@ extension PeerFixture {
         evidence.disk = .init(freeBytes: 500 << 30, totalBytes: 1000 << 30, path: "/var/lib/prodha")
         (evidence.file, evidence.services) = ("/etc/prodha/group.yaml", [])
         evidence.stopLimit = StopLimit(unit: "nodeos", timeoutMS: 90_000)
+        evidence.writeMS = 2
         status.evidence = evidence
         return status
     }
