@@ -302,7 +302,8 @@ extension RestoreRefusal {
 
 @Suite struct ConfirmedPlanTests {
     @Test func aRestoreThatReplacesMoreThanTheConfirmedPlanIsRefused() throws {
-        let confirmed: RestorePlan = try plan(facts())
+        var confirmed: RestorePlan = try plan(facts())
+        confirmed.blockLog = .kept
         var later: RestorePlan = confirmed
         try later.requireConsent(toLose: confirmed.losses)
         later.blockLog = .replaced(because: "it is damaged")
