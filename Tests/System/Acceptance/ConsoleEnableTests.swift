@@ -40,7 +40,7 @@ extension Acceptance {
                 let session = try await ConsoleSession.start(cluster)
                 try await session.prompt { $0.state == "ok" && !$0.isEnabled }
                 let index = try await leader.status()["raft.commit_index"]
-                for command in Self.changes + ["pau", "res"] {
+                for command in Self.changes + ["pau", "resu"] {
                     let refused = try await session.run(command)
                     #expect(refused.contains { $0.contains("read-only: enable first") }, "\(command): \(refused)")
                 }
