@@ -6,7 +6,8 @@ import POSIX
 /// The directory of one peer's data. Only one process at a time can use it.
 public final class DataDirectory {
     public let path: String
-    private let lock: CInt
+    /// Nil for a reader of a directory that no peer has used, such as `former`.
+    private let lock: CInt?
 
     public var databasePath: String { path + "/prodha.db" }
 
@@ -26,7 +27,20 @@ public final class DataDirectory {
         lock = descriptor
     }
 
+    /// Keeps a peer from starting as long as this object exists, and creates nothing.
+    init(reading path: String) throws(StoreError) {
+        let descriptor: CInt = open(path + "/lock", O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 || errno == ENOENT else { throw .fromErrno(path + "/lock") }
+        if descriptor >= 0, flock(descriptor, LOCK_SH | LOCK_NB) != 0 {
+            close(descriptor)
+            throw .inUse(directory: path)
+        }
+        self.path = path
+        lock = descriptor >= 0 ? descriptor : nil
+    }
+
     deinit {
+        guard let lock else { return }
         // A child process shares the lock until it calls exec.
         flock(lock, LOCK_UN)
         close(lock)

@@ -36,6 +36,27 @@ final class Database {
         sqlite3_file_control(handle, nil, SQLITE_FCNTL_PERSIST_WAL, &keep)
     }
 
+    /// Opens the files of a stopped peer so that none is changed or created. The caller holds the directory's lock, and sets
+    /// the locking mode `EXCLUSIVE`, in which SQLite indexes the write-ahead log in memory.
+    init(reading path: String) throws(StoreError) {
+        self.path = path
+        guard access(path, R_OK) == 0 else { throw .fromErrno(path) }
+        let hasLog: Bool = try File(path + "-wal", vfs: nil, writable: false) != nil
+        // SQLite would delete the log of such a file.
+        if hasLog, try File(path, vfs: nil, writable: false)?.size() ?? 0 <= 1 {
+            throw .damaged(path: path, reason: "it is empty or missing, but \(path)-wal is not")
+        }
+        // `immutable` ignores the log, and so creates none. `unix-none` takes no lock, which a read-only file would refuse.
+        let escaped: String = path.utf8.map { "%" + ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        let uri: String = "file:\(escaped)?" + (hasLog ? "vfs=unix-none" : "immutable=1")
+        let flags: CInt = SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE
+        guard sqlite3_open_v2(uri, &handle, flags, nil) == SQLITE_OK else {
+            let reason: String = handle.map { String(cString: sqlite3_errmsg($0)) } ?? "out of memory"
+            throw .cannotOpen(path: path, reason: reason)
+        }
+        csqlite_close_without_checkpoint(handle)
+    }
+
     deinit {
         // Closing a database makes a checkpoint with a sync. A failed sync must not be repeated.
         if fatalFailure != nil { csqlite_close_without_checkpoint(handle) }

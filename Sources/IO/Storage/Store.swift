@@ -72,15 +72,13 @@ public final class Store {
         try self.init(try Database(path: path, vfs: vfs), nil, shape)
     }
 
-    /// Reads the data of a stopped peer from a copy, so that the data itself does not change. Damage is reported when
-    /// it is read.
-    public convenience init(copyOf directory: String) throws(StoreError) {
-        let copy = try StoreCopy(of: directory)
-        try self.init(try Database(path: copy.databasePath), nil, nil)
-        // The open files stay readable.
-        copy.remove()
+    /// Reads the data of a stopped peer in place, and changes nothing. Damage is reported when it is read.
+    public convenience init(reading path: String) throws(StoreError) {
+        let directory: DataDirectory = try DataDirectory(reading: path)
+        try self.init(try Database(reading: directory.databasePath), directory, nil)
     }
 
+    /// - Parameter shape: nil for a store that is only read.
     private init(
         _ database: Database, _ directory: DataDirectory?, _ shape: GroupShape?, format: Int = Store.currentFormat
     ) throws(StoreError) {
@@ -92,19 +90,12 @@ public final class Store {
             PRAGMA page_size=4096; PRAGMA locking_mode=EXCLUSIVE; PRAGMA temp_store=MEMORY; PRAGMA cache_size=-1024;
             PRAGMA secure_delete=OFF;
             """)
-        var mode = ""
-        try database.query("PRAGMA journal_mode=WAL") { row in
-            mode = row.text(0)
-            return true
-        }
-        guard mode == "wal" else { throw .cannotOpen(path: database.path, reason: "it has no write-ahead log") }
-        try database.execute(
-            "PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0; PRAGMA journal_size_limit=-1;")
-        try Self.makeTables(database, format: format)
         if let shape {
+            try Self.prepareForWriting(database, format: format)
             peer = try PeerRow(database)
             changedShape = try Self.check(shape, database)
         } else {
+            try Self.checkFormat(database, known: format)
             // The log may be sound although this row is damaged.
             peer = (try? PeerRow(database)) ?? PeerRow()
             changedShape = nil
@@ -123,10 +114,23 @@ public final class Store {
             base_term = ?7, flag = ?8, edit_flag = ?9, edit_epoch = ?10, writes = ?11, sum = ?12
             """)
         setSnapshot = try database.prepare("INSERT OR REPLACE INTO snapshot VALUES (1, ?1, ?2, ?3, ?4, ?5)")
+        guard shape != nil else { return }
         database.watchLog()
         // The log may end with a part of a failed transaction. If the next one fails in the same place, the two parts
         // could form a complete transaction. After a checkpoint, the log starts from its beginning.
         try checkpoint(at: 0)
+    }
+
+    private static func prepareForWriting(_ database: Database, format: Int) throws(StoreError) {
+        var mode = ""
+        try database.query("PRAGMA journal_mode=WAL") { row in
+            mode = row.text(0)
+            return true
+        }
+        guard mode == "wal" else { throw .cannotOpen(path: database.path, reason: "it has no write-ahead log") }
+        try database.execute(
+            "PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0; PRAGMA journal_size_limit=-1;")
+        try makeTables(database, format: format)
     }
 
     /// The last column is the checksum of those before it.

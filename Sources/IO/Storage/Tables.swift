@@ -20,21 +20,28 @@ extension Store {
     static let watermarkColumns: String =
         "one INTEGER PRIMARY KEY CHECK (one = 1), sum INTEGER NOT NULL, peers BLOB NOT NULL"
 
-    static func makeTables(_ database: Database, format: Int = currentFormat) throws(StoreError) {
+    /// - Returns: the stored format, or nil for a new database.
+    @discardableResult
+    static func checkFormat(_ database: Database, known format: Int) throws(StoreError) -> Int? {
         let sql = "SELECT user_version, EXISTS (SELECT 1 FROM sqlite_schema) FROM pragma_user_version"
         let (found, hasTables) = try database.firstRow(sql) { ($0.signed(0) ?? 0, $0.number(1) != 0) } ?? (0, false)
         guard found <= format else {
             throw .newerFormat(path: database.path, found: Int(found), known: format)
         }
-        if found >= oldestFormat {
+        if found >= oldestFormat { return Int(found) }
+        guard found == 0 && !hasTables else {
+            let known = "this version of prodha knows formats \(oldestFormat) to \(format)"
+            throw .damaged(path: database.path, reason: "it has format \(found); \(known)")
+        }
+        return nil
+    }
+
+    static func makeTables(_ database: Database, format: Int = currentFormat) throws(StoreError) {
+        if let found = try checkFormat(database, known: format) {
             guard found < format else { return }
             return try database.transaction { () throws(StoreError) in
                 try database.execute("PRAGMA user_version = \(format)")
             }
-        }
-        guard found == 0 && !hasTables else {
-            let known = "this version of prodha knows formats \(oldestFormat) to \(format)"
-            throw .damaged(path: database.path, reason: "it has format \(found); \(known)")
         }
         try database.transaction { () throws(StoreError) in
             // `sum` is a checksum of the columns before it. `payload` stands last because it may be large.

@@ -83,6 +83,9 @@ extension Acceptance {
                 let kept = try entries(dead.output)
                 try #require(kept.count >= all.count - 1 && kept.starts(with: all.prefix(kept.count)), "\(dead)")
                 try #require(try files(peer.dataDirectory) == before, "reading changed the data")
+                let withoutRoom = try await Program.run(
+                    offline, in: cluster.directory, environment: ["TMPDIR": "/nowhere"])
+                try #require(withoutRoom.ending == .exit(0), "\(withoutRoom)")
                 try await peer.startAndServe()
             }
         }

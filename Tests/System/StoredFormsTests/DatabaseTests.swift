@@ -19,7 +19,7 @@ import Testing
             for id in form.peerIDs {
                 let data: URL = folder.appending(path: "d\(id)")
                 let stored: JSON = try #require(form.contents(ofPeer: id)["stored"])
-                let snapshot: Snapshot? = try Store(copyOf: data.path).snapshot()
+                let snapshot: Snapshot? = try Store(reading: data.path).snapshot()
                 let version: JSON? = stored["refusals_version"] ?? stored["snapshot_version"]
                 #expect(snapshot?.state.first.map(Int.init) == version?.int)
                 if let snapshot { #expect(GroupState(snapshot)?.snapshot().state == snapshot.state) }
@@ -60,7 +60,7 @@ import Testing
 
     private func withState(of name: String, _ check: (GroupState) throws -> Void) async throws {
         try await StoredForm(name).withFiles { folder in
-            let snapshot: Snapshot = try #require(try Store(copyOf: folder.appending(path: "d2").path).snapshot())
+            let snapshot: Snapshot = try #require(try Store(reading: folder.appending(path: "d2").path).snapshot())
             try check(try #require(GroupState(snapshot)))
         }
     }

@@ -5,7 +5,7 @@ import Raft
 import ReplicatedState
 import Storage
 
-/// Reads the log of a stopped peer. It works on a copy of the data, so not even crash recovery changes the original.
+/// Reads the log of a stopped peer. It changes nothing, and keeps the peer from starting meanwhile.
 public struct OfflineLog {
     public struct Failure: Error, Sendable {
         public var message: String
@@ -30,7 +30,7 @@ public struct OfflineLog {
 
     /// Fails if the peer is running.
     public init(dataDirectory: String) throws(Failure) {
-        do { store = try Store(copyOf: dataDirectory) } catch { throw Failure(error) }
+        do { store = try Store(reading: dataDirectory) } catch { throw Failure(error) }
         // A damaged snapshot must not keep an operator from reading the entries.
         let state = (try? store.snapshot()).flatMap { GroupState($0) }
         let limit = state.flatMap { $0.lastShownIndex < $0.index ? $0.lastShownIndex : nil }
