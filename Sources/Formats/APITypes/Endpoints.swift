@@ -11,7 +11,8 @@ public enum Endpoints {
     // MARK: - The peer and its group
 
     static let reads: [any AnyEndpoint] = [
-        status, group, members, history, log, events, region, loss, orphanedBlocks, transaction, configuration,
+        status, group, members, history, log, events, timeline, region, loss, orphanedBlocks, transaction,
+        configuration,
         daemonLog,
         metrics, regionRefusals, settings, tokens, regionConfiguration,
     ]
@@ -23,6 +24,7 @@ public enum Endpoints {
     public static let log: ReadEndpoint<LogDocument> = .read("/v1/prodha/log")
     /// Without `once=true`, the answer is a stream.
     public static let events = ReadEndpoint<EventsDocument>([.get], "/v1/prodha/events", needs: .reading)
+    public static let timeline: ReadEndpoint<TimelineDocument> = .read("/v1/prodha/timeline")
     /// Peers of other regions poll this once a second, and have no token for this region.
     public static let region: ReadEndpoint<RegionReportDocument> = .read("/v1/prodha/region", needs: .nothing)
     /// A region that takes over the queue must not execute these messages. It gets only digests and codes.

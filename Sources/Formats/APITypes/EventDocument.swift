@@ -78,11 +78,13 @@ public struct EventType: Word {
     public static let check: Self = "check"
     /// One of the producer's turns is over. One peer sends it for the whole group.
     public static let turn: Self = "turn"
+    /// Leadership has changed because of a fault. One peer sends it for the whole group.
+    public static let failover: Self = "failover"
     /// Events were dropped between the last one that the client received and the next.
     public static let missed: Self = "missed"
 
     public static let known: [Self] = [
         .role, .lease, .commit, .region, .maintenance, .transfer, .peer, .member, .configuration, .nodeos, .check,
-        .turn, .missed,
+        .turn, .failover, .missed,
     ]
 }

@@ -11,9 +11,10 @@ struct BundleCommand: ClientCommand, SessionCommand {
         abstract: "Collect status, logs, metrics and configuration in an archive for support.",
         discussion: """
             Asks all peers at once and writes a compressed tar archive that only its owner can read: the status, what \
-            happened, and from each peer its status, log entries, history, events, metrics, configuration and the \
-            latest lines of its own log. Passwords, tokens and private keys are removed by the peers and again by this \
-            command; blocks and transactions are not in it. `MANIFEST` in it lists all files, with sizes and SHA-256, \
+            happened, the records of losses, and from each peer its status, log entries, history, timeline, metrics, \
+            configuration and the latest lines of its own log. Passwords, tokens and private keys are removed by \
+            the peers and again by this command; blocks and the data of transactions are not in it. \
+            `MANIFEST` in it lists all files, with sizes and SHA-256, \
             and what is missing and why; the list is printed, too. An existing file is never overwritten.
 
             Example:

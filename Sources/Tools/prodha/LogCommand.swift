@@ -56,7 +56,9 @@ struct LogCommand: ClientCommand, SessionCommand {
     @Flag(name: .shortAndLong, help: "Print new entries until ^C, also across leader changes.")
     var follow = false
 
-    @Option(help: ArgumentHelp("The region. Default: that of the file.", valueName: "region"), completion: .regions)
+    @Option(
+        help: ArgumentHelp("The region. Default: that of the file, and with --incident all.", valueName: "region"),
+        completion: .regions)
     var region: String?
 
     @Option(
@@ -69,7 +71,7 @@ struct LogCommand: ClientCommand, SessionCommand {
     @Option(help: ArgumentHelp("Read a stopped peer's data instead.", valueName: "directory"), completion: .directory)
     var dataDir: String?
 
-    @Flag(help: "Merge the events of all peers into one timeline: leaders, leases, operators, links, gaps.")
+    @Flag(help: "Show one timeline of all regions: findings, leaders, restarts, restores, operators, links, gaps.")
     var incident = false
 
     @Option(
@@ -126,10 +128,7 @@ struct LogCommand: ClientCommand, SessionCommand {
 
     private func readOffline(_ directory: String, _ report: inout LogReport) throws {
         let log: OfflineLog
-        let progress = ProgressLine()
-        progress.show("copying \(directory)")
         do {
-            defer { progress.clear() }
             log = try OfflineLog(dataDirectory: directory)
         } catch {
             throw CommandError(

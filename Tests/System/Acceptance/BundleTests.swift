@@ -140,7 +140,7 @@ extension Acceptance {
                     archive.lastPathComponent.wholeMatch(of: /prodha-bundle-default-\d{8}T\d{6}Z\.tar\.gz/) != nil)
                 let contents = try await unpack(archive)
                 let expected =
-                    ["MANIFEST", "default/incident.txt", "status.json", "status.txt", "doctor.json", "doctor.txt"]
+                    ["MANIFEST", "incident.txt", "status.json", "status.txt", "doctor.json", "doctor.txt"]
                     + (1...3).flatMap { id in Self.parts.map { "default/peer-\(id)/\($0)" } }
                 try #require(contents.keys.sorted() == expected.sorted())
                 for (name, bytes) in contents {

@@ -60,7 +60,7 @@ extension Acceptance {
                 own("status group can_produce log block wait_block transaction events members history loss loss/blocks")
             ),
             (.reading, "POST", own("check_block")),
-            (.reading, "GET", own("snapshots")),
+            (.reading, "GET", own("snapshots timeline")),
             (.inspecting, "GET", own("configuration config daemon_log block_id")),
             (.operating, "GET", own("snapshots/content tokens machine")),
             (.operating, "POST", own("machine/request snapshots/create reinit/report")),

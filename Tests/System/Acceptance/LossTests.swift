@@ -120,6 +120,14 @@ extension Acceptance {
                     orphaned.id,
                     id(expired), "token::transfer by carol@active",
                 ] { try #require(text.contains(part), "\(part): \(text)") }
+                let archive: String = east.directory.appending(path: "bundle.tar.gz").path
+                _ = try await Program.run(
+                    ["bundle", "--config", east.peers[0].configurationFile.path, "--file", archive], in: east.directory)
+                for name in ["loss.txt", "loss.json"] {
+                    let bundled: Finished = try await Finished.running(
+                        ["/bin/tar", "-xzOf", archive, "--wildcards", "*/\(name)"], in: east.directory)
+                    try #require(bundled.output.contains(id(expired)), "\(name): \(bundled)")
+                }
                 let listed = try await east.leader().get("/v1/prodha/loss").document()["blocks"]
                 let older = String(describing: try #require(listed))
                 try #require(older.contains(orphaned.id) && older.contains(id(expired)), "\(older)")

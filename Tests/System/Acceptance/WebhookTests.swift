@@ -8,7 +8,7 @@ import Testing
 @testable import Harness
 
 extension Acceptance {
-    /// The events `check` and `turn`, as the packaged `on_change` program posts them to a local receiver.
+    /// The events `check`, `turn` and `failover`, as the packaged `on_change` program posts them to a local receiver.
     @Suite struct WebhookTests {
         private let program = Repository.root.appending(path: "Packaging/notify-webhook").path
         private let posts = Guarded<[JSON]>([])
@@ -50,7 +50,7 @@ extension Acceptance {
                 let leader = try await cluster.leader()
                 try await leader.kill()
                 let first = try await value("the leader's death is posted", within: .seconds(90)) {
-                    posts.withLock { $0.first }
+                    posts.withLock { $0.first { $0["type"]?.string == "check" } }
                 }
                 #expect(first["details.remedy"]?.string?.contains("prodha@\(leader.id)") == true, "\(first)")
                 let sender = try cluster.peer(try #require(first["peer"]?.int))
@@ -63,10 +63,50 @@ extension Acceptance {
                 try await eventually("both ends are posted", within: .seconds(90)) {
                     [leader, sender].allSatisfy { !details("ended", of: $0).isEmpty }
                 }
-                let all = posts.withLock { $0 }
+                let all = posts.withLock { $0.filter { $0["type"]?.string != "failover" } }
                 // The leader's finding may be repeated as critical, since it is a cause of the lost quorum too.
                 let repeated = details("began", of: leader).dropFirst().count { $0["severity"]?.string == "critical" }
                 #expect(all.count == 4 + min(repeated, 1), "\(all)")
+            }
+        }
+
+        /// The messages come in the order of their terms, so the last one shows that nothing earlier is still on its way.
+        @Test func eachFailoverIsPostedOnceAndAPlannedChangeIsNot() async throws {
+            try await withCluster(.calm) { cluster in
+                let file: URL = cluster.directory.appending(path: "url")
+                let server: LoopbackServer = try receiver(named: file)
+                defer { server.stop() }
+                for peer in cluster.peers {
+                    try peer.edit { $0["on_change"] = [.string(program), .string(file.path)] }
+                }
+                try await cluster.start()
+                var killed: [Int?] = []
+                func reported() -> [Int?] {
+                    posts.withLock { $0 }.filter { $0["type"]?.string == "failover" }.map { $0["details.from"]?.int }
+                }
+                /// The leader returns too soon for a finding.
+                func killLeader() async throws {
+                    try await cluster.allVote()
+                    let leader: Peer = try await cluster.leader()
+                    try await leader.kill()
+                    try await leader.startAndServe()
+                    killed.append(leader.id)
+                    try await eventually("the failover is posted", within: .seconds(90)) {
+                        reported().count >= killed.count
+                    }
+                }
+                try await killLeader()
+                let moved: Finished = try await Program.run(
+                    ["transfer", "--config", cluster.peers[0].configurationFile.path], in: cluster.directory)
+                try #require(moved.ending == .exit(0), "\(moved)")
+                let stopped: Peer = try await cluster.leader()
+                try #require(try await stopped.terminate() == .exit(0))
+                try await stopped.startAndServe()
+                try await killLeader()
+                let term: Int? = try await cluster.leader().status()["raft.term"]?.int
+                #expect(
+                    reported() == killed && posts.withLock { $0.last }?["details.term"]?.int == term,
+                    "\(posts.withLock { $0 })")
             }
         }
 

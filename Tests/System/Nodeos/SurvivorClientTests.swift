@@ -35,7 +35,7 @@ extension Guarded {
             let (peer, block) = (stranded.survivor.peer, stranded.block)
             try await eventually("the survivor leads") { try await peer.leaderID() == peer.id }
             let routes = [
-                "status", "can_produce", "region", "log", "events?once=true", "block?num=\(block.number)",
+                "status", "can_produce", "region", "log", "events?once=true", "timeline", "block?num=\(block.number)",
                 "wait_block?num=\(block.number)&timeout_ms=1",
             ]
             try await always("nobody learns of the uncommitted block") {

@@ -54,7 +54,8 @@ extension Guarded {
 
         private func checkOwnRoutes(of peer: Peer, _ block: OrphanedBlock) async throws {
             let own = [
-                "status?group=true", "group", "can_produce", "log", "history", "events?once=true", "daemon_log", "loss",
+                "status?group=true", "group", "can_produce", "log", "history", "events?once=true", "timeline",
+                "daemon_log", "loss",
                 "region", "members", "configuration", "block?num=\(block.number)",
                 "region/outline?num=\(block.number)", "wait_block?num=\(block.number)&timeout_ms=1",
             ]

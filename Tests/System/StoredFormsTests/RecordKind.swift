@@ -40,6 +40,7 @@ enum RecordKind: String, CaseIterable {
     case outsideNodes = "outside-nodes"
     case ports = "ports-1.json"
     case productionTest = "production-test"
+    case timeline = "timeline"
     case lastGoodCopy = ".last-good"
     case watermarks = "watermarks.sql"
     case sharedConfiguration = "shared-configuration"
@@ -78,6 +79,7 @@ enum RecordKind: String, CaseIterable {
         case .outsideNodes: return try json(MarkerFiles(directory: folder).outsideNodes())
         case .ports: return try json(PortReservation.recorded(in: file.path))
         case .productionTest: return .bool(MarkerFiles(directory: folder).hasTestMark)
+        case .timeline: return try Self.timeline(in: folder)
         case .lastGoodCopy:
             let copy: LastGoodCopy = try JSONDecoder().decode(LastGoodCopy.self, from: Data(contentsOf: file))
             return try json(LastGoodCopy(copy.settings(of: "group.yaml") { $0 }))
@@ -119,6 +121,22 @@ enum RecordKind: String, CaseIterable {
         }
         if archive.hasNodeos { #expect(archive.service != nil) }
         return ["machine": .string(archive.machine.name), "files": .object(files)]
+    }
+
+    /// The events, and what a peer restores from them.
+    private static func timeline(in folder: String) throws -> JSON {
+        let events: [EventDocument] = try TimelineFile(directory: folder).read().map {
+            try EventDocument(json: $0.event)
+        }
+        var group: GroupID?
+        if case .string(let hex)? = events.last(where: { $0.type == .departure })?.details["group"] {
+            group = GroupID(bytes: try Hex.decode(hex))
+        }
+        return [
+            "events": .array(try events.map { try JSON(parsing: $0.json()) }),
+            "open": .array(FindingRecord(restoring: events).open.map { .string($0.check.finding) }),
+            "departures": .array(Departures(restoring: events, of: group).latest.map { .string($0.reason) }),
+        ]
     }
 
     private static func copiedSnapshot(in data: String) throws -> JSON {

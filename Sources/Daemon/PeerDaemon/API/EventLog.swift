@@ -5,7 +5,7 @@ import DequeModule
 import Raft
 import Vocabulary
 
-/// The latest events of this process, so that a reader can catch up after it reconnects.
+/// The latest events of this process, so that a reader of the stream can catch up after it reconnects. `Timeline` is the record.
 struct EventLog {
     static let kept = EventsDocument.kept
 

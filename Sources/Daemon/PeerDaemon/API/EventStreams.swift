@@ -5,8 +5,9 @@ import HTTP
 import NIOCore
 import NIOHTTP1
 import Raft
+import Vocabulary
 
-/// Publishes events to the readers of `/v1/prodha/events` (server-sent events) and to the `on_change` command.
+/// Publishes events to the readers of `/v1/prodha/events` (server-sent events), to the `on_change` command and to the timeline.
 final class EventStreams {
     /// Limit for concurrent readers.
     static let most = 64
@@ -15,10 +16,18 @@ final class EventStreams {
 
     private let eventLoop: any EventLoop
     private let hook: ChangeHook?
+    let timeline: Timeline?
+    /// The main events of the timeline before this run, from which the parts of the peer restore what they knew.
+    private(set) var earlier: [EventDocument]
     private(set) var log: EventLog
     private var readers: [(writer: StreamWriter, types: Set<EventType>?)] = []
 
-    init(eventLoop: any EventLoop, region: String, peer: PeerID, session: UInt64, hook: ChangeHook?) {
+    init(
+        eventLoop: any EventLoop, region: String, peer: PeerID, session: UInt64, hook: ChangeHook?,
+        timeline: Timeline? = nil
+    ) {
+        self.timeline = timeline
+        earlier = timeline?.mainEvents() ?? []
         self.eventLoop = eventLoop
         self.hook = hook
         log = EventLog(session: session, region: region, peer: peer)
@@ -26,11 +35,22 @@ final class EventStreams {
 
     func emit(_ type: EventType, _ message: String, _ details: [String: JSONValue] = [:]) {
         let event = log.add(type, message, details, at: Clock.unixMilliseconds())
+        timeline?.record(event)
         if let hook, type != .commit, type != .peer { hook.enqueue(event) }
         guard !readers.isEmpty else { return }
         let frame = Self.frame(event)
         for reader in readers where reader.types?.contains(type) ?? true { reader.writer.send(frame) }
     }
+
+    /// Adds an event to the timeline only.
+    /// - Parameter time: when it happened, unless that is now.
+    func record(_ announcement: Announcement, at time: UTCInstant? = nil) {
+        let time: Int64 = time?.unixMilliseconds ?? Clock.unixMilliseconds()
+        timeline?.record(log.document(announcement.type, announcement.text, announcement.details, at: time))
+    }
+
+    /// Frees `earlier`, once all parts have read it.
+    func forgetEarlierRuns() { earlier = [] }
 
     /// - Parameters:
     ///   - lastID: the last event that the reader has, or nil to send only new events.

@@ -8,11 +8,13 @@ import Raft
 import ReplicatedState
 import Storage
 
-/// The routes that read the replicated log and this peer's events.
+/// The routes that read the replicated log and this peer's events and timeline.
 struct LogAPI: APISection {
     let group: any Group
 
-    var routes: [ServedEndpoint] { [serve(Endpoints.log, by: log), serve(Endpoints.events, by: events)] }
+    var routes: [ServedEndpoint] {
+        [serve(Endpoints.log, by: log), serve(Endpoints.events, by: events), serve(Endpoints.timeline, by: timeline)]
+    }
 
     private static let usualLimit: UInt64 = 100
 
@@ -34,6 +36,10 @@ struct LogAPI: APISection {
                     firstIndex: oldest, lastIndex: group.replica.raft.lastIndex, commitIndex: committed,
                     entries: entries.filter { $0.index >= oldest }))
         }.nonisolated()
+    }
+
+    private func timeline(_: Request) -> Answer<TimelineDocument> {
+        answer(.other(.json(.ok, group.events.timeline?.json() ?? TimelineDocument(events: []).json())))
     }
 
     /// `?types=role,region` filters the events. `Last-Event-ID` or `?after=` resumes a stream. `?once=true` returns the

@@ -71,7 +71,7 @@ final class HandOvers {
                 to: successor, home.act(of: group.id, term: group.replica.raft.term, at: facts.wallClock))
             return
         }
-        leaders.intendHandOver(because: cause, at: now)
+        leaders.intendHandOver(because: cause, isFailure: reason.isFailure || reason == .failedCheck, at: now)
         guard reason.isFailure, let attachment, let diagnosis = facts.nodeos else {
             return transfers.handOver(to: successor)
         }

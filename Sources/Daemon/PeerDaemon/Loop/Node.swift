@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import Antelope
 import Configuration
 import Gate
@@ -58,7 +59,10 @@ final class Node: Group {
     private var writes: [StoreWrite] = []
     private lazy var timer = WakeTimer(on: eventLoop) { [weak self] in self?.timerFired() }
 
-    init(eventLoop: any EventLoop, settings: NodeSettings, replica: Replica, store: StoreThread, logger: Logger) {
+    init(
+        eventLoop: any EventLoop, settings: NodeSettings, replica: Replica, store: StoreThread, timeline: Timeline,
+        logger: Logger
+    ) {
         id = settings.raft.id
         self.eventLoop = eventLoop
         workers = Workers(beside: eventLoop)
@@ -68,7 +72,7 @@ final class Node: Group {
         let onChange = settings.atStart.onChange
         events = EventStreams(
             eventLoop: eventLoop, region: settings.region, peer: settings.raft.id, session: settings.session,
-            hook: onChange.isEmpty ? nil : ChangeHook(onChange, logger: logger))
+            hook: onChange.isEmpty ? nil : ChangeHook(onChange, logger: logger), timeline: timeline)
         problems = ProblemLog(logger)
         self.logger = logger
     }
@@ -157,9 +161,11 @@ final class Node: Group {
         case .persisted(let sequence): handle(.persisted(through: sequence))
         case .full(let error):
             logger.error("\(error)")
+            events.record(Announcement(.disk, "the disk of peer \(id) is full", ["full": true]))
             handle(.storageBlocked(true))
         case .roomAgain:
             logger.notice("there is room on the disk again")
+            events.record(Announcement(.disk, "the disk of peer \(id) has room again", ["full": false]))
             handle(.storageBlocked(false))
         case .failed(.full) where replica.isShuttingDown:
             // These writes were never acknowledged.

@@ -19,18 +19,40 @@ struct TurnMessage: DocumentPart {
     var id: Int64 { at.unixMilliseconds }
 }
 
+/// A change of leader after a fault, as the event `failover` has it.
+struct FailoverMessage: DocumentPart {
+    /// The term that began.
+    var term: UInt64
+    var from: Int
+    var leader: Int
+    var reason: String
+
+    /// The same on all peers, and far below the id of any turn.
+    var id: Int64 { Int64(clamping: term) }
+}
+
 /// An event for people, which one peer sends for the whole group.
 enum GroupMessage: Hashable {
     case began(CheckMessage)
     case ended(CheckMessage)
     case turn(TurnMessage)
+    case failover(FailoverMessage)
 
-    var type: EventType { if case .turn = self { .turn } else { .check } }
+    var type: EventType {
+        switch self {
+        case .began, .ended: .check
+        case .turn: .turn
+        case .failover: .failover
+        }
+    }
 
     var text: String {
         switch self {
         case .began(let check): return "\(check.severity): \(check.finding); remedy: \(check.remedy)"
         case .ended(let check): return "resolved: \(check.finding)"
+        case .failover(let failover):
+            let again: String = failover.leader == failover.from ? " again" : ""
+            return "failover: peer \(failover.leader) leads\(again), because \(failover.reason)"
         case .turn(let turn):
             let kept = turn.kept.map { ", \($0) kept" } ?? ", as far as one peer can see"
             let cause = turn.explanation.map { ": \($0)" } ?? ""
@@ -47,6 +69,11 @@ enum GroupMessage: Hashable {
                 "peer": number(check.peers.count > 1 ? nil : check.peer), "peers": .array(check.peers.map(number)),
                 "severity": .string(check.severity), "finding": .string(check.finding),
                 "remedy": .string(check.remedy),
+            ]
+        case .failover(let failover):
+            return [
+                "term": JSONValue(failover.term), "from": number(failover.from), "leader_id": number(failover.leader),
+                "reason": .string(failover.reason),
             ]
         case .turn(let turn):
             return [

@@ -4,7 +4,7 @@ import Checks
 import DequeModule
 import Raft
 
-/// Decides which peer sends the events `check` and `turn`, so that each is sent once for the group.
+/// Decides which peer sends the events `check`, `turn` and `failover`, so that each is sent once for the group.
 ///
 /// The messages matter most when there is no leader and no quorum, so Raft cannot decide this. Instead, the peers exchange
 /// a `MessageReport` once a second. The best candidate sends, and the others copy what it has sent. A peer begins to send
@@ -24,6 +24,7 @@ struct GroupMessages {
     /// Further findings wait until one ends. The last places are for critical ones.
     static let (mostOpen, reservedForCritical) = (32, 8)
     static let mostTurns = 16
+    static let mostFailovers: Int = 8
     /// How many finished ids are kept, and how many of the latest are in every report.
     private static let (mostDone, reportedDone) = (1024, 8)
 
@@ -35,8 +36,9 @@ struct GroupMessages {
     private var chosen = HeldSince()
     private var lastStep: Instant?
 
-    private var open: [MessageReport.Episode] = []
+    private(set) var open: [MessageReport.Episode] = []
     private var turns: [TurnMessage] = []
+    private var failovers: [FailoverMessage] = []
     private var done = Deque<Int64>()
 
     /// This peer's latest judgement. The next step uses it up, so that nothing is sent on old facts.
@@ -48,6 +50,12 @@ struct GroupMessages {
     init(id: PeerID, hasHook: Bool, seed: UInt64) {
         (self.id, self.hasHook) = (id, hasHook)
         random = SplitMix64(seed: seed)
+    }
+
+    /// Continues with what the peer knew before its restart, so that a lasting finding does not begin again and still ends.
+    mutating func restore(open episodes: [MessageReport.Episode], ended: [Int64]) {
+        open = episodes.suffix(Self.mostOpen)
+        for id in ended { finish(id) }
     }
 
     // MARK: - Facts
@@ -78,6 +86,12 @@ struct GroupMessages {
         for episode in report.open where isNew(episode.id) { open.append(episode) }
         open = Array(open.prefix(Self.mostOpen))
         for turn in report.turns { add(turn) }
+        for failover in report.failovers ?? [] { add(failover) }
+    }
+
+    mutating func add(_ failover: FailoverMessage) {
+        guard !failovers.contains(where: { $0.id == failover.id }), !done.contains(failover.id) else { return }
+        failovers = (failovers + [failover]).sorted { $0.id < $1.id }.suffix(Self.mostFailovers)
     }
 
     private func isNew(_ id: Int64) -> Bool {
@@ -91,6 +105,7 @@ struct GroupMessages {
     private mutating func finish(_ id: Int64) {
         open.removeAll { $0.id == id }
         turns.removeAll { $0.id == id }
+        failovers.removeAll { $0.id == id }
         if done.lastIndex(of: id) == nil { done.append(id) }
         if done.count > Self.mostDone { done.removeFirst() }
     }
@@ -110,7 +125,7 @@ struct GroupMessages {
         chosen.observe(isChosen, at: now)
         let isSender = chosen.hasHeld(for: Self.settlingTime, at: now)
         let old = ages.lasting(among: Set(open.map(\.id)), patience: Self.noticingTime, at: now.sinceOrigin)
-        let messages = isSender ? takeEndings() + takeBeginnings(old: old) + takeTurns() : []
+        let messages = isSender ? takeFailovers() + takeEndings() + takeBeginnings(old: old) + takeTurns() : []
         judgement = nil
         return (messages, report(as: own))
     }
@@ -163,12 +178,18 @@ struct GroupMessages {
         return waiting.map(GroupMessage.turn)
     }
 
+    private mutating func takeFailovers() -> [GroupMessage] {
+        let waiting: [FailoverMessage] = failovers
+        for failover in waiting { finish(failover.id) }
+        return waiting.map(GroupMessage.failover)
+    }
+
     private func report(as own: MessageReport.Candidate) -> MessageReport {
         let reports = heard.values.map(\.report)
-        let listed = Set(reports.flatMap { $0.open.map(\.id) + $0.turns.map(\.id) })
+        let listed = Set(reports.flatMap { $0.open.map(\.id) + $0.turns.map(\.id) + ($0.failovers ?? []).map(\.id) })
         let overlooked = listed.isEmpty ? [] : Array(done.dropLast(Self.reportedDone)).filter(listed.contains)
         return MessageReport(
             own: own, best: reports.map(\.own).reduce(own, max), open: open, turns: turns,
-            done: overlooked + done.suffix(Self.reportedDone))
+            done: overlooked + done.suffix(Self.reportedDone), failovers: failovers.isEmpty ? nil : failovers)
     }
 }

@@ -36,8 +36,10 @@ struct MessageReport: Document {
     var open: [Episode]
     /// Turns that wait to be sent.
     var turns: [TurnMessage]
-    /// The ids of episodes whose end was sent, and of turns that were sent.
+    /// The ids of episodes whose end was sent, and of turns and failovers that were sent.
     var done: [Int64]
+    /// Failovers that wait to be sent. Version 0.6.0 has none, and sends none.
+    var failovers: [FailoverMessage]?
 
     func encoded() -> [UInt8] { [Self.version] + json() }
 }

@@ -8,17 +8,22 @@ import Raft
 import ReplicatedState
 import Slots
 import Transport
+import Vocabulary
 
-/// Logs the root causes that this peer sees, and carries out what `GroupMessages` decides.
+/// Logs the root causes that this peer sees, carries out what `GroupMessages` decides, and records the
+/// group's findings in the timeline.
 final class MessageService {
     private let group: any Group
     private var findings = FindingWatch()
     private var messages: GroupMessages
+    private var record: FindingRecord
 
     init(_ group: any Group) {
         self.group = group
         messages = GroupMessages(
             id: group.id, hasHook: !group.settings.atStart.onChange.isEmpty, seed: group.settings.session)
+        record = FindingRecord(restoring: group.events.earlier)
+        messages.restore(open: record.open, ended: FindingRecord.endedEpisodes(in: group.events.earlier))
     }
 
     func judge(_ assessment: Assessment, at now: Instant) {
@@ -40,6 +45,8 @@ final class MessageService {
         messages.settled(message, isSoleProducer: isSoleProducer)
     }
 
+    func add(_ failover: FailoverMessage) { messages.add(failover) }
+
     func hear(_ report: MessageReport, from peer: PeerID) { messages.hear(report, from: peer, at: Clock.now()) }
 
     func runPeriodicTasks(_ now: Instant) {
@@ -50,6 +57,10 @@ final class MessageService {
         for message in due {
             group.events.emit(message.type, "\(group.settings.region): \(message.text)", message.details)
         }
+        // A beginning or an end is accepted only when it has lasted.
+        let since: UTCInstant = UTCInstant(
+            unixMilliseconds: Clock.unixMilliseconds() - Int64(FindingWatch.patience.inMilliseconds))
+        for change in record.update(open: messages.open) { group.events.record(change, at: since) }
         let encoded = report.encoded()
         for peer in linked { group.links?.send(report: encoded, to: peer) }
         group.links?.flush()

@@ -44,9 +44,12 @@ extension RunningPeer: PeerLinksOwner {
 
     func received(_ message: Message, from peer: PeerID) {
         reports.sawMessage(from: peer, at: Clock.now())
-        if case .transferRequest(node.replica.raft.term) = message, attachment != nil, node.isLeader {
-            if !transfers.isHandingOver { transfers.handOver(to: peer) }
-            return
+        if case .transferRequest(node.replica.raft.term) = message, node.isLeader {
+            if !transfers.isHandingOver {
+                leaders.intendHandOver(because: "peer \(peer) asked to lead", isFailure: false, at: Clock.now())
+                if attachment != nil { transfers.handOver(to: peer) }
+            }
+            if attachment != nil { return }
         }
         node.handle(.received(message, from: peer))
     }

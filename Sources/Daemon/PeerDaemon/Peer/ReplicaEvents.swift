@@ -68,6 +68,7 @@ extension RunningPeer: NodeObserver {
             }
         case .operation:
             guard let record = Record(encoded: entry.payload) else { break }
+            if case .leads(_, let time) = record { leaders.noteLeader(of: entry.term, since: time, at: Clock.now()) }
             if case .configuration = record { sync.followLog() }
             if case .maintenance(node.id, _, _) = record { handOvers.sawOperatorChange() }
             if let announcement = Announcement.of(record, in: node.settings.region) { node.announce(announcement) }

@@ -37,6 +37,7 @@ final class RunningPeer {
     let problems: ProblemWatch
     let readiness: Readiness
     let messages: MessageService
+    let repairs: RepairWatch
     let apiTraffic = APITraffic()
     private(set) lazy var api = makeAPI()
 
@@ -76,6 +77,7 @@ final class RunningPeer {
         problems = ProblemWatch(node, attachment: attachment)
         readiness = Readiness(node, live: live, attachment: attachment, reports: reports, head: head, origin: origin)
         messages = MessageService(node)
+        repairs = RepairWatch(node)
         attachment?.observer = self
         beacon.onGatePort = { [membership] in membership.note(gatePort: $0, of: $1) }
         slots.onTurn = { [messages] in messages.settled($0, isSoleProducer: attachment?.isAmongOthers != true) }
@@ -139,6 +141,7 @@ final class RunningPeer {
         problems.logExpiry(of: live.certificates, at: now)
         problems.warnOfDistantPeers(at: now)
         problems.logStandstill(at: now)
+        problems.recordSilentRegions(at: now)
         sync.runPeriodicTasks()
         membership.runPeriodicTasks(now)
         survivors.runPeriodicTasks(now)
@@ -146,7 +149,9 @@ final class RunningPeer {
         slots.runPeriodicTasks(now, lastContact: reports.lastContact)
         readiness.runPeriodicTasks(now)
         attachment?.reviewChecks(snapshot().facts)
+        for failover in leaders.takeFailovers(at: now) { messages.add(failover) }
         messages.runPeriodicTasks(now)
+        repairs.runPeriodicTasks()
         handOvers.watchPreferredSite(among: membership.peers, at: now)
         handOvers.logStay(at: now)
         problems.logHindrancesOfGuard(at: now)

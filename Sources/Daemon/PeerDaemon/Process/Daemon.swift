@@ -97,6 +97,7 @@ public struct Daemon {
                 logger.error("\(configuration.adviceAfterRemoval)")
                 return Exit.badConfiguration
             }
+            let timeline: Timeline = Timeline(TimelineFile(directory: directory.path), logger: logger)
             settings.startedAt = Clock.now()
             let eventLoop = MultiThreadedEventLoopGroup(numberOfThreads: 1).next()
             // The store's thread reports to the node, which can only be created after it.
@@ -107,22 +108,26 @@ public struct Daemon {
             let services = try eventLoop.submit { [settings, security] in
                 let node = Node(
                     eventLoop: eventLoop, settings: settings, replica: recovery.replica,
-                    store: thread, logger: logger)
+                    store: thread, timeline: timeline, logger: logger)
                 receiver.value = node
                 let origin = FileProbe.Origin(overrides: overrides, environment: environment, service: service)
                 let services = try Services(node, start: start, security: security, nodeos: attachment, origin: origin)
                 return NIOLoopBound(services, eventLoop: eventLoop)
             }.wait()
-            return try Daemon(services: services, signals: signals, logger: logger).serve(thread, reload)
+            return try Daemon(services: services, signals: signals, logger: logger).serve(thread, timeline, reload)
         } catch {
             logger.error("\(error)")
             return exitCode(error)
         }
     }
 
-    private func serve(_ store: StoreThread, _ reload: () -> Configuration?) throws -> Int32 {
+    private func serve(_ store: StoreThread, _ timeline: Timeline, _ reload: () -> Configuration?) throws -> Int32 {
         do {
-            defer { store.stop(withinSeconds: Self.stopSeconds) }
+            defer {
+                // The store holds the lock of the data directory, so it stops last.
+                timeline.close()
+                store.stop(withinSeconds: Self.stopSeconds)
+            }
             guard try start() else {
                 logger.notice("stopped before the start had ended")
                 return 0

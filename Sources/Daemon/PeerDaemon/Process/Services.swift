@@ -214,6 +214,10 @@ final class Services {
         let version = node.settings.versions.software
         node.logger.notice(
             "runs", metadata: ["api": "\(live.configuration.apiListen)", "version": "\(version)", "head": "\(head)"])
+        node.events.record(
+            ProcessRecord.start(of: node.id, version: version, bootID: ProcessRecord.bootID, after: node.events.earlier)
+        )
+        node.events.forgetEarlierRuns()
         isListening = true
         serveRegions()
         checkAccountsAreKnown()
@@ -245,7 +249,8 @@ final class Services {
     /// Hands over leadership first, so that another peer continues at once. The API stops last, when its callers have
     /// their responses.
     func stop() -> EventLoopFuture<Void> {
-        peer.shutDown().assumeIsolated()
+        node.events.record(ProcessRecord.stop(of: node.id))
+        return peer.shutDown().assumeIsolated()
             .flatMap { self.peer.transactions.stop() }
             .flatMap { self.peer.regions.beacon.stop() }
             .flatMap { self.peer.attachment?.stop() ?? self.done }

@@ -16,10 +16,12 @@ final class ProblemWatch {
     private let group: any Group
     private let attachment: NodeosAttachment?
     private var lastNodeosText = ""
+    private var silences: SilenceRecord
 
     init(_ group: any Group, attachment: NodeosAttachment?) {
         self.group = group
         self.attachment = attachment
+        silences = SilenceRecord(restoring: group.events.earlier)
     }
 
     // MARK: - nodeos
@@ -87,6 +89,15 @@ final class ProblemWatch {
         case .ended(let length):
             group.logger.notice("the standstill is over", metadata: ["seconds": "\(length.components.seconds)"])
         case nil: break
+        }
+    }
+
+    func recordSilentRegions(at now: Instant) {
+        for region in group.replica.regions.others {
+            let change: (event: Announcement, at: UTCInstant)? = silences.update(
+                region, silence: group.replica.regions.heard[region].map { now - $0.at },
+                uptime: now - group.settings.startedAt, at: Clock.unixMilliseconds())
+            if let change { group.events.record(change.event, at: change.at) }
         }
     }
 

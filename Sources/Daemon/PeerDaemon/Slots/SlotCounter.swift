@@ -9,6 +9,7 @@ import NodeosAPI
 import Raft
 import ReplicatedState
 import Slots
+import Vocabulary
 
 /// Gives `SlotWatch` the peer's events and clocks, and asks nodeos its questions.
 final class SlotCounter {
@@ -21,6 +22,8 @@ final class SlotCounter {
     private let attachment: NodeosAttachment?
     private let leaders: LeaderHistory
     private var watch: SlotWatch
+    private var gaps: GapRecord = GapRecord(startingAt: UTCInstant(unixMilliseconds: Clock.unixMilliseconds()))
+    private var gapsReadAt: Instant?
 
     var ledger: SlotLedger { watch.ledger }
 
@@ -53,6 +56,7 @@ final class SlotCounter {
 
     /// Call this once a second.
     func runPeriodicTasks(_ now: Instant, lastContact: [PeerID: Instant]) {
+        recordGaps(at: now)
         guard let attachment else { return }
         watch.note(handedOver: leaders.departures.handedOver)
         let facts = SlotWatch.Facts(
@@ -62,6 +66,18 @@ final class SlotCounter {
         for turn in turns {
             if let event = turn.guardEvent { attachment.handle(event) }
             onTurn(turn)
+        }
+    }
+
+    /// Only the leader records gaps, because a peer that is cut off lists false ones.
+    private func recordGaps(at now: Instant) {
+        guard gapsReadAt.map({ now - $0 >= GapRecord.interval }) ?? true, let informedLedger else { return }
+        gapsReadAt = now
+        let time: UTCInstant = UTCInstant(unixMilliseconds: Clock.unixMilliseconds())
+        let listed: [HistoryEntry] = informedLedger.historyEntries(
+            group.replica, handedOver: leaders.departures.handedOver, at: time)
+        for gap in gaps.takeEnded(of: listed) where group.isLeader {
+            group.events.record(GapRecord.announcement(of: gap), at: gap.at ?? time)
         }
     }
 

@@ -60,6 +60,8 @@ public struct BundleCollector: Sendable {
         bundle.add("status.txt", "what prodha status shows", text: status)
         bundle.add("status.json", "the same for scripts", document: view.document)
         let byTarget = Dictionary(zip(answered.map(\.target), answers)) { first, _ in first }
+        addIncident(view, byTarget, to: &bundle)
+        addLosses(view, to: &bundle)
         for region in view.regions { add(region, byTarget, to: &bundle) }
         let doctor = Report<Examination>(format: .table, width: Terminal.unlimited).text(Examination(view))
         bundle.add("doctor.txt", "what prodha doctor shows", text: doctor)
@@ -70,19 +72,17 @@ public struct BundleCollector: Sendable {
     // MARK: - Requests
 
     private enum Route: CaseIterable {
-        case history, configuration, daemonLog, events, metrics
+        case history, configuration, daemonLog, timeline, metrics
 
         var endpoint: any AnyEndpoint {
             switch self {
             case .history: Endpoints.history
             case .configuration: Endpoints.configuration
             case .daemonLog: Endpoints.daemonLog
-            case .events: Endpoints.events
+            case .timeline: Endpoints.timeline
             case .metrics: Endpoints.metrics
             }
         }
-
-        var query: String? { self == .events ? "once=true" : nil }
     }
 
     /// Everything that one peer returned after its status.
@@ -102,7 +102,7 @@ public struct BundleCollector: Sendable {
 
     /// Sends all requests to one peer concurrently. The future never fails: errors are in the result.
     private func fetch(from target: PeerTarget) -> EventLoopFuture<Answers> {
-        let bodies = Route.allCases.map { get($0.endpoint, query: $0.query, from: target) }
+        let bodies = Route.allCases.map { get($0.endpoint, query: nil, from: target) }
         let pager = LogPager(LogRange(limit: logEntries), .newestFirst)
         return EventLoopFuture.whenAllComplete(bodies, on: client.eventLoop)
             .and(fetchLog(pager, before: [], from: target, by: .now() + Self.longestLogReading))
@@ -141,23 +141,46 @@ public struct BundleCollector: Sendable {
 
     // MARK: - Files
 
+    private func addIncident(_ view: ClusterView, _ answers: [PeerTarget: Answers], to bundle: inout SupportBundle) {
+        let incident: Incident = Incident(
+            view.regions.map { region in
+                let known = region.history {
+                    try? HistoryDocument(json: answers[$0.report.target]?.body(.history) ?? []).scrubbed(scrubber)
+                }
+                return region.timeline(history: known?.history) {
+                    try TimelineDocument(json: answers[$0]?.body(.timeline) ?? []).scrubbed(scrubber)
+                }
+            })
+        let extent: String =
+            incident.completeSince.map { ", complete from \($0) on" } ?? (incident.isComplete ? "" : ", incomplete")
+        bundle.add(
+            "incident.txt", "what prodha log --incident shows\(extent)",
+            text: Report<Incident>(format: .table, width: Terminal.unlimited).text(incident))
+    }
+
+    /// The records have the ids and actions of transactions, but not their data.
+    private func addLosses(_ view: ClusterView, to bundle: inout SupportBundle) {
+        // A silent region may have been given up, which the history of another one tells.
+        let affected: [RegionView] = view.regions.filter { region in
+            region.up == 0
+                || region.answers.contains {
+                    $0.status.production.superseded != nil || $0.status.production.keptLosses != nil
+                }
+        }
+        let losses: [RegionLoss] = zip(affected, client.losses(of: affected, in: view, isPacked: false))
+            .filter { $0.up > 0 || $1.givenUp != nil }.map(\.1)
+        guard !losses.isEmpty else { return }
+        let report: Report<RegionLoss> = Report(format: .table, width: Terminal.unlimited)
+        bundle.add("loss.txt", "what prodha history --loss shows", text: report.text(losses))
+        bundle.add("loss.json", "the same for scripts", document: report.document(losses))
+        for loss in losses where !loss.isComplete {
+            let folder: String = SupportBundle.fileName(loss.region ?? "group")
+            bundle.leaveOut("\(folder)/loss", "its record of a loss", because: "no peer returned all of it")
+        }
+    }
+
     private func add(_ region: RegionView, _ answers: [PeerTarget: Answers], to bundle: inout SupportBundle) {
         let folder = SupportBundle.fileName(region.name ?? "group")
-        if region.up > 0 {
-            var notes: [String] = []
-            let events = region.collectEvents(notes: &notes) {
-                try EventsDocument(json: answers[$0]?.body(.events) ?? []).scrubbed(scrubber)
-            }
-            let known = region.history {
-                try? HistoryDocument(json: answers[$0.report.target]?.body(.history) ?? []).scrubbed(scrubber)
-            }
-            let incident = Incident(region: region.name, events: events, history: known?.history, notes: notes)
-            let extent =
-                incident.completeSince.map { ", complete from \($0) on" } ?? (incident.isComplete ? "" : ", incomplete")
-            bundle.add(
-                "\(folder)/incident.txt", "\(region.label): the timeline of log --incident\(extent)",
-                text: Report<Incident>(format: .table, width: Terminal.unlimited).text(incident))
-        }
         for peer in region.peers {
             add(
                 peer, answers[peer.report.target], in: "\(folder)/\(peer.id.map { "peer-\($0)" } ?? "peer")",
@@ -206,9 +229,10 @@ public struct BundleCollector: Sendable {
             let older = log.dropped > 0 ? " (\(log.dropped) older ones are no longer kept)" : ""
             bundle.add(path, what + older, lines: log.lines)
         }
-        file("events.jsonl", "its events") { path, what in
-            let page = try EventsDocument(json: answers.body(.events)).scrubbed(scrubber)
-            bundle.add(path, what + (page.missed ? " (older ones are no longer kept)" : ""), documents: page.events)
+        file("events.jsonl", "its timeline") { path, what in
+            let timeline = try TimelineDocument(json: answers.body(.timeline)).scrubbed(scrubber)
+            let older: String = timeline.completeSince == nil ? "" : " (older events are no longer kept)"
+            bundle.add(path, what + older, documents: timeline.events)
         }
         file("log.jsonl", "the newest entries of its log") { path, what in
             let log = answers.log

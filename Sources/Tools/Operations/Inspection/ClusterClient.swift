@@ -35,6 +35,7 @@ public final class ClusterClient: Sendable {
     let timeoutMS: Int64
     let credentials: Credentials
     let eventLoop: any EventLoop
+    private let scope: RegionScope
     private let router: NIOLoopBoundBox<PeerRouter>
     /// The peers that were found in other peers' answers.
     private let discovered: NIOLoopBoundBox<[PeerTarget]>
@@ -45,12 +46,14 @@ public final class ClusterClient: Sendable {
         self.timeoutMS = max(1, Int64(Milliseconds(timeout).value.rounded()))
         self.credentials = credentials
         self.eventLoop = eventLoop
+        scope = .all
         router = .makeBoxSendingValue(PeerRouter(credentials: credentials, eventLoop: eventLoop), eventLoop: eventLoop)
         discovered = .makeBoxSendingValue([], eventLoop: eventLoop)
     }
 
     /// The same client, with its connections, under another timeout.
-    init(_ other: ClusterClient, timeoutMS: Int64) {
+    init(_ other: ClusterClient, timeoutMS: Int64, scope: RegionScope = .all) {
+        self.scope = scope
         (source, credentials, eventLoop) = (other.source, other.credentials, other.eventLoop)
         (router, discovered, self.timeoutMS) = (other.router, other.discovered, timeoutMS)
     }
@@ -110,7 +113,7 @@ public final class ClusterClient: Sendable {
     private func askAPIs() async -> [StatusReply] {
         probeLocalAPI()
         let unlisted: [PeerTarget] = discovered.value.filter { !source.targets.contains(where: $0.isSamePeer) }
-        let known: [StatusReply] = await source.isSeed ? askFromSeeds() : ask(source.targets + unlisted)
+        let known: [StatusReply] = await source.isSeed ? askFromSeeds() : askInScope(source.targets + unlisted)
         return await askRivalsAgain(known + askNewMembers(known))
     }
 
@@ -136,13 +139,19 @@ public final class ClusterClient: Sendable {
         for member in members where !(reports.map(\.target) + new).contains(where: member.isSamePeer) {
             new.append(member)
         }
-        let replies: [StatusReply] = await ask(new)
+        let replies: [StatusReply] = await askInScope(new, home: reports.first?.target.region)
         discovered.value += replies.map(\.target)
         return replies
     }
 
     private func ask(_ targets: [PeerTarget]) async -> [StatusReply] {
         await replies(targets.map { ask($0) })
+    }
+
+    /// - Parameter home: the default region, unless it is that of the first target.
+    private func askInScope(_ targets: [PeerTarget], home: String? = nil) async -> [StatusReply] {
+        let awaited: [PeerTarget] = scope.awaited(among: targets, home: home ?? targets.first?.region)
+        return await replies(targets.map { ($0, ask($0)) }.filter { awaited.contains($0.0) }.map(\.1))
     }
 
     /// A request for a status never fails: its error is in the reply.
@@ -152,7 +161,7 @@ public final class ClusterClient: Sendable {
 
     /// Asks the given addresses until one answers, and from then on the peers that their answers listed.
     private func askFromSeeds() async -> [StatusReply] {
-        guard discovered.value.isEmpty else { return await ask(discovered.value) }
+        guard discovered.value.isEmpty else { return await askInScope(discovered.value) }
         // A seed becomes a relay only when it is known to belong to the group.
         let probes = source.targets.map { status(of: $0, timeoutMS, via: router.value.sendDirectly) }
         return await discover(from: replies(probes))
@@ -176,13 +185,14 @@ public final class ClusterClient: Sendable {
             if probes.contains(where: { $0.answer == nil && $0.target.api == target.api }) { target.origin = .given }
             return target
         }
-        let regions: [[StatusReply]] = await (seeds + ask(others)).grouped(by: \.target.region).map(\.elements)
+        let asked: [StatusReply] = await askInScope(others, home: seeds.first?.target.region)
+        let regions: [[StatusReply]] = (seeds + asked).grouped(by: \.target.region).map(\.elements)
         // A local reader needs no token for its own region. Without one, the command keeps to that region.
         let open: [[StatusReply]] = regions.filter { region in
             region.contains { $0.answer != nil } || !region.contains { $0.failure?.isDenial == true }
         }
         let reports: [StatusReply] = open.flatMap { $0.sorted { ($0.target.id ?? -1) < ($1.target.id ?? -1) } }
-        discovered.value = reports.map(\.target)
+        discovered.value = reports.map(\.target) + others.filter { !asked.map(\.target).contains($0) }
         return reports
     }
 

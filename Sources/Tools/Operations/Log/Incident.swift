@@ -2,12 +2,11 @@
 import APITypes
 import Checks
 import CommandKit
+import HTTP
+import NIOCore
 import Vocabulary
 
-/// `prodha log --incident`: one timeline of a region, merged from every peer's events and the group's history.
-///
-/// The clocks of different machines are unreliable, so items are ordered by term first. Within a term, log entries keep
-/// their order, and events are placed by their time, corrected by the peer's current clock offset.
+/// `prodha log --incident`: the timelines of the regions, merged by time.
 public struct Incident: Hashable, Sendable {
     public struct Item: Hashable, Sendable {
         /// Nil for an entry without a time. `since` excludes such entries.
@@ -19,43 +18,24 @@ public struct Incident: Hashable, Sendable {
         public var peer: Int?
         public var kind: String
         public var text: String
+        public var region: String?
+
+        var time: Int64 { at?.unixMilliseconds ?? .min }
     }
 
     /// How far a peer's clock is ahead of this machine's, in milliseconds.
     public struct ClockOffset: Hashable, Sendable {
+        public var region: String?
         public var peer: Int
         public var offset: Double
         public var uncertainty: Double
     }
 
-    /// The events that one peer returned.
-    struct PeerEvents: Sendable {
-        var peer: Int
-        /// The peer's current term, which is used if no event has one.
-        var term: UInt64
-        var clock: ClockOffset?
-        var events: [EventDocument]
-        /// When the peer started, by its own clock.
-        var start: UTCInstant
-
-        /// Nil if the peer has all its events since the group began.
-        func horizon(inGroupThatBegan beginning: UTCInstant?) -> Horizon? {
-            let (subject, offset) = ("the events of peer \(peer)", clock?.offset ?? 0)
-            let rare = events.filter { !$0.isCommitOfBlock }
-            if rare.count >= EventsDocument.kept {
-                return Horizon(
-                    subject, from: corrected(rare[0].at, offset),
-                    because: "it keeps only the latest \(EventsDocument.kept)")
-            }
-            guard beginning.map({ $0 < start }) ?? true else { return nil }
-            return Horizon(subject, from: corrected(start, offset), because: "it started then")
-        }
-    }
-
     /// The length of a time slot, in milliseconds.
     static let slot: Int64 = 500
 
-    public var region: String?
+    /// The default region comes first.
+    public var regions: [String?]
     public var items: [Item]
     public var clocks: [ClockOffset]
     /// Describes the gaps in the timeline.
@@ -66,188 +46,94 @@ public struct Incident: Hashable, Sendable {
     /// Nothing is missing of the time that was asked for.
     public var isComplete: Bool { notes.isEmpty }
 
-    /// - Parameters:
-    ///   - notes: about the sources that have not answered.
-    ///   - history: nil if no peer has returned it.
-    ///   - since: older items are omitted.
-    init(
-        region: String?, events: [PeerEvents], history: KnownHistory?, since: UTCInstant? = nil, notes: [String] = []
-    ) {
-        self.region = region
-        self.notes = notes
-        clocks = events.compactMap(\.clock)
-        let offsets = Dictionary(clocks.map { ($0.peer, $0.offset) }) { first, _ in first }
-        var items = history.map { Self.items(of: $0.document, offsets) } ?? []
-        for source in events { items += Self.items(of: source, offsets[source.peer] ?? 0) }
-        if let since { items.removeAll { $0.at.map { $0 < since } ?? true } }
-        self.items = Self.ordered(items)
-
-        if history == nil {
-            self.notes.append("no peer has returned the history, so actions, leaders and missed slots are missing")
-        } else if history?.document.missedSlots == nil {
-            self.notes.append("no peer that answers counts missed slots")
+    init(_ timelines: [RegionTimeline]) {
+        regions = timelines.map(\.name)
+        items = timelines.reduce([]) { $0.merged(with: $1.items) }
+        clocks = timelines.flatMap(\.clocks)
+        notes = timelines.flatMap { timeline in
+            timeline.notes.map { timelines.count > 1 ? "\(printable(timeline.name ?? "?", limit: 64)): \($0)" : $0 }
         }
-        let ofEvents = events.compactMap { $0.horizon(inGroupThatBegan: history?.beginning) }
-        let horizons = ((history?.horizons ?? []) + ofEvents).filter { horizon in
-            since.map { $0 < horizon.start } ?? true
-        }
-        completeSince = self.notes.isEmpty ? horizons.map(\.start).max() : nil
-        self.notes += horizons.map(\.text)
+        let lacksSource: Bool = timelines.contains { !$0.notes.isEmpty && $0.completeSince == nil }
+        completeSince = lacksSource ? nil : timelines.compactMap(\.completeSince).max()
     }
 
-    // MARK: - The history
-
-    private static func items(of history: HistoryDocument, _ offsets: [Int: Double]) -> [Item] {
-        func item(_ entry: HistoryEntry, kind: String, _ text: String) -> Item {
-            // The leader has stamped the entry.
-            let leader = history.entries.last { $0.index <= entry.index && $0.event == .leads }?.peer
-            let offset = leader.flatMap { offsets[$0] } ?? 0
-            return Item(
-                at: entry.at.map { corrected($0, offset) }, term: entry.term, index: entry.index, peer: nil, kind: kind,
-                text: text)
-        }
-        // A gap can have several causes, and the history lists each.
-        let gaps = Dictionary(grouping: history.missedSlots ?? [], by: \.index).values.map { parts in
-            item(parts[0], kind: "gap", parts.map(\.textOfGap).joined(separator: "; "))
-        }
-        return gaps
-            + history.entries.flatMap { entry -> [Item] in
-                let begun = item(entry, kind: entry.kindInTimeline, entry.textInTimeline)
-                guard entry.event == .transfer, entry.result == .failed else { return [begun] }
-                // The history has no entry for the failure, only its time.
-                var failure = begun
-                (failure.kind, failure.index) = (HistoryEvent.transferFailed.rawValue, nil)
-                failure.text = "transfer " + entry.resultText
-                failure.at = begun.at.map { corrected($0, -(entry.durationMS?.value ?? 0)) }
-                return [begun, failure]
-            }
-    }
-
-    // MARK: - Events
-
-    private static func items(of source: PeerEvents, _ offset: Double) -> [Item] {
-        func term(_ event: EventDocument) -> UInt64? {
-            if case .integer(let number)? = event.details["term"], number > 0 { return UInt64(number) }
-            return nil
-        }
-        // An event without a term belongs to the last term that the peer had seen.
-        var currentTerm = source.events.lazy.compactMap(term).first ?? source.term
-        return source.events.compactMap { event in
-            currentTerm = max(currentTerm, term(event) ?? 0)
-            switch event.type {
-            case _ where event.isCommitOfBlock: return nil
-            // These events duplicate entries of the history.
-            case .region, .maintenance: return nil
-            case .transfer where event.details["operation"] != nil: return nil
-            default: break
-            }
-            return Item(
-                at: corrected(event.at, offset), term: currentTerm, index: nil, peer: source.peer,
-                kind: printable(event.type.rawValue, limit: 20), text: printable(event.message, limit: 400))
-        }
-    }
-
-    private static func corrected(_ time: UTCInstant, _ offset: Double) -> UTCInstant {
-        // Clamp the offset, so that the conversion and the subtraction cannot overflow.
-        let span = Double(UTCInstant.range.upperBound - UTCInstant.range.lowerBound)
-        let offset = Int64(min(max(offset.rounded(), -span), span))
-        return UTCInstant(unixMilliseconds: time.unixMilliseconds - offset)
-    }
-
-    // MARK: - Order
-
-    private static func ordered(_ items: [Item]) -> [Item] {
-        // The log overrides the clocks: an entry is never earlier than its predecessor in the same term.
-        var latest = Int64.min
-        var term: UInt64 = 0
-        let entries = items.filter { $0.index != nil }.sorted { ($0.index ?? 0) < ($1.index ?? 0) }
-            .map { item -> (item: Item, time: Int64) in
-                if item.term != term { (term, latest) = (item.term, .min) }
-                latest = max(latest, item.at?.unixMilliseconds ?? latest)
-                return (item, latest)
-            }
-        let others = items.filter { $0.index == nil }.map { (item: $0, time: $0.at?.unixMilliseconds ?? .min) }
-        return (entries + others).sorted { ($0.item.term, $0.time) < ($1.item.term, $1.time) }.map(\.item)
+    /// "peer 2" or "the log", and among several regions "east/2" or "east".
+    fileprivate func source(_ peer: Int?, in region: String?) -> String {
+        guard regions.count > 1 else { return peer.map { "peer \($0)" } ?? "the log" }
+        return printable(region ?? "?", limit: 64) + (peer.map { "/\($0)" } ?? "")
     }
 }
 
-extension EventDocument {
-    fileprivate var isCommitOfBlock: Bool { type == .commit && details["block_num"] != nil }
-}
-
-extension HistoryEntry {
-    private var changesRegion: Bool { [.pause, .resume, .active, .standby, .activating].contains(event) }
-
-    fileprivate var kindInTimeline: String { changesRegion ? "region" : printable(event.rawValue, limit: 40) }
-
-    fileprivate var textInTimeline: String {
-        let request =
-            what + (changesRegion ? " (epoch \(epoch))" : "") + (act.map { " " + $0.attribution(isDated: false) } ?? "")
-        if let givenUp { return "\(request); \(givenUp.text)" }
-        if event == .failover { return "\(request): \(resultText)" }
-        return request + (event == .leads ? outcome.map { " (\(printable($0, limit: 400)))" } ?? "" : "")
-    }
-
-    fileprivate var textOfGap: String {
-        what + (base.map { ", at block \($0)" } ?? "") + (outcome == nil ? "" : ": \(resultText)")
-    }
-}
-
-extension RegionView {
-    /// Gets each peer's events with `fetch`, and adds a note for each peer that returns none.
-    func collectEvents(notes: inout [String], fetch: (PeerTarget) throws -> EventsDocument) -> [Incident.PeerEvents] {
-        peers.compactMap { peer in
-            guard let id = peer.id else { return nil }
-            guard let answer = peer.report.answer else {
-                notes.append("peer \(id) does not answer: \(peer.failureText)")
-                return nil
-            }
-            guard let page = try? fetch(peer.report.target) else {
-                notes.append("peer \(id) returned no events")
-                return nil
-            }
-            let clock = Incident.ClockOffset(
-                peer: id, offset: answer.clockOffset, uncertainty: answer.roundTrip.value / 2)
-            return .init(peer: id, term: answer.term, clock: clock, events: page.events, start: answer.start)
+extension [Incident.Item] {
+    /// Interleaves two lists by time, and keeps the order within each.
+    func merged(with others: [Incident.Item]) -> [Incident.Item] {
+        var rest: ArraySlice<(item: Incident.Item, time: Int64)> = others.withRisingTimes[...]
+        var items: [Incident.Item] = []
+        for (item, time) in withRisingTimes {
+            while let next = rest.first, next.time < time { items.append(rest.removeFirst().item) }
+            items.append(item)
         }
+        return items + rest.map(\.item)
+    }
+
+    /// A leader that hung for an hour steps down from its term an hour after the next term began. Such an item counts as
+    /// no later than those after it, or it would pull that hour's events before them.
+    private var withRisingTimes: [(item: Incident.Item, time: Int64)] {
+        var limit: Int64 = .max
+        return reversed().map { item in
+            if item.at != nil { limit = Swift.min(limit, item.time) }
+            return (item, Swift.min(limit, item.time))
+        }.reversed()
     }
 }
 
 extension ClusterClient {
+    /// - Parameter name: nil selects all regions.
     public func incident(region name: String?, lastSeconds: Int64?, progress: (String) -> Void) throws(CommandError)
         -> Incident
     {
         let since = lastSeconds.map { UTCInstant(unixMilliseconds: UTCInstant.now.unixMilliseconds - $0 * 1000) }
-        let view = clusterView()
-        guard let region = view.region(named: name) else { throw view.unknown(name ?? "") }
-        var notes: [String] = []
-        let events = region.collectEvents(notes: &notes) { target in
-            progress("asking \(target.name) for its events")
-            return try document(Endpoints.events, query: "once=true", of: target)
-        }
-        progress("reading the history")
-        let known = region.history(fetch: history(of:))
-        return Incident(region: region.name, events: events, history: known?.history, since: since, notes: notes)
+        let view: ClusterView = name == nil ? clusterView() : clusterView(ofRegion: name)
+        let regions: [RegionView] = try view.regions(named: name)
+        progress("asking the peers for their timelines")
+        let targets: [PeerTarget] = regions.flatMap(\.respondents).map(\.report.target)
+        let requests: [PeerTarget: EventLoopFuture<HTTPAnswer>] = Dictionary(
+            targets.map { ($0, send(Endpoints.timeline, to: $0)) }
+        ) { first, _ in first }
+        return Incident(
+            regions.map { region in
+                region.timeline(history: region.history(fetch: history(of:))?.history, since: since) { target in
+                    try TimelineDocument(
+                        json: wait(for: requests[target] ?? send(Endpoints.timeline, to: target)).successfulBody())
+                }
+            })
     }
 }
 
 extension Report<Incident> {
     public func text(_ incident: Incident) -> String {
-        let rows: [TSVRow] = incident.items.map { [$0.at, $0.term, $0.index, $0.peer, $0.kind, $0.text] }
+        let rows: [TSVRow] = incident.items.map { [$0.at, $0.term, $0.index, $0.peer, $0.kind, $0.text, $0.region] }
         return format.text(
             table: table(incident), document: document(incident),
-            tsv: tsvTable(["at", "term", "index", "peer", "kind", "what"], rows))
+            tsv: tsvTable(["at", "term", "index", "peer", "kind", "what", "region"], rows))
     }
 
     private func document(_ incident: Incident) -> Tree {
         let clocks: [Tree] = incident.clocks.map {
-            ["peer": $0.peer, "offset_ms": Milliseconds($0.offset), "uncertainty_ms": Milliseconds($0.uncertainty)]
+            [
+                "region": $0.region, "peer": $0.peer, "offset_ms": Milliseconds($0.offset),
+                "uncertainty_ms": Milliseconds($0.uncertainty),
+            ]
         }
         let items: [Tree] = incident.items.map {
-            ["at": $0.at, "term": $0.term, "index": $0.index, "peer": $0.peer, "kind": $0.kind, "what": $0.text]
+            [
+                "at": $0.at, "term": $0.term, "index": $0.index, "peer": $0.peer, "kind": $0.kind, "what": $0.text,
+                "region": $0.region,
+            ]
         }
         return [
-            "schema_version": 1, "region": incident.region, "clocks": clocks, "notes": incident.notes, "items": items,
+            "schema_version": 1, "region": incident.regions.first ?? nil,
+            "regions": incident.regions.compactMap(\.self), "clocks": clocks, "notes": incident.notes, "items": items,
             "complete": incident.isComplete, "complete_since": incident.completeSince,
         ]
     }
@@ -255,7 +141,7 @@ extension Report<Incident> {
     private func table(_ incident: Incident) -> String {
         var lines: [String] = []
         let clocks = incident.clocks.map { clock in
-            "peer \(clock.peer) \(clock.offset < 0 ? "-" : "+")\(span(abs(clock.offset)))"
+            "\(incident.source(clock.peer, in: clock.region)) \(clock.offset < 0 ? "-" : "+")\(span(abs(clock.offset)))"
                 + " (give or take \(span(clock.uncertainty.rounded(.up))))"
         }
         if !clocks.isEmpty {
@@ -271,7 +157,7 @@ extension Report<Incident> {
                 rows: incident.items.map { item in
                     [
                         item.at?.description ?? "-", String(item.term), item.index.map { String($0) } ?? "",
-                        item.peer.map { "peer \($0)" } ?? "the log", item.text,
+                        incident.source(item.peer, in: item.region), item.text,
                     ]
                 }, width: width)
             lines += listing.lines(style)

@@ -57,7 +57,9 @@ extension ClusterClient {
 
     /// Returns the most up-to-date peer that delivers the first page, together with that page.
     private func choose(_ region: String?, _ peer: PeerName?, _ range: LogRange) throws -> (PeerTarget, LogDocument) {
-        let view = clusterView()
+        var view = clusterView(ofRegion: region ?? peer?.region)
+        // A host's name does not tell its region.
+        if let peer, !peer.isNumber, (try? view.peer(named: peer, in: region)) == nil { view = clusterView() }
         let name = try view.regionName(of: peer, given: region)
         guard let region = view.region(named: name) else { throw view.unknown(name ?? "") }
         var candidates = region.respondents

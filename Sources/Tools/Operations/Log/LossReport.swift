@@ -44,7 +44,11 @@ extension ClusterClient {
     ///   - isPacked: also fetch the packed transactions.
     public func losses(region regionName: String?, isPacked: Bool = false) throws(CommandError) -> [RegionLoss] {
         let view = clusterView()
-        return try view.regions(named: regionName).map { region in
+        return losses(of: try view.regions(named: regionName), in: view, isPacked: isPacked)
+    }
+
+    func losses(of regions: [RegionView], in view: ClusterView, isPacked: Bool) -> [RegionLoss] {
+        regions.map { region in
             let answers = lossDocuments(of: region)
             // A peer with a shorter log lists fewer blocks.
             let best = answers.max { $0.document.rank < $1.document.rank }
@@ -122,7 +126,7 @@ extension Report<RegionLoss> {
         return "\(before); no peer that answers has a record of what was lost"
     }
 
-    private func document(_ losses: [RegionLoss]) -> Tree {
+    func document(_ losses: [RegionLoss]) -> Tree {
         let regions: [Tree] = losses.map {
             [
                 "name": $0.region, "told_by": $0.peerID, "note": $0.note, "loss": Tree(encoding: $0.document),

@@ -2,6 +2,7 @@
 
 import APITypes
 import Checks
+import Foundation
 import Raft
 import Testing
 import Transport
@@ -137,6 +138,33 @@ private struct Network {
         }
     }
 
+    @Test(arguments: seeds) func aFailoverIsSentOnceAlthoughTheSenderHasDiedAndPeersNoticeItLate(seed: UInt64) {
+        var group = Network(seed: seed)
+        let failover: FailoverMessage = FailoverMessage(term: 5, from: 1, leader: 2, reason: "peer 1 was lost")
+        var sent: [GroupMessage] = group.run()
+        group.running[1] = nil
+        group.running[3]?.add(failover)
+        sent += group.run(seconds: .random(in: 0...20, using: &group.random))
+        group.start(1)
+        sent += group.run(seconds: 3)
+        for id in group.ids { group.running[id]?.add(failover) }
+        #expect(sent + group.run() == [.failover(failover)])
+    }
+
+    @Test(arguments: seeds) func aFindingEndsOnceAfterAllPeersHaveRestarted(seed: UInt64) {
+        var group = Network(seed: seed)
+        group.causes = [cause(0)]
+        #expect(group.run() == [.began(cause(0))])
+        for id in group.ids {
+            let open: [MessageReport.Episode] = group.running[id]?.open ?? []
+            group.start(id)
+            group.running[id]?.restore(open: open, ended: [])
+        }
+        #expect(group.run() == [])
+        group.causes = []
+        #expect(group.run() == [.ended(cause(0))])
+    }
+
     @Test(arguments: seeds) func aPeerThatKeepsCrashingDoesNotSilenceTheOthers(seed: UInt64) {
         var group = Network(seed: seed)
         var sent = group.run()
@@ -238,7 +266,7 @@ private struct Network {
         #expect(group.run() == [.turn(turns[1]), .turn(turns[3])])
     }
 
-    @Test func manyLongFindingsFitIntoAReportAndLeaveRoomForCriticalOnes() {
+    @Test func manyLongFindingsFitIntoAReportAndLeaveRoomForCriticalOnes() throws {
         var group = Network(seed: 2)
         let text = String(repeating: "\"", count: Finding.longest)
         func cause(_ peer: Int, _ severity: Check.Severity = .fault, text: String) -> CheckMessage {
@@ -250,7 +278,10 @@ private struct Network {
         #expect(group.run().count == GroupMessages.mostOpen - GroupMessages.reservedForCritical)
         group.causes += (100..<200).map { cause($0, .critical, text: text) }
         #expect(group.run().count == GroupMessages.reservedForCritical)
-        #expect(group.largestReport < LinkLimits.maxReportBytes)
+        let failover: FailoverMessage = FailoverMessage(
+            term: .max, from: 1, leader: 2, reason: String(text.prefix(200)))
+        let failovers: Int = try JSONEncoder.ofDocuments().encode(failover).count * GroupMessages.mostFailovers
+        #expect(group.largestReport + failovers < LinkLimits.maxReportBytes)
     }
 
     @Test func theReadersOfOtherReportsIgnoreThisOne() {

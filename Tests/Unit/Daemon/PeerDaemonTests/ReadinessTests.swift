@@ -45,14 +45,15 @@ import Testing
 
     @Test func aLeadersOwnReasonForLeavingReplacesOtherPeersGuesses() {
         var leader = Departures()
-        leader.intend("its nodeos is behind", at: at(0))
-        leader.left(4, as: PeerID(2), otherwise: nil, at: at(1))
-        leader.intend("this hand-over failed", at: at(10))
-        leader.left(6, as: PeerID(2), otherwise: "no quorum answered", at: at(60))
+        leader.intend("its nodeos is behind", isFailure: true, at: at(0))
+        let first = leader.departure(from: 4, of: PeerID(2), after: .higherTerm(5), at: at(1))
+        leader.intend("this hand-over failed", isFailure: true, at: at(10))
+        let second = leader.departure(from: 6, of: PeerID(2), after: .quorumLost, at: at(60))
+        for departure in [first, second].compactMap(\.self) { leader.add(departure) }
         var report = PeerReport(chain: .init(acceptsOtherProducers: false))
         report.departures = leader.latest
         var other = Departures()
-        other.add(.init(term: 4, isHandOver: false, reason: "peer 2 was lost"))
+        other.add(.init(term: 4, isHandOver: false, reason: "peer 2 was lost", isFailure: true))
         for departure in PeerReport(encoded: report.encoded())?.departures ?? [] { other.add(departure) }
         #expect(
             other.latest.map(\.reason) == [

@@ -32,7 +32,7 @@ import Vocabulary
             switch $0 {
             case .began(let check): "+\(check.name) \(check.peers)"
             case .ended(let check): "-\(check.name) \(check.peers)"
-            case .turn: "turn"
+            case .turn, .failover: $0.type.rawValue
             }
         }
     }

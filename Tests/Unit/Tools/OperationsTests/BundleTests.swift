@@ -1,7 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 import APITypes
 import CommandKit
-import Configuration
 import Foundation
 import HTTP
 import NIOConcurrencyHelpers
@@ -11,6 +10,7 @@ import ScratchFiles
 import Testing
 import Vocabulary
 
+@testable import Configuration
 @testable import Operations
 @testable import StatusFixtures
 
@@ -20,7 +20,7 @@ private struct FakePeer: Sendable {
     var history: HistoryDocument
     var configuration: ConfigurationDocument
     var daemonLog: DaemonLogDocument
-    var events: EventsDocument
+    var events: TimelineDocument
     var metrics = "# TYPE prodha_term gauge\nprodha_term 7\n"
     /// The number of log entries, counted from 1, and the first one that has not been compacted.
     var entries = 5
@@ -37,8 +37,7 @@ private struct FakePeer: Sendable {
             region: region, peer: id, file: "group.json", configuration: ["self": .integer(Int64(id))])
         daemonLog = DaemonLogDocument(
             region: region, peer: id, dropped: 0, lines: ["first line", "last line of \(id)"])
-        events = EventsDocument(
-            lastID: "1-1", missed: false,
+        events = TimelineDocument(
             events: [
                 EventDocument(
                     id: "1-1", at: UTCInstant(unixMilliseconds: PeerFixture.now), type: .role, region: region, peer: id,
@@ -65,7 +64,7 @@ private struct FakePeer: Sendable {
         case "/v1/prodha/history": return .json(.ok, history.json())
         case "/v1/prodha/configuration": return .json(.ok, configuration.json())
         case "/v1/prodha/daemon_log": return .json(.ok, daemonLog.json())
-        case "/v1/prodha/events": return .json(.ok, events.json())
+        case "/v1/prodha/timeline": return .json(.ok, events.json())
         case "/metrics": return .text(.ok, metrics)
         case "/v1/prodha/log":
             let limit = min(number("limit") ?? 100, 1000)
@@ -184,11 +183,11 @@ private enum Secret {
         #expect(bundle.folder.wholeMatch(of: /prodha-bundle-east-\d{8}T\d{6}Z/) != nil, "\(bundle.folder)")
         let files = try await unpacked(bundle)
         let expected =
-            ["MANIFEST", "status.txt", "status.json", "doctor.txt", "doctor.json", "east/incident.txt"]
+            ["MANIFEST", "status.txt", "status.json", "doctor.txt", "doctor.json", "incident.txt"]
             + (1...3).flatMap { id in Self.parts.map { "east/peer-\(id)/\($0)" } }
         #expect(files.keys.sorted() == expected.sorted())
         #expect(try text(files, "status.txt").contains("peer 2 leads"))
-        #expect(try text(files, "east/incident.txt").contains("peer 2 leads"))
+        #expect(try text(files, "incident.txt").contains("peer 2 leads"))
         let json = try text(files, "east/peer-3/status.json")
         #expect(try StatusDocument(json: json) == PeerFixture.follower(3).status)
         #expect(
@@ -205,6 +204,28 @@ private enum Secret {
         for (name, bytes) in files where name != "MANIFEST" {
             #expect(manifest.contains("  \(name)\n") && manifest.contains(", \(bytes.count) bytes"), "\(manifest)")
         }
+    }
+
+    /// The other region never answers, and the timeout is longer than the test may take.
+    @Test(.timeLimit(.minutes(1)), arguments: [nil, "west"] as [String?])
+    func theLogAndTheTimelineOfOneRegionWaitForNoOther(region: String?) async throws {
+        var fixture: PeerFixture = .leader(1)
+        fixture.region = region ?? "east"
+        let answering: Int = try await serve(FakePeer(fixture, of: [1]))
+        let silent: Int = try await net.listen(writing: "", thenClose: false)
+        let api: ServiceURL = try ServiceURL(parsing: "http://127.0.0.1:\(region == nil ? silent : answering)")
+        let west: Region = Region(name: "west", peers: [.init(id: 1, api: api)])
+        let source: PeerSource = .directory(try directory("east", [region == nil ? answering : silent], others: [west]))
+        let client: ClusterClient = net.client(source, timeout: .seconds(90))
+        let (entries, regions): (Int, [String?]) = try await offloaded {
+            var entries: Int = 0
+            try client.readLog(LogRange(limit: 9), region: region, peer: nil, follows: false, note: { _ in }) {
+                entries += $0.count
+            }
+            let incident: Incident = try client.incident(region: region ?? "east", lastSeconds: nil) { _ in }
+            return (entries, incident.items.map(\.region))
+        }
+        #expect(entries == 5 && Set(regions) == [fixture.region])
     }
 
     /// The peers answer only once all requests have arrived, so a sequential collector would time out.
@@ -246,7 +267,7 @@ private enum Secret {
                 case "/v1/prodha/status": return loop.makeSucceededFuture(response)
                 case "/metrics": return loop.makeSucceededFuture(.json(.ok, [0xff, 0xfe]))
                 case "/v1/prodha/history": return loop.makeSucceededFuture(.text(.ok, "<html>"))
-                case "/v1/prodha/events":
+                case "/v1/prodha/timeline":
                     return loop.makeSucceededFuture(
                         .json(.ok, [UInt8](repeating: 0x20, count: ClusterClient.maxAnswerBytes + 1)))
                 case "/v1/prodha/configuration":

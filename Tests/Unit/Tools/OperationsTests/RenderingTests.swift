@@ -405,15 +405,15 @@ private enum Scene: String, CaseIterable {
                 id: "x-1", at: time(seconds), type: type, region: "east", peer: peer, message: message,
                 details: ["term": .integer(term)])
         }
-        return Incident(
+        let east: RegionTimeline = RegionTimeline(
             region: "east",
-            events: [
+            peers: [
                 .init(
-                    peer: 2, term: 12, clock: .init(peer: 2, offset: -12.5, uncertainty: 0.6),
-                    events: [
+                    peer: 2, clock: .init(region: "east", peer: 2, offset: -12.5, uncertainty: 0.6),
+                    document: TimelineDocument(events: [
                         event(2, 5, .peer, "the link to peer 1 is down: no answer within 1500 ms", 1),
                         event(2, 6, .role, "peer 2 leads", 12),
-                    ], start: time(4))
+                    ]))
             ],
             history: KnownHistory(
                 document: HistoryDocument(
@@ -423,6 +423,7 @@ private enum Scene: String, CaseIterable {
                             index: 135, term: 12, epoch: 1, at: time(79), event: .missedSlots, base: 412_345_679,
                             about: "1 time slot", slots: 1, outcome: "the leader made no block")
                     ])), notes: ["peer 1 does not answer: connection refused; last heard 5.2 s ago"])
+        return Incident([east])
     }
 
     @Test func aBlockOfALargeChainTakesOneLineOf80Columns() throws {
