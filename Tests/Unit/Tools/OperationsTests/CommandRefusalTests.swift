@@ -45,9 +45,9 @@ import Vocabulary
         var statuses = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.withNodeos)
         statuses[2].nodeos?.reachable = false
         let refusal = ErrorDocument(.transferRefused, message: "peer 3 could not take over: its nodeos has a fault")
-        let result = try await result(statuses: statuses, respond: { _, _ in .json(.conflict, refusal.json()) }) {
-            $0.transfer(to: PeerName("3"), request)
-        }
+        let result = try await result(
+            statuses: statuses, respond: { _, _ in .json(.conflict, refusal.json()) },
+            { $0.transfer(to: PeerName("3"), request) })
         #expect(result.kind == .refused && result.cause == .peerError(.transferRefused))
         #expect(result.message == "nothing was done: peer 3 could not take over: its nodeos does not answer")
     }
@@ -56,9 +56,8 @@ import Vocabulary
         var statuses = [PeerFixture.follower(1), .leader(), .follower(3)].map(\.withNodeos)
         for index in [0, 2] { statuses[index].nodeos?.reachable = false }
         let refusal = ErrorDocument(.transferRefused)
-        let result = try await result(statuses: statuses, respond: { _, _ in .json(.conflict, refusal.json()) }) {
-            $0.transfer(request)
-        }
+        let result = try await result(
+            statuses: statuses, respond: { _, _ in .json(.conflict, refusal.json()) }, { $0.transfer(request) })
         #expect(result.message.hasSuffix("peer 1: its nodeos does not answer; peer 3: its nodeos does not answer"))
     }
 

@@ -107,6 +107,7 @@ regions:
             snapshots: null
             stay: null
             voter: true
+            write_ms: 2
           group: null
           maintenance: []
           nodeos: null
@@ -254,6 +255,7 @@ regions:
             snapshots: null
             stay: null
             voter: true
+            write_ms: 2
           group: null
           maintenance: []
           nodeos: null
@@ -401,6 +403,7 @@ regions:
             snapshots: null
             stay: null
             voter: true
+            write_ms: 2
           group: null
           maintenance: []
           nodeos: null
@@ -615,6 +618,7 @@ regions:
             snapshots: null
             stay: null
             voter: true
+            write_ms: 2
           group: null
           maintenance: []
           nodeos: null
@@ -762,6 +766,7 @@ regions:
             snapshots: null
             stay: null
             voter: true
+            write_ms: 2
           group: null
           maintenance: []
           nodeos: null
@@ -909,6 +914,7 @@ regions:
             snapshots: null
             stay: null
             voter: true
+            write_ms: 2
           group: null
           maintenance: []
           nodeos: null
