@@ -10,7 +10,8 @@ public struct FindingWatch: Sendable {
         /// As they were when they began.
         public var ended: [Finding] = []
         /// The root causes that have lasted with their present impact. So a consequence that appears a moment after its
-        /// cause makes no second message, and the short stop after a leader's death makes nothing critical. A cause also
+        /// cause makes no second message, and the short stop after a leader's death makes nothing critical. After half
+        /// as long again, a cause counts with the impact that has lasted, so that a late consequence cannot hide it. It also
         /// waits for a graver one with the same sources, which another peer has noticed later, for `patience` at most.
         public var lasting: [Finding] = []
     }
@@ -28,6 +29,7 @@ public struct FindingWatch: Sendable {
 
     private let patience: Duration
     private var states = LastingStates<State>()
+    private var longStates: LastingStates<State> = LastingStates<State>()
     private var waits = LastingStates<Finding.ID>()
     private var open: [Finding] = []
 
@@ -46,7 +48,18 @@ public struct FindingWatch: Sendable {
         var changes = Changes()
         changes.ended = open.filter { lasting.contains(.isOver($0.id)) }
         open.removeAll { lasting.contains(.isOver($0.id)) }
-        let lasted = complaints.filter { !lasting.isDisjoint(with: State.all(of: $0, atLeast: $0.impact)) }
+        let long: Set<State> = longStates.lasting(among: Set(present), patience: patience * 1.5, at: now)
+        let lasted: [Finding] = complaints.compactMap { finding in
+            func holds(_ impact: Check.Severity, in states: Set<State>) -> Bool {
+                !states.isDisjoint(with: State.all(of: finding, atLeast: impact))
+            }
+            guard let impact = severities.filter({ holds($0, in: lasting) }).max(),
+                impact == finding.impact || holds(.warning, in: long)
+            else { return nil }
+            var known: Finding = finding
+            known.impact = impact
+            return known
+        }
         for finding in lasted where !open.contains(where: { $0.id == finding.id }) {
             open.append(finding)
             changes.begun.append(finding)

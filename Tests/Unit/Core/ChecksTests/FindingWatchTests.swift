@@ -57,6 +57,11 @@ import Testing
         }
         #expect(impacts == [nil, nil, .critical])
     }
+
+    @Test func aLateConsequenceDoesNotHideItsCause() throws {
+        let lines = try changes((deadPeer, 9), (Group { $0.silent = [1, 3] }, 9), (Group(), 20))
+        #expect(lines == ["15 +peers_answer", "28 -peers_answer"])
+    }
 }
 
 @Suite struct LastingStatesTests {
