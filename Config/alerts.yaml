@@ -398,7 +398,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: diverged"
           description: "prodha doctor has the finding. Expected: nodeos is on the group's branch."
-          action: "if this lasts, on its machine: prodha reinit"
+          action: "if this lasts: prodha reinit {{ $labels.region }}/{{ $labels.peer }}"
       - alert: ProdhaNodeosBehind
         expr: prodha_check_failed{check="nodeos_head"} == 1 unless on (job, region, peer) prodha_snapshot_pause == 1
         for: 1m
@@ -406,7 +406,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos behind"
           description: "prodha doctor has the finding. Expected: nodeos is at the chain's head."
-          action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if it has reached a pause_at_block, which is not supported (use prodha pause), call its /v1/producer/resume; if its head stands still for another reason, on its machine restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory), and if that does not help: prodha reinit"
+          action: "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if it has reached a pause_at_block, which is not supported (use prodha pause), call its /v1/producer/resume; if its head stands still for another reason: prodha restart {{ $labels.region }}/{{ $labels.peer }}, and if that does not help: prodha reinit {{ $labels.region }}/{{ $labels.peer }}"
       - alert: ProdhaP2PNodeUnreached
         expr: prodha_check_failed{check="p2p_node"} == 1 unless on (job, region, peer) prodha_snapshot_pause == 1
         for: 1m
@@ -438,7 +438,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: forked node"
           description: "prodha doctor has the finding. Expected: no node has other irreversible blocks than nodeos."
-          action: "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. If prodha guards it, run there: prodha reinit; otherwise start it from a snapshot of this chain. After a forced switch, first see in prodha status which branch is the chain"
+          action: "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. If prodha guards it, give its peer to prodha reinit; otherwise start it from a snapshot of this chain. After a forced switch, first see in prodha status which branch is the chain"
       - alert: ProdhaLinkPastGate
         expr: prodha_check_failed{check="p2p_gate"} == 1
         for: 1m
@@ -502,7 +502,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: peer {{ $labels.region }}/{{ $labels.peer }}: nodeos stuck"
           description: "prodha doctor has the finding. Expected: nodeos pauses and produces on request."
-          action: "on its machine, read nodeos's log; if it hangs, restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory)"
+          action: "on its machine, read nodeos's log; if it hangs: prodha restart {{ $labels.region }}/{{ $labels.peer }}"
       - alert: ProdhaProductionTestFailed
         expr: prodha_check_failed{check="production_test"} == 1
         for: 1m

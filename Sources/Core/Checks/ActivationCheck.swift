@@ -41,12 +41,12 @@ extension StatusDocument.ActivationTest {
         case .refusesTransactions:
             (
                 "nodeos takes no transactions",
-                "on {host}, write api-accept-transactions = true into nodeos's config.ini, then: prodha restart nodeos{config}"
+                "on {host}, write api-accept-transactions = true into nodeos's config.ini, then: prodha restart nodeos {name}{config}"
             )
         case .blacklisted:
             (
                 "a whitelist or blacklist of nodeos refuses actfinkey of \(name)",
-                "on {host}, correct that list in nodeos's config.ini, then: prodha restart nodeos{config}"
+                "on {host}, correct that list in nodeos's config.ini, then: prodha restart nodeos {name}{config}"
             )
         case .noAccount: ("the chain has no account \(name)", "on {host}, correct nodeos.finalizer.account \(restart)")
         case .noPermission:

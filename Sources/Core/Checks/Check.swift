@@ -149,8 +149,10 @@ public struct Check: Hashable, Sendable {
     /// The remedy for no peer in particular, for alerts and the manual.
     /// - Parameter unit: is not quoted, so it may be a template of Prometheus.
     /// - Parameter service: the name for systemctl, if it differs.
-    public func remedy(peer: String, unit: String, service: String? = nil) -> String {
-        Whereabouts(peer: peer).fill(
+    public func remedy(region: String, peer: String, unit: String, service: String? = nil) -> String {
+        var whereabouts: Whereabouts = Whereabouts(peer: peer)
+        whereabouts.name = "\(region)/\(peer)"
+        return whereabouts.fill(
             remedyTemplate.replacing("{service}", with: service ?? unit).replacing("{unit}", with: unit))
     }
 

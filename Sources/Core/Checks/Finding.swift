@@ -177,6 +177,8 @@ public struct Finding: Hashable, Sendable {
 public struct Whereabouts: Hashable, Sendable {
     /// `{peer}`: its id.
     let peer: String
+    /// `{name}`: as `restart`, `reinit` and `snapshot` take it from any machine, such as east/3.
+    var name: String?
     /// `{host}`
     var host: String?
     /// `{address}`: that of its peer port.
@@ -201,7 +203,7 @@ public struct Whereabouts: Hashable, Sendable {
     private var values: KeyValuePairs<String, String> {
         let unit: String = service.map { shell("\($0.prefix(200))") } ?? "prodha@\(peer)"
         return [
-            "{peer}": peer, "{host}": host.map { printable($0) } ?? "its machine",
+            "{peer}": peer, "{name}": name ?? peer, "{host}": host.map { printable($0) } ?? "its machine",
             "{address}": address.map { printable($0) } ?? "its peer port",
             "{service}": unit == "prodha@\(peer)" && !hasOtherFile ? "prodha" : unit, "{unit}": unit,
             "{region}": region.map { shell(" --region \($0.prefix(200))") } ?? "",

@@ -38,10 +38,10 @@ extension CheckInput {
             if isTurnedAway(status) {
                 return Symptom(
                     .its, "nodeos is on another chain than the nodes in nodeos.p2p.peers",
-                    remedy: "\(Self.remedyOfNewRegion); then, on {host}: prodha reinit{config}")
+                    remedy: "\(Self.remedyOfNewRegion); then: prodha reinit {name}{config}")
             }
             let remedy =
-                "on {host}: prodha reinit{config}; if that is the nodeos of another chain, correct nodeos.http in {file} instead, "
+                "prodha reinit {name}{config}; if that is the nodeos of another chain, correct nodeos.http in {file} on {host} instead, "
                 + "then: systemctl restart {service}"
             return isRefused ? Symptom(.its, NodeosFault.wrongChain.text, remedy: remedy) : nil
         }
@@ -51,12 +51,12 @@ extension CheckInput {
             return isOfActive && !isRefused
                 ? nil
                 : Symptom(
-                    .its, "nodeos is on another chain than \(active.name)", remedy: "on {host}: prodha reinit{config}")
+                    .its, "nodeos is on another chain than \(active.name)", remedy: "prodha reinit {name}{config}")
         }
         let remedy =
             status.production.activatedEpoch.isSet
             ? "if \(active.name) has the right chain, empty this region: see \"A test network was reset\" in operations.md"
-            : "it takes that chain once its leader hears \(active.name); then, on {host}: prodha reinit{config}"
+            : "it takes that chain once its leader hears \(active.name); then: prodha reinit {name}{config}"
         return Symptom(.its, "region is on another chain than \(active.name)", remedy: remedy)
     }
 }

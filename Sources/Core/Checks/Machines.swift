@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
+import Vocabulary
 
 // Which machine an address belongs to.
 
@@ -63,6 +64,7 @@ extension CheckInput {
         let groupsUnit = status.evidence.service == "prodha@\(status.peer.id)" ? nil : status.evidence.service
         var whereabouts = Whereabouts(
             peer: "\(peer)", host: address(of: peer).map(host), service: evidence?.service ?? groupsUnit)
+        whereabouts.name = shell("\(status.peer.region.prefix(200))") + "/\(peer)"
         whereabouts.address = address(of: peer)
         whereabouts.file = evidence?.file
         whereabouts.hasOtherFile = (evidence?.file ?? status.evidence.file).map(Whereabouts.isUsual) == false

@@ -23,8 +23,12 @@ extension CheckInput {
     var remedyForUnfinishedCommand: String? {
         let own = status.maintenance.first { $0.peer == status.peer.id }
         return own.flatMap(MaintenancePurpose.init).map {
-            "on {host}, wait for the command; if it has ended, repeat it with the same options: "
-                + "\($0.command)\($0 == .keyAdd ? " KEY_FILE" : ""){config}"
+            let repetition: String =
+                switch $0 {
+                case .keyAdd: " on {host} with the same options: prodha key add KEY_FILE{config}"
+                case .restart: ": prodha restart {name}{config}; if it had options, on {host} and with those"
+                }
+            return "wait for the command; if it has ended, repeat it\(repetition)"
         }
     }
 }

@@ -68,7 +68,7 @@ extension CheckInput {
             // It may only hold the group's next block, and its data may be the last copy of the chain.
             symptom.remedy =
                 hasOtherWorkingNodeos
-                ? caution(before: "on {host}: prodha reinit{config}")
+                ? caution(before: "prodha reinit {name}{config}")
                 : "keep its data, because no other nodeos of the group works; repair another one first"
         case .behind:
             // Each block reaches nodeos some milliseconds after its commit.

@@ -31,17 +31,19 @@ extension CheckInput {
 
     private var outage: NodeosOutage? { status.evidence.outage }
     private var needsRestore: Bool { [.dirty, .missing, .unusable].contains(outage?.state) }
-    private var isOutOfRoom: Bool { mayHaveEnded && (hasFullDiskOfNodeos || outage?.automaticRestore == .noRoom) }
-
-    private func command(_ name: String) -> String {
-        "prodha \(name) \(shell("\(status.peer.region.prefix(200))"))/{peer}{config}"
+    private var isOutOfRoom: Bool {
+        mayHaveEnded && (status.hasFullDiskOfNodeos || outage?.automaticRestore == .noRoom)
     }
 
+    private func command(_ name: String) -> String { "prodha \(name) {name}{config}" }
+
     private var lackOfRoom: Symptom {
-        Symptom(
-            .its,
-            "nodeos is down: its disk has no room" + (outage?.state == .dirty ? ", and its database is dirty" : ""),
-            remedy: "on {host}, free disk space; \(stepAfterMakingRoom)", label: "no room")
+        let isDirty: Bool = outage?.state == .dirty
+        // A full disk has a finding of its own, among whose effects this label stands.
+        return Symptom(
+            .its, "nodeos is down: its disk has no room" + (isDirty ? ", and its database is dirty" : ""),
+            remedy: "on {host}, free disk space; \(stepAfterMakingRoom)",
+            label: !status.hasFullDiskOfNodeos ? "no room" : isDirty ? "nodeos dirty" : nil)
     }
 
     private var diagnosis: Symptom {
@@ -84,7 +86,10 @@ extension CheckInput {
                 ("no snapshot can restore it", "\(local) --from FILE; or start nodeos with --replay-blockchain")
             case .onlyLeader?: ("only the leader could make a snapshot", "\(local) --allow-leader")
             case .onlyBlockLog?:
-                ("a restore would move the only block log aside", "to accept that, \(local) --replace-block-log")
+                (
+                    "a restore would move the only block log aside",
+                    "start another nodeos; or to accept that, \(local) --replace-block-log"
+                )
             case .refused?: ("the automatic restore is refused", "to see why: \(command("reinit"))")
             default: (nil, command("reinit"))
             }

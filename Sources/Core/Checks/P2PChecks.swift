@@ -57,9 +57,13 @@ extension Check {
             // The entries outside count even before an attempt has failed, which is not at the same time on all peers.
             let lost = down + p2p.peers.filter { facts.peers(at: $0.address).isEmpty }
             let sources = lost.isEmpty ? ["the nodes that dial in"] : lost.map { facts.sharedForm(of: $0.address) }
-            guard !down.isEmpty else { return .failed(Symptom(.its, text, severity: severity).from(sources)) }
-            // If none is left, the remedy refers to the findings of the other regions.
             let unexplained: [StatusDocument.P2P.Peer] = down.filter { !facts.isGateOfDeadNodeosElsewhere($0.address) }
+            guard !unexplained.isEmpty else {
+                // Among other producers, it is a fault of its own that the way to them leads only through such gates.
+                return down.isEmpty || chain.amongOthers
+                    ? .failed(Symptom(.its, text, severity: severity).from(sources))
+                    : .skipped("the nodeos that it dials in another region are down")
+            }
             let machines = unexplained.map { facts.otherPeers(at: $0.address) }
             return .failed(
                 Symptom(
@@ -120,7 +124,7 @@ extension Check {
         promise: "no node has other irreversible blocks than nodeos",
         remedy:
             "such a node never returns to the chain by itself, and transactions with its reference blocks are refused. "
-            + "If prodha guards it, run there: prodha reinit; otherwise start it from a snapshot of this chain. "
+            + "If prodha guards it, give its peer to prodha reinit; otherwise start it from a snapshot of this chain. "
             + "After a forced switch, first see in prodha status which branch is the chain",
         alert: Alert("ProdhaNodeForked"),
         explainedBy: [.own("nodeos_branch"), .eachInvolved("nodeos_branch"), .twoBranches]
@@ -134,7 +138,7 @@ extension Check {
                         .its, "nodeos and the node \(printable(node, limit: 100)) are on different forks",
                         remedy: facts.caution(
                             before:
-                                "start that node from a snapshot of this chain, or if prodha guards it, run there: prodha reinit"
+                                "start that node from a snapshot of this chain, or if prodha guards it, give its peer to prodha reinit"
                         ),
                         severity: listed.contains(node) ? nil : .note, involving: facts.otherPeers(at: node)
                     ).from([node])

@@ -130,9 +130,6 @@ extension Check {
     // MARK: - nodeos
 
     /// nodeos answers no call while it writes a snapshot, for minutes on a large chain. Killing it leaves a dirty database.
-    private static let restartUnlessBusy =
-        "restart nodeos, unless it is writing a snapshot (a file .incomplete-snapshot-* grows in its snapshots directory)"
-
     /// A call to any peer counts for all, because a producer may call only the leader. It is no fault, so that an operator can
     /// still move the lead or the region.
     public static let producerGuarded: Check = Check(
@@ -159,7 +156,7 @@ extension Check {
 
     public static let nodeosBranch = Check(
         "nodeos_branch", .fault, about: .chainHead, label: "diverged", promise: "nodeos is on the group's branch",
-        remedy: "if this lasts, on {host}: prodha reinit{config}",
+        remedy: "if this lasts: prodha reinit {name}{config}",
         alert: Alert("ProdhaNodeosDiverged"),
         explainedBy: [
             .split, .anywhere("abandoned_block"), .own("nodeos_fits", "clock", "disk_writes", "log", "p2p_node"),
@@ -188,7 +185,7 @@ extension Check {
     static let nodeosHead: Check = Check(
         "nodeos_head", .fault, about: .chainHead, label: "nodeos behind", promise: "nodeos is at the chain's head",
         remedy:
-            "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if it has reached a pause_at_block, which is not supported (use prodha pause), call its /v1/producer/resume; if its head stands still for another reason, on {host} \(restartUnlessBusy), and if that does not help: prodha reinit{config}",
+            "wait until nodeos has caught up; if this lasts, check its p2p links and its load; if it has reached a pause_at_block, which is not supported (use prodha pause), call its /v1/producer/resume; if its head stands still for another reason: prodha restart {name}{config}, and if that does not help: prodha reinit {name}{config}",
         alert: Alert("ProdhaNodeosBehind"),
         explainedBy: [
             .split,
@@ -336,7 +333,7 @@ extension Check {
     static let nodeosObeys: Check = Check(
         "nodeos_obeys", .fault, about: .production, label: "nodeos stuck",
         promise: "nodeos pauses and produces on request",
-        remedy: "on {host}, read nodeos's log; if it hangs, \(restartUnlessBusy)",
+        remedy: "on {host}, read nodeos's log; if it hangs: prodha restart {name}{config}",
         alert: Alert("ProdhaNodeosUnwell"),
         explainedBy: [
             .own(

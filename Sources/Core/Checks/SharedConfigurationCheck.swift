@@ -38,7 +38,7 @@ extension Check {
 
 extension [StatusDocument] {
     /// The status of a peer that knows the latest change of the shared configuration. Nil if there was none.
-    var latestShared: StatusDocument? {
+    package var latestShared: StatusDocument? {
         filter { $0.shared != nil }.max { $0.shared?.version ?? 0 < $1.shared?.version ?? 0 }
     }
 }

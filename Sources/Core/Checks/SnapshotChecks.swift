@@ -8,7 +8,7 @@ extension Check {
     static let snapshots = Check(
         "snapshots", .note, about: .group, label: "snapshots",
         promise: "the age of the region's newest snapshot of nodeos, from which prodha reinit can restore all of them",
-        remedy: "prodha snapshot makes one on a follower's machine, and its manual page describes a timer for that",
+        remedy: "prodha snapshot makes one on the follower that you name, and prodha-snapshot@.timer does so regularly",
         alert: nil
     ) { facts in
         let kept = facts.all.compactMap { status in status.evidence.snapshots.map { (status.peer.id, $0) } }
@@ -61,7 +61,7 @@ extension Check {
                 return Symptom(
                     "\(what) on peer \(status.peer.id): \(failure.problem)",
                     remedy: facts.whereabouts(of: status.peer.id).fill(
-                        "correct that, and run on {host}: prodha snapshot{config}"),
+                        "correct that on {host}, then: prodha snapshot {name}{config}"),
                     relation: .unrelated)
             })
     }

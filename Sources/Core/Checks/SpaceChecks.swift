@@ -106,17 +106,18 @@ extension StatusDocument.Disk {
     fileprivate func looksLike(_ other: Self) -> Bool { totalBytes == other.totalBytes && share == other.share }
 }
 
-extension CheckInput {
-    /// A disk has reached the limit at which nodeos stops itself.
-    var hasFullDiskOfNodeos: Bool {
-        let evidence: StatusDocument.Evidence = status.evidence
+extension StatusDocument {
+    /// A disk has reached the limit at which nodeos stops itself, and does not start.
+    package var hasFullDiskOfNodeos: Bool {
         let limit: DiskLimit = DiskLimit(percent: evidence.diskThreshold, gibibytes: evidence.diskReserveGibibytes)
         let listed: [StatusDocument.Disk] = evidence.nodeosDisks ?? []
         return (listed.isEmpty ? [evidence.disk].compactMap(\.self) : listed).contains {
             $0.totalBytes > 0 && $0.hasReached(limit)
         }
     }
+}
 
+extension CheckInput {
     fileprivate func symptom(of disk: StatusDocument.Disk, holdsStore: Bool, holdsChain: Bool) -> Symptom? {
         let path = disk.path.map { shell("\($0)") } ?? "data_dir"
         let stopsNodeos = holdsChain && status.nodeos != nil
@@ -133,11 +134,12 @@ extension CheckInput {
         return Symptom(
             .its,
             "disk of \(path) is \(disk.share) % full, with \(sizeText(disk.freeBytes)) free"
-                + (stopsNodeos && !isLimitDisabled ? "; nodeos stops itself at \(limit.text)" : ""),
+                + (stopsNodeos && !isLimitDisabled ? "; nodeos stops itself at \(limit.text)" : "")
+                + (hasStoppedNodeos ? ", and is down" : ""),
             remedy: "on {host}, free space on that disk until it \(goal)"
                 + (holdsStore ? ", but remove nothing in \(path)" : "")
                 + (hasStoppedNodeos ? "; \(stepAfterMakingRoom)" : ""),
-            label: hasStoppedProdha || disk.freeBytes < 1 << 20 ? "disk full" : nil,
+            label: hasStoppedProdha || disk.freeBytes < 1 << 20 ? "disk full" : hasStoppedNodeos ? "no room" : nil,
             relation: hasStoppedNodeos || hasStoppedProdha ? .usual : .harmless)
     }
 }

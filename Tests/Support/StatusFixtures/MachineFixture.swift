@@ -18,6 +18,7 @@ struct MachineFixture {
     var awaitsFinalizerKey: Bool = false
     var hasUnfinishedSnapshot: Bool = false
     var hasSigned: Bool = true
+    var hasFullDisk: Bool = false
     /// Why the last production test has failed.
     var testFailure: StatusDocument.EmptySlots?
     /// The keys of this machine's gate, and of the spare's.
@@ -73,6 +74,7 @@ struct MachineFixture {
             status.nodeos?.condition = .unreachable
         }
         guard id == 2 else { return status }
+        if hasFullDisk { status.evidence.nodeosDisks = [.init(freeBytes: 5 << 30, totalBytes: 100 << 30, path: "/a")] }
         if !hasSigned { status.evidence.chain?.signerTest = nil }
         status.evidence.chain?.productionTest?.proved = testFailure == nil
         status.evidence.chain?.productionTest?.failure = testFailure

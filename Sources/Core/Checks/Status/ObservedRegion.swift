@@ -73,7 +73,7 @@ public struct ObservedRegion<Judgement: Hashable & Sendable>: Hashable, Sendable
     /// The peers that report that they may produce.
     public var producers: [Int] { answers.filter(\.status.production.canProduce).map(\.id) }
 
-    package var leaderStatus: StatusDocument? { statuses.leaderStatus }
+    package var leaderStatus: StatusDocument? { statuses.status(of: leader) }
 
     /// The answers that count if the leader does not answer: those of its followers, or all if there is no leader.
     private var followers: [PeerAnswer] {

@@ -31,7 +31,9 @@ extension [StatusDocument] {
     }
 
     /// The leader's own status, if it confirms that it leads.
-    package var leaderStatus: StatusDocument? {
+    package var leaderStatus: StatusDocument? { status(of: leader) }
+
+    func status(of leader: RegionLeader?) -> StatusDocument? {
         guard let leader, leader.isSelfDeclared else { return nil }
         return first { $0.peer.id == leader.id }
     }

@@ -59,6 +59,13 @@ public struct MachineRestart {
         let formerNodeID: String? = peer.nodeID(of: before)
         // A nodeos that has ended makes no blocks, and may be the one that the group is waiting for.
         let hasEnded = plan.nodeos != nil && !peer.nodeos.runs
+        // The command of --run may make room.
+        if hasEnded, before.status.hasFullDiskOfNodeos, !options.isForced, plan.whileStopped == nil {
+            throw .refused(
+                .noRoom,
+                "the nodeos of \(name) would not start, because its disk has no room; free some space, as prodha status "
+                    + "says. If nodeos has no limit, give --force on its machine")
+        }
         let isHarmless = plan.restartPeer == nil && hasEnded
         let sequence = RestartSequence(
             peer: peer, timeout: options.wait, isForced: options.isForced || isHarmless, hasNodeosEnded: hasEnded)

@@ -41,7 +41,7 @@ import Vocabulary
     @Test func aNodeosOnAnotherChainNeedsOneCommand() throws {
         let finding = try #require(fit(region(log: "aa", nodeos: "bb")))
         #expect(finding.sentence.contains("nodeos is on another chain than west"))
-        #expect(finding.remedy.hasPrefix("on 10.0.0.1: prodha reinit"))
+        #expect(finding.remedy.hasPrefix("prodha reinit east/1"))
         #expect(fit(region(log: "aa", nodeos: "aa")) == nil)
     }
 

@@ -23,7 +23,9 @@ import Testing
             let ofPeer =
                 "{{ with printf `prodha_unit_info{job=%q,instance=%q}` $labels.job $labels.instance | query }}"
                 + "{{ . | first | label `unit` }}{{ end }}"
-            let remedy = check.remedy(peer: isOfPeer ? "{{ $labels.peer }}" : "ID", unit: isOfPeer ? ofPeer : "UNIT")
+            let remedy = check.remedy(
+                region: "{{ $labels.region }}", peer: isOfPeer ? "{{ $labels.peer }}" : "ID",
+                unit: isOfPeer ? ofPeer : "UNIT")
             let action = remedy + (remedy.contains("UNIT") ? " (prodha doctor names the unit)" : "")
             let pause =
                 switch check.snapshotAllowance {
@@ -52,7 +54,7 @@ import Testing
         let rows = (scope == "peer" ? Check.ofPeer : Check.ofGroup).map { check in
             let alert = check.alert.map { "`\($0.name)`" } ?? ""
             return
-                "| `\(check.name)` | \(check.severity.rawValue) | \(check.promise) | \(check.remedy(peer: "ID", unit: "prodha@ID", service: "prodha")) | \(alert) |\n"
+                "| `\(check.name)` | \(check.severity.rawValue) | \(check.promise) | \(check.remedy(region: "REGION", peer: "ID", unit: "prodha@ID", service: "prodha")) | \(alert) |\n"
         }
         try expect(
             "| check | severity | passes if | remedy | alert |\n|---|---|---|---|---|\n" + rows.joined(),

@@ -48,7 +48,7 @@ import Vocabulary
         let all: [Finding] = findings(outage, diskIsFull: true)
         let cause: Finding = try #require(all.complaints.first)
         #expect(cause.check.name == "disk_space" && cause.remedy.hasSuffix(step), "\(cause.remedy)")
-        #expect(all.first { $0.check == .nodeosAnswers }?.label == "no room")
+        #expect(cause.label == "no room" && cause.text.hasSuffix("and is down"), "\(cause.text)")
     }
 
     @Test func aFullDiskDoesNotHideARestore() {

@@ -130,6 +130,20 @@ private struct TwoRegions {
         #expect(titles == ["west", "east"], "\(regions.status)")
     }
 
+    @Test(arguments: [false, true], [false, true])
+    func aNodeosWhoseOnlyLinkIsToADeadOneHasNoFindingUnlessItNeedsOtherProducers(isDead: Bool, amongOthers: Bool) {
+        let regions = TwoRegions {
+            $0.west.peers[2].nodeos?.reachable = !isDead
+            $0.east.peers[1].evidence.chain?.amongOthers = amongOthers
+            $0.east.peers[1].evidence.chain?.expectsLinks = true
+            $0.east.peers[1].evidence.chain?.linkedNodes = []
+            $0.east.peers[1].nodeos?.p2p?.peers = []
+            $0.east.unlink(2, from: "10.1.0.3:9876")
+        }
+        let hasFinding = regions.view.regions[0].findings.contains { $0.check == .p2pLinks }
+        #expect(hasFinding == (!isDead || amongOthers), "\(regions.status)")
+    }
+
     @Test func aCommandInTheStandbyRegionNamesTheSwitch() {
         #expect(TwoRegions().view.stepToProduction(in: "west")?.hasSuffix("prodha failover --region west") == true)
     }

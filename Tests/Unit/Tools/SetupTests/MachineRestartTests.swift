@@ -265,6 +265,14 @@ private final class Machine: OwnPeer {
                 && machine.state.isInMaintenance)
     }
 
+    @Test func aNodeosThatHasEndedOnAFullDiskIsStartedOnlyByForce() throws {
+        let machine = try Machine(.nodeos)
+        (machine.nodeosRuns, machine.state.hasFullDisk, machine.state.isRelieved) = (false, true, true)
+        #expect(machine.restart().cause == .noRoom && machine.steps.isEmpty)
+        machine.options.isForced = true
+        #expect(machine.restart().cause != .noRoom && !machine.steps.isEmpty)
+    }
+
     @Test func anOperatorsMaintenanceStays() throws {
         let machine = try Machine()
         (machine.state.isInMaintenance, machine.state.isRelieved) = (true, true)
