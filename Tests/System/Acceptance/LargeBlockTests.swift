@@ -16,7 +16,8 @@ struct LargeLog: Sendable, CustomTestStringConvertible {
     var testDescription: String { "\(blocks) blocks of \(blockSize) bytes" }
 
     /// The peers are started with one program, and `log` and `bundle` are those of another.
-    func checkCommands(of program: String, against peerProgram: String) async throws {
+    /// - Parameter lacking: the file of the bundle that these peers cannot supply.
+    func checkCommands(of program: String, against peerProgram: String, lacking: String? = nil) async throws {
         var settings = Release.settings
         settings.keys.merge(["region": "east"]) { $1 }
         try await withCluster(settings) { cluster in
@@ -24,9 +25,9 @@ struct LargeLog: Sendable, CustomTestStringConvertible {
             for peer in cluster.peers { try await peer.serves() }
             var chain = try Chain()
             var ids: [String] = []
-            func run(_ command: [String]) async throws -> String {
+            func run(_ command: [String], exit code: Int32 = 0) async throws -> String {
                 let done = try await Finished.running(command, in: cluster.directory, within: .seconds(180))
-                try #require(done.ending == .exit(0), "\(command): \(done)")
+                try #require(done.ending == .exit(code), "\(command): \(done)")
                 return done.output
             }
             func blockIDs(_ lines: String) throws -> [String] {
@@ -44,7 +45,10 @@ struct LargeLog: Sendable, CustomTestStringConvertible {
                 #expect(try blockIDs(await run([program, "log", "-o", "json"] + selection + target)) == ids)
             }
 
-            _ = try await run([program, "bundle", "--file", "b.tar.gz"] + target)
+            let listing = try await run(
+                [program, "bundle", "--file", "b.tar.gz"] + target, exit: lacking == nil ? 0 : 2)
+            let missing = listing.matches(of: /\n! east\/peer-\d\/(\S+):/).map { String($0.1) }
+            #expect(missing == cluster.peers.compactMap { _ in lacking }, "\(listing)")
             for peer in cluster.peers {
                 let file = "*/peer-\(peer.id)/log.jsonl"
                 #expect(

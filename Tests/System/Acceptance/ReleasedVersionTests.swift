@@ -33,7 +33,7 @@ extension Acceptance {
 
         @Test(arguments: LargeLog.all.prefix(1))
         func commandsOfEitherVersionReadAllLargeBlocksOfTheOther(_ log: LargeLog) async throws {
-            try await log.checkCommands(of: try Program.path(), against: try Release.program())
+            try await log.checkCommands(of: try Program.path(), against: try Release.program(), lacking: "events.jsonl")
             try await log.checkCommands(of: try Release.program(), against: try Program.path())
         }
 

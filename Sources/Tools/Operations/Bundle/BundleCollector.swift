@@ -136,6 +136,7 @@ public struct BundleCollector: Sendable {
         let failure = PeerFailure(error, timeoutMS: client.timeoutMS)
         // This failure's message would begin with "not a status".
         if case .garbage(let what) = failure { return what }
+        if case .httpError(status: 404, _, _) = failure { return "the peer's version lacks this; upgrade its prodha" }
         return failure.message
     }
 
@@ -154,7 +155,7 @@ public struct BundleCollector: Sendable {
         let extent: String =
             incident.completeSince.map { ", complete from \($0) on" } ?? (incident.isComplete ? "" : ", incomplete")
         bundle.add(
-            "incident.txt", "what prodha log --incident shows\(extent)",
+            "incident.txt", "the timeline of the incident\(extent)",
             text: Report<Incident>(format: .table, width: Terminal.unlimited).text(incident))
     }
 
