@@ -23,12 +23,6 @@ public struct NodeosWatchRecord: Document {
 
     public init(boot: String) { self.boot = boot }
 
-    /// Empty if the kernel does not show it.
-    public static var currentBoot: String {
-        let bytes: [UInt8] = (try? OpenFile(reading: "/proc/sys/kernel/random/boot_id"))?.bytes(at: 0, count: 36) ?? []
-        return String(decoding: bytes, as: UTF8.self)
-    }
-
     public static func path(beside configurationFile: String, region: String, peer: Int) -> String {
         "\(configurationFile.parentFolder)/watch-\(region)-\(peer).json"
     }

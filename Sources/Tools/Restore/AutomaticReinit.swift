@@ -95,7 +95,7 @@ extension Reinit {
     public func runIfDirty(show: @escaping ([String]) -> Void) throws(CommandError) -> ReinitReport? {
         var watch: NodeosWatchRecord = watchOfThisBoot()
         guard !answers else {
-            noteAnswer(in: &watch)
+            try noteAnswer(in: &watch)
             return nil
         }
         let peer: Configuration = files.configuration
@@ -115,7 +115,7 @@ extension Reinit {
         let refusal: NodeosOutage.AutomaticRestore? =
             decision == .restore && facts.mark == .refused ? watch.outage?.automaticRestore : nil
         watch.outage = NodeosOutage(.init(state), automaticRestore: refusal ?? decision.report)
-        store(watch)
+        try store(watch)
         guard decision == .restore, let own else { return nil }
         return try restore(own, &watch, show: show)
     }
@@ -146,7 +146,8 @@ extension Reinit {
                 return nil
             }
             watch.outage?.automaticRestore = hasBegun ? .failed : AutomaticReinit.report(ofRefusal: error.cause)
-            store(watch)
+            // The restore's own error matters more, and the next run writes the record again.
+            try? store(watch)
             guard hasBegun || isFirstPlan else { throw error }
             try publish(
                 restored: false, "the automatic restore of nodeos \(hasBegun ? "has failed" : "cannot begin"): \(error)"
@@ -154,14 +155,14 @@ extension Reinit {
             if !hasBegun { try note(.refused) }
             throw error
         }
-        noteAnswer(in: &watch)
         try publish(restored: true, "nodeos could not start with its state. " + report.lines.joined(separator: " "))
+        try noteAnswer(in: &watch)
         return report
     }
 
     /// The power may fail again during a restore, so each boot has one try.
     private func watchOfThisBoot() -> NodeosWatchRecord {
-        var fresh: NodeosWatchRecord = NodeosWatchRecord(boot: NodeosWatchRecord.currentBoot)
+        var fresh: NodeosWatchRecord = NodeosWatchRecord(boot: currentBootID() ?? "")
         guard let stored = NodeosWatchRecord.read(watchFile) else { return fresh }
         guard stored.boot != fresh.boot else { return stored }
         unlink(markFile)
@@ -169,15 +170,15 @@ extension Reinit {
         return fresh
     }
 
-    private func noteAnswer(in watch: inout NodeosWatchRecord) {
+    private func noteAnswer(in watch: inout NodeosWatchRecord) throws(CommandError) {
         unlink(markFile)
         (watch.hadUsableState, watch.isStopped, watch.outage) = (true, false, nil)
-        store(watch)
+        try store(watch)
     }
 
-    /// A full disk may refuse the file. The peer then reports what it sees itself.
-    private func store(_ watch: NodeosWatchRecord) {
-        guard (try? NewFile.update(watchFile, watch.json())) != nil else { return }
+    /// A run that cannot write its record restores nothing, because an earlier one may have lost an operator's stop that way.
+    private func store(_ watch: NodeosWatchRecord) throws(CommandError) {
+        try NewFile.update(watchFile, watch.json())
         // The peer must read it. Its folder keeps other users out.
         chmod(watchFile, 0o644)
         if watch.outage != nil { utimes(watchFile, nil) }

@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import ChainFiles
 import Configuration
 import Gate
 import Glibc
@@ -215,7 +216,7 @@ final class Services {
         node.logger.notice(
             "runs", metadata: ["api": "\(live.configuration.apiListen)", "version": "\(version)", "head": "\(head)"])
         node.events.record(
-            ProcessRecord.start(of: node.id, version: version, bootID: ProcessRecord.bootID, after: node.events.earlier)
+            ProcessRecord.start(of: node.id, version: version, bootID: currentBootID(), after: node.events.earlier)
         )
         node.events.forgetEarlierRuns()
         isListening = true

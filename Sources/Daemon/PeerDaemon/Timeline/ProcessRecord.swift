@@ -1,20 +1,10 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import APITypes
-import Glibc
 import Raft
 
 /// The timeline's events about the start and the end of this peer's process.
 enum ProcessRecord {
-    /// Changes when the machine boots.
-    static var bootID: String? {
-        let descriptor: Int32 = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { return nil }
-        defer { close(descriptor) }
-        var uuid: [UInt8] = Array(repeating: 0, count: 36)
-        return read(descriptor, &uuid, 36) == uuid.count ? String(decoding: uuid, as: UTF8.self) : nil
-    }
-
     /// A process cannot record its own crash or a power failure, so the next start does.
     /// - Parameter earlier: the main events of the timeline.
     static func start(of peer: PeerID, version: String, bootID: String?, after earlier: [EventDocument])

@@ -153,6 +153,8 @@ extension EventDocument {
         case .finding, .departure, .process, .repair, .disk, .gap: .main
         // Every peer records these as `finding` and `departure`.
         case .check, .failover: nil
+        // `repair` has this result.
+        case .nodeos where details["reinit"] == "restored": nil
         case .commit where details["block_id"] != nil: nil
         case .turn where details["cause"] == .null: nil
         default: .detail

@@ -35,8 +35,7 @@ package final class WorkRecorder: Sendable {
         let outer: (@Sendable (String?) -> Void)? = invocation.progress.observer
         invocation.progress.observer = { [recording] text in
             outer?(text)
-            // Between two waits, the last one says more than nothing.
-            if let text { recording.withLockedValue { $0?.show(text) } }
+            recording.withLockedValue { $0?.show(text ?? "") }
         }
         let result: Result<Report, CommandError> = Invocation.$current.withValue(invocation) {
             Result(catching: command)
