@@ -37,7 +37,7 @@ extension Shortfall {
 extension HandOverCause {
     fileprivate var text: String {
         switch self {
-        case .obstacle(let obstacle): obstacle.rawValue
+        case .obstacle(let obstacle): "it led, \(obstacle.clause)"
         case .lag(let blocks): "the local nodeos lacks \(counted(Int(blocks), "block")) of the chain"
         case .lateBlock: "the local nodeos makes no block"
         case .noVotes: "the local nodeos gets no finalizers' votes"
