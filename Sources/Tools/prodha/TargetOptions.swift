@@ -60,7 +60,9 @@ struct TargetOptions: ParsableArguments {
         let client = try client(for: source)
         if let denial = source.deniedFile ?? denial { throw CommandError.cannotWrite("\(denial)") }
         guard let file = source.file else {
-            throw ValidationError("this changes the files of this machine, so run it as root there, or give --config")
+            throw ValidationError(
+                "this changes the files of this machine, so run it as root there, or give --config. For another machine, "
+                    + "restart, reinit and snapshot take its peer as an argument, such as east/2")
         }
         if let name = choice.peerName {
             let (own, _): (Configuration, String) = try PeerFiles.load(file, selfID: selfID)

@@ -24,6 +24,7 @@ public struct RemoteMachine {
     private let target: PeerTarget
     private let region: String
     private let id: Int
+    private let hasNodeos: Bool
     /// The operator, for the peer's log.
     private let who: String
 
@@ -39,16 +40,14 @@ public struct RemoteMachine {
 
     init(_ member: ClusterMember, _ client: ClusterClient, who: String) {
         (self.client, target, self.who) = (client, member.target, who)
-        (region, id) = (member.status.peer.region, member.id)
+        (region, id, hasNodeos) = (member.status.peer.region, member.id, member.status.nodeos != nil)
     }
 
     var label: String { printable("\(region)/\(id)") }
 
     static func silence(of peer: PeerView) -> CommandError {
         let label: String = printable(peer.report.target.label)
-        if peer.report.failure?.isDenial == true {
-            return .denied("\(label) refuses the token; \(PeerFailure.remedyForDenial)")
-        }
+        if peer.report.failure?.isDenial == true { return .tokenRefused("\(label) refuses the token") }
         return .refused(
             .noAnswer,
             "\(label) does not answer, and its machine takes requests only through it; prodha status says how to bring it back",
@@ -57,6 +56,9 @@ public struct RemoteMachine {
 
     /// If the machine is already doing this action, it follows that run instead.
     public func perform(_ action: RootRequest.Action, _ consent: Consent) throws(CommandError) -> RootAnswer.Result {
+        guard hasNodeos || action == .restart || action == .restartPeer else {
+            throw .usage("\(label) has no nodeos; name a peer that has one")
+        }
         let run: RootRequest = RootRequest(running: action)
         guard let plan = run.with(.plan), let confirmation = run.with(.confirm) else {
             if case .ask(let confirm) = consent {
@@ -202,7 +204,7 @@ extension ClusterClient {
     func viewForMachines() throws(CommandError) -> ClusterView {
         try requireOperator()
         let view: ClusterView = clusterView()
-        if view.isDenied { throw .denied("the peers refuse the token; \(PeerFailure.remedyForDenial)") }
+        if view.isDenied { throw .tokenRefused(view.synopsis) }
         return view
     }
 }

@@ -122,7 +122,7 @@ public struct RollingRestart {
             guard silent.isEmpty, let next = rest.first else {
                 return .waiting("no answer from \(enumeration(silent))")
             }
-            let latest: String? = all.compactMap(\.status.shared).max { $0.version < $1.version }?.digest
+            let latest: String? = all.map(\.status).latestShared?.shared?.digest
             return next.status.shared?.digest == latest
                 ? .done(machine(next))
                 : .waiting("\(machine(next).label) does not have the latest shared configuration")
@@ -142,7 +142,7 @@ public struct RollingRestart {
             done.isEmpty ? nil : "Restarted: \(enumeration(done))",
             rest.isEmpty ? nil : "Not begun: \(enumeration(rest))",
         ]
-        let message: String = sentences.compactMap(\.self).joined(separator: ". ")
+        let message: String = paragraph(sentences.compactMap(\.self))
         return done.isEmpty
             ? CommandError(message, cause: error.cause, exitCode: error.exitCode, findings: error.findings)
             : CommandError(.halfway, message, findings: error.findings)
