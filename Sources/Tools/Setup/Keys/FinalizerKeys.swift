@@ -45,6 +45,8 @@ struct FinalizerKeys: Sendable {
             notes = [SetupNote(severity, at: place, obstacle)]
             return
         }
+        notes = all.compactMap { Self.doubtAboutFirstKey(in: $0.ini, chain: choices.running) }
+        guard notes.isEmpty else { return }
         if producers != nil, permission == nil {
             let text =
                 "the chain counts one of your finalizer keys, so your votes stop with the machine that has it; with "
@@ -101,6 +103,18 @@ struct FinalizerKeys: Sendable {
                     "cleos set account permission \(account) \(permission) \(activation.key.publicKey) active -p \(account)",
                     "cleos set action permission \(account) eosio actfinkey \(permission) -p \(account)",
                 ]))
+    }
+
+    /// Setup registers, proposes and activates a file's first key. An operator who has lost `safety.dat` activates another
+    /// key, and may leave the old line. So the first of several keys must be one that the chain counts.
+    private static func doubtAboutFirstKey(in ini: EditedINI, chain: RunningNodeos?) -> SetupNote? {
+        let keys: [FinalizerKey?] = ini.options.finalizerProviders.map { FinalizerKey(text: $0.publicKey) }
+        guard keys.count > 1, keys[0].map({ chain?.countedFinalizerKeys.contains($0) }) != true else { return nil }
+        let doubt: String =
+            chain == nil
+            ? "one may be retired; remove those that must not vote again, or give --nodeos-url"
+            : "the chain does not count the first; remove those that must not vote again, or put the active one first"
+        return SetupNote(.error, at: ini.place(of: nil), "the file has \(keys.count) finalizer keys, and \(doubt)")
     }
 
     private static func obstacle(producers: [String]?, _ choices: GroupSetup.Choices) -> String? {

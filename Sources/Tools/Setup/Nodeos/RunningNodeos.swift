@@ -58,6 +58,8 @@ public struct RunningNodeos: Hashable, Sendable {
     var hasSavanna = false
     /// Those of the active policy, and the registered ones of the producers that were asked for.
     var finalizerKeys: Set<FinalizerKey> = []
+    /// Those of the active policy.
+    var countedFinalizerKeys: Set<FinalizerKey> = []
     /// Read last, so all of the above is in this block or an earlier one.
     var head: Head?
 
@@ -78,7 +80,8 @@ public struct RunningNodeos: Hashable, Sendable {
             }
             let policy = try sendIfServed(.finalizerInfo, to: url)?.active ?? []
             running.hasSavanna = !policy.isEmpty
-            running.finalizerKeys.formUnion(policy.compactMap { FinalizerKey(text: $0.publicKey) })
+            running.countedFinalizerKeys = Set(policy.compactMap { FinalizerKey(text: $0.publicKey) })
+            running.finalizerKeys.formUnion(running.countedFinalizerKeys)
             let info = try send(.info, to: url)
             running.version = NodeosVersion(info)
             running.head = Head(

@@ -118,6 +118,23 @@ import Testing
         #expect(outcome.machines.compactMap(\.prodha.nodeos.finalizer?.finalizerKey) == Array(Self.keys.prefix(3)))
     }
 
+    @Test(arguments: [nil, 0, 3], [false, true])
+    func ofSeveralKeysOnlyOneThatTheChainCountsIsChosen(counted: Int?, isSole: Bool) throws {
+        let lines = [0, 3].map { "signature-provider = \(Self.keys[$0])=KEY:PVT_BLS_\($0)\n" }.joined()
+        let active = try counted.map { try #require(FinalizerKey(text: Self.keys[$0])) }
+        func make() throws -> Outcome {
+            try Outcome(lines + "p2p-server-address = 192.0.2.1:9876") {
+                ($0.springUtil, $0.isSoleProducer, $0.finalizerPermission) = (tool, isSole, isSole ? nil : "finkeys")
+                $0.running = active.map {
+                    RunningNodeos(producers: [isSole ? "yourbp" : "other"], countedFinalizerKeys: [$0])
+                }
+            }
+        }
+        guard counted == 0 else { return #expect(refusal(make).contains("the file has 2 finalizer keys")) }
+        let steps = try make().setup.nextSteps(in: "f")
+        #expect(steps.contains(Self.keys[0]) && !steps.contains(Self.keys[3]))
+    }
+
     @Test func aSoleProducerGetsAPolicyWithAMajorityOfItsKeys() throws {
         let steps = try outcome { $0.isSoleProducer = true }.setup.nextSteps(in: "f")
         #expect(
