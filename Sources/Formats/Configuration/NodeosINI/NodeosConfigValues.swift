@@ -20,6 +20,14 @@ extension NodeosOptions {
         "sender-bypass-whiteblacklist", "trusted-producer",
     ]
 
+    /// Options whose default is a text. appbase converts their values to the locale "C", to compare them with the default.
+    static let asciiOnly: Set<String> = [
+        "agent-name", "allowed-connection", "blocks-dir", "eos-vm-oc-whitelist", "finalizers-dir",
+        "http-server-address",
+        "p2p-listen-endpoint", "peer-log-format", "prometheus-exporter-address", "protocol-features-dir",
+        "signature-provider", "snapshots-dir", "state-dir", "state-history-dir", "state-history-endpoint", "trace-dir",
+    ]
+
     /// The numbers that nodeos accepts for an option. An unsigned option takes a negative number as a very large one.
     static func range(of name: String) -> ClosedRange<Int> {
         let (short, long) = (Int(UInt16.max), Int(UInt32.max))
@@ -63,6 +71,10 @@ extension NodeosConfigRules {
             report(entry, refusal, "write true or false; since Leap 5 also auto")
         } else if NodeosOptions.accountLists.contains(entry.name), (try? Name(entry.value)) == nil {
             report(entry, "\(refusal): it is not an account name", "write one account on each line")
+        } else if NodeosOptions.asciiOnly.contains(entry.name), !entry.value.allSatisfy(\.isASCII) {
+            report(
+                entry, "nodeos does not start with a character outside ASCII in \(entry.name)",
+                "replace it; it may be an accent or a no-break space")
         }
     }
 

@@ -112,7 +112,7 @@ import Vocabulary
         "database-map-mode = shared", "eos-vm-oc-enable = sometimes", "net-threads = 0", "chain-threads = 70000",
         "resource-monitor-space-threshold = 100", "sync-fetch-span = 4294967296", "read-only-threads = 2",
         "actor-blacklist = Mallory", "peer-key = \(Samples.publicKey)", "peer-key =",
-        "peer-private-key = \(Samples.privateKey)",
+        "peer-private-key = \(Samples.privateKey)", "agent-name = Zürich", "blocks-dir = a\u{A0}b",
     ])
     func aValueThatNodeosRefusesIsAnError(_ line: String) {
         let found = nodeosFindings(Samples.nodeos(adding: [line]))
@@ -123,6 +123,7 @@ import Vocabulary
     @Test(arguments: [
         "wasm-runtime=eos-vm-jit", "read-mode = speculative", "eos-vm-oc-enable = 1", "eos-vm-oc-enable = auto",
         "net-threads = +2", "sync-fetch-span = 0100", "max-irreversible-block-age = -1", "read-only-threads = 0",
+        "agent-name = Zurich # Zürich", "access-control-allow-origin = zürich",
         "contracts-console = YES # for a while", "peer-key = \"\(Samples.publicKey)\"",
         "peer-private-key = [ \"\(Samples.publicKey)\", \"\(Samples.privateKey)\" ]",
     ])
