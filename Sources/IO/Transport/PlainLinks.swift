@@ -58,7 +58,7 @@ extension PeerLinks {
             return eventLoop.makeSucceededFuture([])
         }
         return NameResolver.shared.addresses(of: own, within: Self.lookUpTimeout, on: eventLoop).map { addresses in
-            addresses.filter { !$0.isLoopback && SocketAddress.ofInterfaces.contains(where: $0.isSameHost) }
+            addresses.filter { !$0.isLoopback && $0.isOfThisMachine }
         }.recover { _ in [] }
     }
 }

@@ -12,7 +12,7 @@ struct AfterTurnCommand: Command {
         abstract: "Run a command just after a producer's turn.",
         discussion: """
             Watches a nodeos until the producer has had a turn and the next one has made a block, or for 150 s. A \
-            plain nodeos that is restarted then misses no block. It needs no running peer.
+            plain nodeos that is restarted then misses no block. A producer outside the schedule waits for no turn. It needs no running peer.
 
             Example:
               prodha after-turn http://127.0.0.1:8888 yourbp systemctl restart nodeos

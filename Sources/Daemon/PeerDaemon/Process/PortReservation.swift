@@ -61,7 +61,7 @@ public enum PortReservation {
 
     /// Returns a socket for each of the addresses that this machine has. They stay open across `exec`.
     static func reserve(_ addresses: [SocketAddress]) throws -> [Int32] {
-        try addresses.filter(\.isOfThisMachine).map { address in
+        try addresses.filter(\.canBeBound).map { address in
             let descriptor: Int32 = socket(address.protocol.rawValue, Int32(SOCK_STREAM.rawValue), 0)
             func set(_ option: Int32, to value: Int32) {
                 var value: Int32 = value

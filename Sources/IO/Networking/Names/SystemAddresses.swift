@@ -40,8 +40,11 @@ extension SocketAddress {
     /// The addresses of this machine's interfaces. Empty if the system does not tell.
     public static var ofInterfaces: [SocketAddress] { ((try? System.enumerateDevices()) ?? []).compactMap(\.address) }
 
-    /// Whether this machine has the IP address.
-    public var isOfThisMachine: Bool {
+    /// Whether this machine has the IP address. Binding to it proves nothing: `ip_nonlocal_bind` allows any address.
+    public var isOfThisMachine: Bool { isLoopback || Self.ofInterfaces.contains(where: isSameHost) }
+
+    /// Whether a listener could have the IP address, which may be a wildcard.
+    public var canBeBound: Bool {
         let descriptor = socket(self.protocol.rawValue, Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { return false }
         defer { close(descriptor) }

@@ -119,14 +119,14 @@ public struct NodeosProcess {
 
     /// Whether it was started after the last change of the file, and so has read what is there now.
     func isNewer(than file: String) -> Bool {
-        var (status, wall) = (stat(), timespec())
+        var (status, wall, sinceBoot): (stat, timespec, timespec) = (stat(), timespec(), timespec())
+        // Under LXC, /proc/uptime counts from the container's start, but a process's start time from the host's boot.
         guard let ticks = statistics.dropFirst(19).first.flatMap({ Double($0) }), stat(file, &status) == 0,
-            let seconds = Double(Self.read("/proc/uptime").prefix { $0 != " " }),
-            clock_gettime(CLOCK_REALTIME, &wall) == 0
+            clock_gettime(CLOCK_BOOTTIME, &sinceBoot) == 0, clock_gettime(CLOCK_REALTIME, &wall) == 0
         else { return false }
         func time(_ value: timespec) -> Double { Double(value.tv_sec) + Double(value.tv_nsec) / 1e9 }
         // The kernel counts in hundredths of a second.
-        return seconds - ticks / Double(sysconf(Int32(_SC_CLK_TCK))) < time(wall) - time(status.st_ctim) + 0.02
+        return time(sinceBoot) - ticks / Double(sysconf(Int32(_SC_CLK_TCK))) < time(wall) - time(status.st_ctim) + 0.02
     }
 
     /// What it has in memory or has swapped out.

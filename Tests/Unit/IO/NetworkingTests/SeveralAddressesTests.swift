@@ -10,7 +10,7 @@ import Vocabulary
 
 @testable import Networking
 
-private let hasIPv6 = (try? SocketAddress(ipAddress: "::1", port: 0))?.isOfThisMachine == true
+private let hasIPv6 = (try? SocketAddress(ipAddress: "::1", port: 0))?.canBeBound == true
 
 /// Real sockets on one port of several loopback addresses.
 private final class Listeners {
@@ -56,6 +56,13 @@ private final class Listeners {
             return count + inodes.count
         }
     }
+}
+
+/// A socket can be bound to the last two, as it can to any address with `ip_nonlocal_bind`.
+@Test(arguments: [("127.0.0.2", true), ("255.255.255.255", false), ("0.0.0.0", false)])
+func anAddressIsNotThisMachinesBecauseItCanBeBound(text: String, isOwn: Bool) throws {
+    let address = try SocketAddress(ipAddress: text, port: 0)
+    #expect(address.canBeBound && address.isOfThisMachine == isOwn)
 }
 
 @Suite(.timeLimit(.minutes(1))) struct SeveralAddressesTests {
