@@ -286,7 +286,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: region {{ $labels.region }}: snapshots fail"
           description: "prodha doctor has the finding. Expected: the last prodha snapshot has not failed on any machine, nor has it refused on all for 16 hours."
-          action: "correct that, and run on that machine: prodha snapshot"
+          action: "correct that, and give that peer to prodha snapshot"
       - alert: ProdhaPeerStopping
         expr: prodha_check_failed{check="running"} == 1
         for: 1m

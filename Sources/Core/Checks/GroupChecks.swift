@@ -69,7 +69,7 @@ extension Check {
             "abandoned_block", .fault, about: .group, label: "abandoned block",
             promise: "a running nodeos can continue from the committed block",
             remedy:
-                "bring back the peer that made the committed block; only if it is lost, on the machine of this nodeos: prodha reinit",
+                "bring back the peer that made the committed block; only if it is lost, give the peer of this nodeos to prodha reinit",
             alert: nil
         ) { facts in facts.withRegion { [$0.stopOnOrphanedBlock] } },
         regionsAnswer, regionSwitch,

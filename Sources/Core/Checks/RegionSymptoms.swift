@@ -157,8 +157,8 @@ extension ObservedRegion {
         return Symptom(
             "the nodeos of \(names) holds an abandoned block \(block), and leaves it only for block \(UInt64(block) + 1), "
                 + "which no running nodeos can make",
-            remedy:
-                "bring back the peer that made the committed block \(block); only if it is lost, on the machine of this nodeos: prodha reinit"
+            remedy: "bring back the peer that made the committed block \(block); only if it is lost: "
+                + shell("prodha reinit \(label)/\(attached[0].id)")
         )
     }
 }

@@ -36,7 +36,7 @@ extension Check {
     static let snapshotRuns = Check(
         "snapshot_runs", .warning, about: .group, label: "snapshots fail",
         promise: "the last prodha snapshot has not failed on any machine, nor has it refused on all for 16 hours",
-        remedy: "correct that, and run on that machine: prodha snapshot",
+        remedy: "correct that, and give that peer to prodha snapshot",
         alert: Alert("ProdhaSnapshotsFail", after: "10m")
     ) { facts in
         func isRecent(_ time: UTCInstant?) -> Bool {
