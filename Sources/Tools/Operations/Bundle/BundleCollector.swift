@@ -136,7 +136,9 @@ public struct BundleCollector: Sendable {
         let failure = PeerFailure(error, timeoutMS: client.timeoutMS)
         // This failure's message would begin with "not a status".
         if case .garbage(let what) = failure { return what }
-        if case .httpError(status: 404, _, _) = failure { return "the peer's version lacks this; upgrade its prodha" }
+        if case .httpError(status: 404, _, _) = failure {
+            return "\(failure.message); upgrade this peer, because its version lacks that route"
+        }
         return failure.message
     }
 
