@@ -181,7 +181,8 @@ final class Services {
     func start() -> EventLoopFuture<Void> {
         let address = live.configuration.apiListen
         peer.start(links: links)
-        return server.start(host: address.host, port: address.port, isReserved: live.configuration.apiTLS == nil)
+        // An API with TLS needs no reservation, but that of an earlier run without TLS lasts until this one listens.
+        return server.start(host: address.host, port: address.port, isReserved: true)
             .assumeIsolated()
             .flatMap(serveUnixSocket)
             .flatMap { self.links.start(self.security.links) }
