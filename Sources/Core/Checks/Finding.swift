@@ -177,7 +177,8 @@ public struct Finding: Hashable, Sendable {
 public struct Whereabouts: Hashable, Sendable {
     /// `{peer}`: its id.
     let peer: String
-    /// `{name}`: as `restart`, `reinit` and `snapshot` take it from any machine, such as east/3.
+    /// `{name}`: as `restart`, `reinit` and `snapshot` take it from any machine, such as east/3. Nil if the peer
+    /// takes no such requests; the command is then one for a shell on its machine.
     var name: String?
     /// `{host}`
     var host: String?
@@ -203,7 +204,7 @@ public struct Whereabouts: Hashable, Sendable {
     private var values: KeyValuePairs<String, String> {
         let unit: String = service.map { shell("\($0.prefix(200))") } ?? "prodha@\(peer)"
         return [
-            "{peer}": peer, "{name}": name ?? peer, "{host}": host.map { printable($0) } ?? "its machine",
+            "{peer}": peer, "{name}": name ?? "", "{host}": host.map { printable($0) } ?? "its machine",
             "{address}": address.map { printable($0) } ?? "its peer port",
             "{service}": unit == "prodha@\(peer)" && !hasOtherFile ? "prodha" : unit, "{unit}": unit,
             "{region}": region.map { shell(" --region \($0.prefix(200))") } ?? "",
@@ -215,10 +216,15 @@ public struct Whereabouts: Hashable, Sendable {
         ]
     }
 
+    private func adapted(_ template: String) -> String {
+        guard name == nil, template.contains("{name}") else { return template }
+        return template.replacing(/(prodha [a-z ]+) \{name\}/) { "on {host}: \($0.1)" }
+    }
+
     /// Takes one pass, so that a value is never read as a placeholder.
     func fill(_ template: String) -> String {
         let values = values
-        var (result, rest) = ("", template[...])
+        var (result, rest) = ("", adapted(template)[...])
         while let start = rest.firstIndex(of: "{") {
             let (name, value) = values.first { rest[start...].starts(with: $0.key) } ?? ("{", "{")
             result += rest[..<start] + value
@@ -228,7 +234,7 @@ public struct Whereabouts: Hashable, Sendable {
     }
 
     func differences(from other: Whereabouts, in template: String) -> [String] {
-        zip(values, other.values).filter { $0.value != $1.value && template.contains($0.key) }.map(\.0.value)
+        zip(values, other.values).filter { $0.value != $1.value && adapted(template).contains($0.key) }.map(\.0.value)
             .uniqued()
     }
 }

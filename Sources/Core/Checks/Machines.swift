@@ -64,7 +64,9 @@ extension CheckInput {
         let groupsUnit = status.evidence.service == "prodha@\(status.peer.id)" ? nil : status.evidence.service
         var whereabouts = Whereabouts(
             peer: "\(peer)", host: address(of: peer).map(host), service: evidence?.service ?? groupsUnit)
-        whereabouts.name = shell("\(status.peer.region.prefix(200))") + "/\(peer)"
+        if evidence?.takesRequests == true {
+            whereabouts.name = shell("\(status.peer.region.prefix(200))") + "/\(peer)"
+        }
         whereabouts.address = address(of: peer)
         whereabouts.file = evidence?.file
         whereabouts.hasOtherFile = (evidence?.file ?? status.evidence.file).map(Whereabouts.isUsual) == false

@@ -7,6 +7,8 @@ extension StatusDocument {
     public struct Evidence: Codable, Hashable, Sendable {
         /// The systemd unit of this peer, for remedies.
         public var service: String
+        /// `restart`, `reinit` and `snapshot` work with this peer's name. Absent unless it runs under the package's unit.
+        public var takesRequests: Bool?
         public var voter = true
         /// The peer follows a leader, or leads and hears a quorum.
         public var inQuorum = true

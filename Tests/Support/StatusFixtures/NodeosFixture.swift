@@ -47,6 +47,7 @@ extension PeerFixture {
         (evidence.file, evidence.services) = ("/etc/prodha/group.yaml", [])
         evidence.stopLimit = StopLimit(unit: "nodeos", timeoutMS: 90_000)
         evidence.writeMS = 2
+        evidence.takesRequests = true
         status.evidence = evidence
         return status
     }

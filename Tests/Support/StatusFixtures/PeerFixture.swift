@@ -111,6 +111,7 @@ struct PeerFixture {
         var evidence = StatusDocument.Evidence(service: "prodha@\(id)")
         evidence.file = "/etc/prodha/group.yaml"
         evidence.writeMS = 2
+        evidence.takesRequests = true
         evidence.inQuorum = leader >= 0 && reason != .noQuorum
         evidence.disk = .init(freeBytes: 80 << 30, totalBytes: 100 << 30, path: "/var/lib/prodha")
         (evidence.files, evidence.forbiddenByFile) = (.init(), isForbiddenByFile)

@@ -67,7 +67,5 @@ struct MachineAPI: APISection {
 
 extension RootRequestFiles {
     /// Nil without the package's unit.
-    static var ofThisPeer: RootRequestFiles? {
-        getenv(variable).map { RootRequestFiles(instance: String(cString: $0)) }
-    }
+    static let ofThisPeer: RootRequestFiles? = getenv(variable).map { RootRequestFiles(instance: String(cString: $0)) }
 }

@@ -2,6 +2,7 @@
 
 import APITypes
 import Antelope
+import ChainFiles
 import Checks
 import Configuration
 import Gate
@@ -21,6 +22,7 @@ extension PeerSnapshot {
 
     var evidence: StatusDocument.Evidence {
         var evidence = StatusDocument.Evidence(service: UsualFile.service(of: configuration.file, peer: id.value))
+        evidence.takesRequests = RootRequestFiles.ofThisPeer == nil ? nil : true
         evidence.voter = replica.raft.isVoter
         evidence.inQuorum = replica.isInQuorum(at: now)
         evidence.shuttingDown = replica.isShuttingDown

@@ -51,6 +51,15 @@ import Vocabulary
         #expect(cause.label == "no room" && cause.text.hasSuffix("and is down"), "\(cause.text)")
     }
 
+    @Test func theCommandForAPeerThatTakesNoRequestsIsOneForItsMachine() {
+        let group = Group { group in
+            group.peers[0].nodeos?.reachable = false
+            group.peers[0].evidence.outage = NodeosOutage(.dirty)
+            group.peers[0].evidence.takesRequests = nil
+        }
+        #expect(group.findings.first?.remedy == "on 10.0.0.1: prodha reinit")
+    }
+
     @Test func aFullDiskDoesNotHideARestore() {
         let complaints: [Finding] = findings(.init(.restoring), diskIsFull: true).complaints
         #expect(complaints.first?.label == "restoring")

@@ -106,6 +106,7 @@ regions:
             shutting_down: false
             snapshots: null
             stay: null
+            takes_requests: true
             voter: true
             write_ms: 2
           group: null
@@ -254,6 +255,7 @@ regions:
             shutting_down: false
             snapshots: null
             stay: null
+            takes_requests: true
             voter: true
             write_ms: 2
           group: null
@@ -402,6 +404,7 @@ regions:
             shutting_down: false
             snapshots: null
             stay: null
+            takes_requests: true
             voter: true
             write_ms: 2
           group: null
@@ -617,6 +620,7 @@ regions:
             shutting_down: false
             snapshots: null
             stay: null
+            takes_requests: true
             voter: true
             write_ms: 2
           group: null
@@ -765,6 +769,7 @@ regions:
             shutting_down: false
             snapshots: null
             stay: null
+            takes_requests: true
             voter: true
             write_ms: 2
           group: null
@@ -913,6 +918,7 @@ regions:
             shutting_down: false
             snapshots: null
             stay: null
+            takes_requests: true
             voter: true
             write_ms: 2
           group: null
