@@ -5,11 +5,20 @@ import CommandKit
 import Vocabulary
 
 extension OperationRunner {
+    /// The other regions confirm an activation with their next reports. Until then nobody should be told to override them.
+    private static let confirmationTime: Duration = .seconds(5)
+
     /// For a command that is meant to start production. If the region still does not produce, this adds what helps.
     public func namingNextStep(after outcome: CommandResult) -> CommandResult {
-        guard outcome.kind.isSuccess, let step = client.clusterView().stepToProduction(in: outcome.region) else {
-            return outcome
+        guard outcome.kind.isSuccess else { return outcome }
+        var step: String?
+        Poll(timeout: Self.confirmationTime).run { () -> Poll.Step<Void> in
+            let view: ClusterView = client.clusterView()
+            step = view.stepToProduction(in: outcome.region)
+            let isUnconfirmed: Bool = view.region(named: outcome.region)?.state.reason == .regionUnconfirmed
+            return .unless(isUnconfirmed ? "the other regions have not confirmed it yet" : nil)
         }
+        guard let step else { return outcome }
         var result: CommandResult = outcome
         result.message += ". \(step)"
         return result
