@@ -10,9 +10,10 @@ public struct FindingWatch: Sendable {
         /// As they were when they began.
         public var ended: [Finding] = []
         /// The root causes that have lasted with their present impact. So a consequence that appears a moment after its
-        /// cause makes no second message, and the short stop after a leader's death makes nothing critical. After half
-        /// as long again, a cause counts with the impact that has lasted, so that a late consequence cannot hide it. It also
-        /// waits for a graver one with the same sources, which another peer has noticed later, for `patience` at most.
+        /// cause makes no second message, and the short stop after a leader's death makes nothing critical. A cause
+        /// that has lasted for 1.5 times `patience` counts with its earlier impact, so that a late consequence cannot hide it.
+        /// A cause also waits for a graver one with the same sources, which another peer has noticed later, for `patience`
+        /// at most.
         public var lasting: [Finding] = []
     }
 

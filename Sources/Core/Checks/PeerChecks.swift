@@ -129,7 +129,6 @@ extension Check {
 
     // MARK: - nodeos
 
-    /// nodeos answers no call while it writes a snapshot, for minutes on a large chain. Killing it leaves a dirty database.
     /// A call to any peer counts for all, because a producer may call only the leader. It is no fault, so that an operator can
     /// still move the lead or the region.
     public static let producerGuarded: Check = Check(

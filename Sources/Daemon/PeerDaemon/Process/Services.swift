@@ -181,7 +181,7 @@ final class Services {
     func start() -> EventLoopFuture<Void> {
         let address = live.configuration.apiListen
         peer.start(links: links)
-        // An API with TLS needs no reservation, but that of an earlier run without TLS lasts until this one listens.
+        // Also with TLS: if the last run had none, `PortReservation` holds this port until the peer listens.
         return server.start(host: address.host, port: address.port, isReserved: true)
             .assumeIsolated()
             .flatMap(serveUnixSocket)
