@@ -71,7 +71,7 @@ extension Check {
             remedy:
                 "bring back the peer that made the committed block; only if it is lost, give the peer of this nodeos to prodha reinit",
             alert: nil
-        ) { facts in facts.withRegion { [$0.stopOnOrphanedBlock] } },
+        ) { facts in facts.withRegion { [$0.stopOnOrphanedBlock(facts.whereabouts)] } },
         regionsAnswer, regionSwitch,
     ]
 

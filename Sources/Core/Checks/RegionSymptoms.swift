@@ -141,7 +141,7 @@ extension ObservedRegion {
 
     /// nodeos may leave its own block for another one of that height only when the other's child arrives. If every nodeos
     /// that runs is in that position, nobody can make the child.
-    var stopOnOrphanedBlock: Symptom? {
+    func stopOnOrphanedBlock(_ whereabouts: (Int) -> Whereabouts) -> Symptom? {
         let attached = answers.filter { $0.status.nodeos?.reachable == true }
         func waitsForChild(_ peer: PeerAnswer) -> Bool {
             // A nodeos that cannot follow for another reason reports it as its problem.
@@ -158,7 +158,7 @@ extension ObservedRegion {
             "the nodeos of \(names) holds an abandoned block \(block), and leaves it only for block \(UInt64(block) + 1), "
                 + "which no running nodeos can make",
             remedy: "bring back the peer that made the committed block \(block); only if it is lost: "
-                + shell("prodha reinit \(label)/\(attached[0].id)")
+                + whereabouts(attached[0].id).fill("prodha reinit {name}{config}")
         )
     }
 }
