@@ -57,7 +57,7 @@ public struct KeptSnapshots {
     }
 
     /// Has this machine's nodeos make one, and then deletes all but the newest `count`.
-    /// - Parameter owner: the peer's user, if that is known without asking the peer.
+    /// - Parameter owner: the peer's user, if the caller knows that already.
     public static func make(
         file: String, selfID: Int?, keeping count: Int, isForced: Bool, _ client: ClusterClient,
         as owner: Account? = nil
@@ -67,9 +67,12 @@ public struct KeptSnapshots {
         let configuration = try PeerFiles.load(file, selfID: selfID).0
         try configuration.requireNodeos()
         let own: ClusterMember = try client.member(configuration)
-        let list = try client.snapshots(of: own.target)
-        let store = SnapshotStore(folder: list.folder)
-        let account: Account = owner ?? Account(user: list.user)
+        let store = SnapshotStore(folder: try client.snapshots(of: own.target).folder)
+        // The peer names the folder. If it also named the user, it could have root write anywhere.
+        guard let account = owner ?? configuration.userOfRunningPeer.map(Account.init(user:)) else {
+            throw .unreachable(
+                "the signature gate of \(own.name) does not listen at nodeos.signer.listen; run prodha restart peer")
+        }
         let claim: Int32
         do {
             claim = try awaitClaim(on: store, as: account, isForced: isForced, configuration, client)

@@ -212,6 +212,13 @@ extension Inspection {
 }
 
 extension Configuration {
+    /// The user of this machine's peer, which the kernel tells from the socket of its signature gate. Nil unless that listens.
+    package var userOfRunningPeer: UInt32? {
+        guard let gate = nodeos.signer?.listen else { return nil }
+        _ = try? NameResolver.shared.addresses(of: gate, on: MultiThreadedEventLoopGroup.singleton.next()).wait()
+        return LocalAccount.listening(at: gate)?.id
+    }
+
     /// The peers whose addresses this machine has. It blocks while their names are looked up.
     package var peersOfThisMachine: [Peer] {
         (try? peers.ofThisMachine(within: .seconds(2), on: MultiThreadedEventLoopGroup.singleton.next()).wait()) ?? []
