@@ -307,7 +307,7 @@ let toolsTests = folder(
                 "APITypes", "Antelope", "Checks", "CommandKit", "Configuration", "Keys", "Networking", "NodeosAPI",
                 "Operations",
                 "POSIX", "Repository", "ScratchFiles", "Setup", "StatusFixtures", "Vocabulary", "NIOConcurrencyHelpers",
-                "SwiftASN1", "X509",
+                "NIOCore", "NIOPosix", "SwiftASN1", "X509",
             ]),
         tests(
             "RestoreTests",
