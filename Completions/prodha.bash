@@ -1183,7 +1183,7 @@ _prodha_rejoin() {
 
 _prodha_setup() {
     repeating_flags=()
-    non_repeating_flags=(--sole-producer --start --services --remote-clients --remote-prometheus --dry-run --yes -y --version -h --help)
+    non_repeating_flags=(--savanna --sole-producer --start --services --remote-clients --remote-prometheus --dry-run --yes -y --version -h --help)
     repeating_options=(--nodeos-config --nodeos-script --nodeos-arguments --accept --witness --p2p-peer --queue --keep-key)
     non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --replace --token-file --add-region --remove-region --queue-name --queue-password --queue-ca --install --nodeos-user --restart --new-key --new-finalizer-key --directory --output -o)
     __prodha_offer_flags_options -1

@@ -15,7 +15,7 @@ struct SetupCommand: Command {
         discussion: """
             Makes a folder with an archive for each machine, which --install unpacks there, and with the group's \
             own authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Then \
-            prints the commands for each machine, in a safe order. --add-peer, --add-region and --remove-region change an \
+            prints the commands for each machine, in a safe order. --add-peer, --add-region, --remove-region and --savanna change an \
             existing folder, as do --queue and --remote-clients without regions, and --new-key and --keep-key rotate its signing key, as `prodha key` does on the machines. Every form can be repeated: it then changes nothing, and exits with 0. Only --new-finalizer-key makes another key each time.
 
             With --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
@@ -30,6 +30,7 @@ struct SetupCommand: Command {
               prodha setup bp=paris/10.0.0.1,oslo/10.0.0.2,rome/10.0.0.3 --witness 10.0.0.3
               prodha setup --install east-2.tar --start
               prodha setup --new-key next.key
+              prodha setup --savanna
               prodha setup --add-peer 10.0.0.4 --replace east-3
               prodha setup --add-region west=10.1.0.1,10.1.0.2,10.1.0.3 --p2p-peer api.example.net:9876
               prodha setup --remote-clients --queue amqps://bp@broker.example.net --queue-password pw.txt --queue-ca ca.pem
@@ -87,9 +88,15 @@ struct SetupCommand: Command {
 
     @Option(
         help: ArgumentHelp(
-            "A new permission of the producer's account, with which the leader activates its finalizer key.",
+            "A new permission of the producer's account, with which the leader activates its finalizer key. Default with --savanna: finkeys.",
             valueName: "name"))
     var finalizerPermission: String?
+
+    @Flag(
+        help:
+            "Prepare a group that exists for Savanna: make its finalizer keys and their permission. With --install, take only those from the archive."
+    )
+    var savanna: Bool = false
 
     @Flag(help: "The group makes all blocks of the chain.")
     var soleProducer = false
@@ -225,9 +232,10 @@ struct SetupCommand: Command {
     var printsErrorsAsJSON: Bool { output == .json }
 
     private var changes: [String] {
-        [addPeer, addRegion, removeRegion, install, newKey, keepKey.first, newFinalizerKey]
+        [addPeer, addRegion, removeRegion, install, newKey, keepKey.first, newFinalizerKey, adoptsSavanna ? "" : nil]
             .compactMap { $0 }
     }
+    private var adoptsSavanna: Bool { savanna && install == nil }
     /// Without regions or a config.ini, these options are for the folder that exists.
     private var changesServices: Bool {
         (!queue.isEmpty || remoteClients) && changes.isEmpty && regions.isEmpty && nodeosConfig.isEmpty
@@ -238,12 +246,12 @@ struct SetupCommand: Command {
     func validate() throws {
         let ofNewGroup = [
             regions, nodeosConfig, nodeosScript, nodeosArguments,
-            [changesKeys ? nil : nodeosUrl, name, finalizerPermission].compactMap { $0 },
+            [changesKeys ? nil : nodeosUrl, name, adoptsSavanna ? nil : finalizerPermission].compactMap { $0 },
         ].joined()
         guard changes.isEmpty || changes.count == 1 && ofNewGroup.isEmpty && !soleProducer else {
             throw ValidationError(
-                "give one of --add-peer, --add-region, --remove-region, --new-key, --keep-key, --new-finalizer-key "
-                    + "and --install, without the arguments of a new group: the archives in the folder have the rest"
+                "give one of --add-peer, --add-region, --remove-region, --new-key, --keep-key, --new-finalizer-key, "
+                    + "--savanna and --install, without the arguments of a new group: the archives in the folder have the rest"
             )
         }
         if queue.isEmpty, queuePassword != nil || queueCa != nil || queueName != "trx" {
@@ -261,6 +269,12 @@ struct SetupCommand: Command {
         if restart != nil, !start { throw ValidationError("--restart needs --start") }
         if services, install == nil || start || nodeosUser != nil {
             throw ValidationError("--services needs --install, without --start and --nodeos-user")
+        }
+        if savanna, start || services || nodeosUser != nil {
+            throw ValidationError("--savanna excludes --start, --services and --nodeos-user")
+        }
+        if finalizerPermission != nil, !savanna, regions.isEmpty, (try? SetupFolder(directory).peerNames()) != nil {
+            throw ValidationError("for the group in \(directory), give --savanna, too")
         }
         if replace != nil, addPeer == nil { throw ValidationError("--replace needs --add-peer") }
         if tokenFile != nil, addPeer ?? addRegion ?? newFinalizerKey == nil {
@@ -308,11 +322,15 @@ struct SetupCommand: Command {
         }
         if let addRegion { try change.addRegion(addRegion, witnesses: witness) }
         if let newFinalizerKey { try change.replaceFinalizerKey(of: newFinalizerKey) }
+        if savanna { try change.adoptSavanna(permission: finalizerPermission) }
         return try change.write(isDryRun: dryRun)
     }
 
     private func installation(of archive: String) throws -> SetupReport {
         if services { return try ServiceInstallation.run(archive, isDryRun: dryRun) }
+        if savanna {
+            return try SavannaInstallation(archive, hasUnusedKey: accept.contains(.unusedKey)).run(isDryRun: dryRun)
+        }
         let choices: ArchiveInstallation.Choices = .init(user: nodeosUser, hasUnusedKey: accept.contains(.unusedKey))
         guard start else { return try ArchiveInstallation.run(archive, choices, isDryRun: dryRun) }
         var report: SetupReport = try MachineStart(archive, choices, restartCommand: restart).run(isDryRun: dryRun)

@@ -11,6 +11,21 @@ ACTIONS = {'regfinkey': REGISTRATION | {'proof_of_possession': 'string'}, 'actfi
 TABLES = {'finkeys': REGISTRATION, 'finalizers': {'finalizer_name': 'name', 'active_key_binary': 'bytes'}}
 
 
+def actions(folder):
+    """They install what `build` has written, without cleos."""
+    def text(value):
+        return antelope.sized(value.encode())
+
+    def listed(items):
+        return antelope.varuint(len(items)) + b''.join(items)
+    structs = [text(name) + text('') + listed([text(field) + text(kind) for field, kind in fields.items()])
+               for name, fields in (ACTIONS | TABLES).items()]
+    abi = b''.join([
+        text('eosio::abi/1.1'), listed([]), listed(structs), listed([antelope.name(name) + text(name) + text('') for name in ACTIONS]),
+        listed([antelope.name(name) + text('i64') + listed([]) * 2 + text(name) for name in TABLES]), listed([]) * 3])
+    return [antelope.set_code('eosio', (folder / 'system.wasm').read_bytes()), ('setabi', antelope.name('eosio') + antelope.sized(abi))]
+
+
 def build(folder, policy):
     """Writes system.wasm and system.abi. The contract manages the key of the policy's last finalizer."""
     names = [f'-D{name.upper()}={int.from_bytes(antelope.name(name), "little")}ULL' for name in ACTIONS | TABLES]

@@ -19,20 +19,20 @@ public struct FolderChange {
     /// The archives of removed machines keep their ids from being used again.
     private static let removedSuffix = ".removed"
 
-    private let folder: SetupFolder
-    private(set) var archives: [MachineArchive] = []
+    let folder: SetupFolder
+    var archives: [MachineArchive] = []
     private(set) var removed: [MachineArchive] = []
     /// The archives before the change.
     private var former: [MachineArchive] = []
     private var new: [GroupPlan.Machine] = []
     private var record: SetupRecord?
-    private var summary: [String] = []
+    var summary: [String] = []
     /// The commands that bring the change to the machines.
-    private var steps: [SetupStep] = []
+    var steps: [SetupStep] = []
     /// The machines that the command has named, new or not.
-    private var named: [GroupPlan.Machine] = []
-    private var policy: PolicyProposal?
-    private var running: RunningGroup = RunningGroup()
+    var named: [GroupPlan.Machine] = []
+    var policy: PolicyProposal?
+    var running: RunningGroup = RunningGroup()
     var springUtil = SpringUtil()
     /// Set these before a change of machines or regions. The last one is for the machines that such a change names.
     public var queue: QueuePlan?
@@ -89,7 +89,7 @@ public struct FolderChange {
             plan: plan, services: Dictionary(services) { $1 })
     }
 
-    private func service(of machine: GroupPlan.Machine) -> NodeosService {
+    func service(of machine: GroupPlan.Machine) -> NodeosService {
         record?.services[machine.name] ?? NodeosService()
     }
 
@@ -196,7 +196,7 @@ public struct FolderChange {
     public mutating func replaceFinalizerKey(of name: String) throws(CommandError) {
         guard let index = archives.firstIndex(where: { $0.machine.name == name }) else { throw noPeer(name) }
         guard archives[index].hasNodeos else { throw .usage("\(name) has no nodeos, so it needs no finalizer key") }
-        let (key, service) = (try newFinalizerKey(for: name), self.service(of: archives[index].machine))
+        let (key, service) = (try finalizerKey(for: name), self.service(of: archives[index].machine))
         archives[index].replaceFinalizerKeys(with: key, service)
         summary = ["\(folder.path)/\(name).tar has a new finalizer key"]
         named = [archives[index].machine]
@@ -205,8 +205,9 @@ public struct FolderChange {
         ])
     }
 
-    private func newFinalizerKey(for name: String) throws(CommandError) -> FinalizerKeyPair {
-        do { return try springUtil.key() } catch {
+    /// - Parameter existing: the private key whose proof is wanted. Nil makes a new key.
+    func finalizerKey(for name: String, existing: String? = nil) throws(CommandError) -> FinalizerKeyPair {
+        do { return try springUtil.key(for: existing) } catch {
             throw .badConfiguration("\(name) needs a finalizer key: \(error); run setup where Spring is installed")
         }
     }
@@ -291,11 +292,14 @@ public struct FolderChange {
     private var hintForClients: SetupStep { SetupStep([PrometheusFiles(plan: plan).hint(in: folder.path)]) }
 
     /// Only for a group that makes all blocks, and has a finalizer key for each nodeos.
-    private mutating func proposePolicy() {
+    mutating func proposePolicy() {
         let guarded = archives.filter(\.hasNodeos)
         guard guarded.allSatisfy({ $0.finalizer != nil && $0.configuration.nodeos.producers == .all }), !guarded.isEmpty
         else {
             return
+        }
+        if let doubt = guarded.lazy.compactMap(doubtAboutFinalizerKey).first {
+            return summary.append("no finalizer policy is proposed, because \(doubt); see sole-producer.md")
         }
         let earlier = (try? folder.authority.read(PolicyProposal.thirdPlaceFile)).map {
             String(decoding: $0, as: UTF8.self)
@@ -316,7 +320,7 @@ public struct FolderChange {
     }
 
     /// Only root can read an archive, and only the operator's own login can reach the machines, so scp would fail.
-    private func copyStep(for machines: [GroupPlan.Machine]) -> SetupStep {
+    func copyStep(for machines: [GroupPlan.Machine]) -> SetupStep {
         let commands: [ShellCommand] = machines.map { machine in
             let store: String = shell("umask 077; cat > \(machine.name).tar")
             return "sudo cat \(folder.authority.file("\(machine.name).tar")) | ssh \(machine.address.host) \(store)"
@@ -342,7 +346,7 @@ public struct FolderChange {
         var copy = model.copy(for: machine)
         let service = service(of: model.machine)
         if copy.hasNodeos, archives.contains(where: { $0.finalizer != nil }) {
-            do { copy.replaceFinalizerKeys(with: try newFinalizerKey(for: machine.name), service) } catch {
+            do { copy.replaceFinalizerKeys(with: try finalizerKey(for: machine.name), service) } catch {
                 // The copy would activate its model's key. Without that setting, the steps tell the operator to add one.
                 guard model.configuration.nodeos.finalizer == nil else { throw error }
             }

@@ -117,14 +117,30 @@ struct MachineArchive {
     }
 
     mutating func replaceFinalizerKeys(with key: FinalizerKeyPair, _ service: NodeosService) {
-        let folder = NodeosFolders.votes(forNewKeyOf: machine, group: groupName, file: nodeosText ?? "", service)
-        edit(Self.nodeosFile) { text in
-            var ini = EditedINI(Self.linesWithoutFinalizerKeys(of: text).map(String.init).joinedLines, file: "")
-            if let folder { ini.set(NodeosFolders.votesOption, folder) }
-            ini.add("signature-provider", key.provider)
-            return ini.text
-        }
+        let rest: String = Self.linesWithoutFinalizerKeys(of: nodeosText ?? "").map(String.init).joinedLines
+        let text: String = adding(finalizer: key.provider, to: rest, service)
+        edit(Self.nodeosFile) { _ in text }
         nameOwnFinalizerKey()
+    }
+
+    /// The text of this machine's `config.ini` with a key that has never voted, and with a folder for its votes.
+    func adding(finalizer provider: String, to text: String, _ service: NodeosService) -> String {
+        var ini: EditedINI = EditedINI(text, file: "")
+        if let folder = NodeosFolders.votes(forNewKeyOf: machine, group: groupName, file: text, service) {
+            ini.set(NodeosFolders.votesOption, folder)
+        }
+        ini.add("signature-provider", provider)
+        return ini.text
+    }
+
+    /// Adds `nodeos.finalizer`, for the key that its nodeos has.
+    /// - Parameter privateKey: that of the permission.
+    mutating func addActivation(account: String, permission: String, privateKey: String) {
+        guard let own = finalizer?.publicKey else { return }
+        let block: [String] = FinalizerKeys.Activation(account: account, permission: permission)
+            .block(finalizerKey: own, in: UsualFile.groupFolder(groupName))
+        edit(Self.groupFile) { $0.replacing("\nnodeos:\n", with: "\nnodeos:\n" + block.joinedLines) }
+        put(.init(name: FinalizerKeys.Activation.keyFile, bytes: Array("\(privateKey)\n".utf8), access: .daemon))
     }
 
     private static func linesWithoutFinalizerKeys(of text: String) -> [Substring] {

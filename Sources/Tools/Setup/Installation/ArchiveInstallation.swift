@@ -126,7 +126,7 @@ public enum ArchiveInstallation {
         return report
     }
 
-    private static func text(of obstacle: VoteRecord.Obstacle, on machine: GroupPlan.Machine) -> String {
+    static func text(of obstacle: VoteRecord.Obstacle, on machine: GroupPlan.Machine) -> String {
         let consent: String = "if the key has never voted, give --accept \(SetupConsent.unusedKey.rawValue)"
         switch obstacle {
         case .counted(let key):

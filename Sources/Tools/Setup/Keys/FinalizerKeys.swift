@@ -16,6 +16,16 @@ struct FinalizerKeys: Sendable {
         var permission: String
         let key = NewKey()
 
+        /// - Parameter publicKey: that of the permission.
+        static func step(account: String, permission: String, publicKey: PublicKey) -> SetupStep {
+            SetupStep(
+                ["With the wallet of \(account), make a permission that can only activate these keys:"],
+                [
+                    "cleos set account permission \(account) \(permission) \(publicKey) active -p \(account)",
+                    "cleos set action permission \(account) eosio actfinkey \(permission) -p \(account)",
+                ])
+        }
+
         func block(finalizerKey: String, in folder: String) -> [String] {
             [
                 "  finalizer:", "    finalizer_key: \(finalizerKey)", "    account: \(quoted(account))",
@@ -97,12 +107,7 @@ struct FinalizerKeys: Sendable {
             all[index].activation = all[index].ini.options.finalizerProviders.first.map { ($0.publicKey, activation) }
         }
         registration.append(
-            SetupStep(
-                ["With the wallet of \(account), make a permission that can only activate these keys:"],
-                [
-                    "cleos set account permission \(account) \(permission) \(activation.key.publicKey) active -p \(account)",
-                    "cleos set action permission \(account) eosio actfinkey \(permission) -p \(account)",
-                ]))
+            Activation.step(account: account, permission: permission, publicKey: activation.key.publicKey))
     }
 
     /// Setup registers, proposes and activates a file's first key. An operator who has lost `safety.dat` activates another
@@ -121,8 +126,13 @@ struct FinalizerKeys: Sendable {
         if let version = choices.knownVersion, version.family == .leap {
             return "\(version.name) has no finalizer keys"
         }
+        return obstacle(producers: producers, permission: choices.finalizerPermission)
+    }
+
+    /// - Parameter producers: nil if the group makes all blocks.
+    static func obstacle(producers: [String]?, permission: String?) -> String? {
         guard let producers else {
-            return choices.finalizerPermission == nil
+            return permission == nil
                 ? nil : "a group that makes all blocks activates no key; leave out --finalizer-permission"
         }
         return producers.count == 1

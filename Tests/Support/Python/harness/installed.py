@@ -1,5 +1,5 @@
 # Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
-"""A sole producer in two regions, on machines with systemd and the package, as `prodha setup --install --start` leaves them.
+"""A producer in two regions, on machines with systemd and the package, as `prodha setup --install --start` leaves them.
 
 In each region, peer 1 runs nodeos as a unit, peer 2 runs it by a script, and peer 3 is a witness.
 """
@@ -64,8 +64,9 @@ class Host(Container):
 
 
 class Deployment:
-    def __init__(self, workspace: Workspace) -> None:
+    def __init__(self, workspace: Workspace, is_sole: bool = True) -> None:
         find_nspawn()
+        self.is_sole = is_sole
         network, nodeos = Switch(workspace), workspace.nodeos.resolve()
         self.package, shared = make_package(workspace)
         self.hosts = [Host(workspace, number, network, {*shared, nodeos.parent, *library_folders(nodeos)}) for number in range(1, 7)]
@@ -73,23 +74,24 @@ class Deployment:
         self.outside = Nodeos(Machine(workspace, 9, network))
         # The operator types on this machine.
         self.desk = self.east[0]
+        self.words_of_start: list[str] = []
 
     def start(self, restores_itself: bool = True) -> None:
         self.outside.start()
-        options: list[str | Path] = []
+        options: list[str | Path] = ['--sole-producer'] if self.is_sole else []
         for host in self.hosts:
             host.power_on()
             host.run(f'dpkg -i {self.package}')
             host.open_ports(PEER_PORT, API_PORT, P2P_PORT)
             options += ['--witness', host.host] if host.is_witness else host.prepare_nodeos()
         regions = [f'{hosts[0].region}={",".join(host.host for host in hosts)}' for hosts in (self.east, self.west)]
-        self.outside.machine.prodha('setup', *regions, '--sole-producer', *options, '--yes', must=True)
+        self.outside.machine.prodha('setup', *regions, *options, '--yes', must=True)
         for host in self.hosts:
             shutil.copy(self.outside.machine.folder / f'prodha-setup/{host.region}-{host.id}.tar', host.path('own.tar'))
             host.run('prodha setup --install own.tar --start')
             if not restores_itself:
                 host.run(f'systemctl disable --now prodha-reinit@{host.id}.timer prodha-snapshot@{host.id}.timer')
-        until('the east is activated', lambda: ((done := self.desk.prodha('activate', '--yes'))[0] == 0, done[1]))
+        until('the east is activated', lambda: ((done := self.desk.prodha('activate', '--yes', *self.words_of_start))[0] == 0, done[1]))
         self.all_are_ready()
 
     def all_are_ready(self) -> None:

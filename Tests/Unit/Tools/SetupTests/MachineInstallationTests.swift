@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import Checks
 import CommandKit
 import Configuration
 import Foundation
@@ -109,6 +110,45 @@ import Vocabulary
         #expect(peer.userOfRunningPeer == geteuid())
         try await gate.close()
         #expect(peer.userOfRunningPeer == nil)
+    }
+
+    // MARK: - Adopting Savanna
+
+    /// An installed machine without a finalizer key, whose archive has got one.
+    private func adoption(version: String = "1.2", counted: [String] = []) throws -> SavannaInstallation {
+        try setUp()
+        _ = try start()
+        var change = try FolderChange(SetupFolder("\(scratch.path)/f"))
+        change.springUtil = try .standIn(in: scratch)
+        try change.adoptSavanna(permission: nil)
+        try change.write()
+        var installation = SavannaInstallation(archive, hasUnusedKey: false, in: root)
+        installation.askNodeos = { _ in (NodeosVersion(version), PolicyReport(keys: counted, headAgeMS: 500)) }
+        return installation
+    }
+
+    @Test func anAdoptingMachineGetsItsKeyAndAFolderForItsVotesOnce() throws {
+        let installation = try adoption()
+        let before = try scratch.read("n/config.ini")
+        #expect(try installation.run(isDryRun: true).isChanged && scratch.read("n/config.ini") == before)
+        #expect(try installation.run().isChanged && !installation.run().isChanged)
+        #expect(try scratch.read("n/config.ini") == MachineArchive(reading: archive).nodeosText)
+        #expect(try mode(of: "n/config.ini") == 0o600 && mode(of: Self.votes) == 0o700)
+        #expect(try !ArchiveInstallation.run(archive, choices(counted: []), in: root).isChanged)
+    }
+
+    @Test(arguments: ["install Spring", "safety.dat", "may be retired", "chmod o-r"])
+    func anAdoptingMachineRefusesAKeyThatIsNotSafeThere(_ reason: String) throws {
+        let installation = try adoption(
+            version: reason == "install Spring" ? "5.0" : "1.2",
+            counted: reason == "safety.dat" ? [SpringUtil.standInKeys[1]] : [])
+        if reason == "may be retired" {
+            try scratch.write("n/config.ini", scratch.read("n/config.ini") + Self.finalizer)
+        }
+        chmod("\(scratch.path)/n/config.ini", reason == "chmod o-r" ? 0o644 : 0o600)
+        let before = try scratch.read("n/config.ini")
+        #expect(refusal { try installation.run() }.contains(reason))
+        #expect(try scratch.read("n/config.ini") == before)
     }
 
     // MARK: - Copies of keys

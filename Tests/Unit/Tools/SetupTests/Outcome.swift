@@ -60,7 +60,7 @@ struct Outcome {
     func notes(_ words: String) -> Bool { setup.notes.contains { $0.text.contains(words) } }
 }
 
-func refusal(_ body: () throws -> Outcome) -> String {
+func refusal<Value>(_ body: () throws -> Value) -> String {
     do {
         _ = try body()
         return "none"

@@ -1,0 +1,84 @@
+// Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
+
+import APITypes
+import CommandKit
+import Configuration
+import Keys
+import ScratchFiles
+import Testing
+import Vocabulary
+
+@testable import Setup
+@testable import StatusFixtures
+
+/// `prodha setup --savanna`, in the folder of a group that was made without finalizer keys.
+@Suite struct SavannaAdoptionTests {
+    private static let keys = SpringUtil.standInKeys
+    private let scratch: Scratch
+    private let tool: SpringUtil
+    private var folder: SetupFolder { SetupFolder("\(scratch.path)/f") }
+
+    init() throws {
+        scratch = try Scratch()
+        tool = try .standIn(in: scratch)
+    }
+
+    private func create(isSole: Bool) throws { try folder.create(Outcome("") { $0.isSoleProducer = isSole }.setup) }
+
+    private func change(votes: [(key: Int, block: UInt32)] = [], _ body: (inout FolderChange) throws -> Void) throws
+        -> SetupReport
+    {
+        var change = try FolderChange(folder)
+        change.springUtil = tool
+        var status = PeerFixture.leader(1).withNodeos
+        status.nodeos?.finalizers = votes.map {
+            .init(publicKey: Self.keys[$0.key], lastVoteBlockNum: $0.block, lastVoteMS: 1, shared: false)
+        }
+        change.running.statuses = [status]
+        try body(&change)
+        return try change.write()
+    }
+
+    private func expect(_ text: String, hasInOrder parts: [String]) {
+        let places = parts.compactMap { text.firstRange(of: $0)?.lowerBound }
+        #expect(places.count == parts.count && places == places.sorted(), "\(text)")
+    }
+
+    @Test func amongOthersEachPeerActivatesItsOwnKeyWithOnePermission() throws {
+        try create(isSole: false)
+        let report = try change { try $0.adoptSavanna(permission: nil) }
+        let archives = try FolderChange(folder).archives
+        #expect(archives.map(\.configuration.nodeos.finalizer?.finalizerKey) == Array(Self.keys[1...3]))
+        #expect(archives.map(\.finalizer?.publicKey) == Array(Self.keys[1...3]))
+        let secrets = Set(archives.map { $0.text(of: "finalizer-permission.key") })
+        let permission = try PrivateKey(text: #require(secrets.first ?? nil).trimmed).publicKey
+        #expect(secrets.count == 1 && !report.text.contains("PVT_"))
+        expect(
+            report.text,
+            hasInOrder: ["east-3.tar --savanna", "SIG_BLS_3", "finkeys \(permission) active", "restart --all"])
+        let again = try change { try $0.adoptSavanna(permission: nil) }
+        #expect(report.isChanged && !again.isChanged && again.text == report.text)
+        #expect(refusal { try change { try $0.adoptSavanna(permission: "other") } }.contains("finkeys already"))
+    }
+
+    @Test func aSoleProducerSetsItsPolicyWhenAllKeysCanVote() throws {
+        try create(isSole: true)
+        let text = try change { try $0.adoptSavanna(permission: nil) }.text
+        expect(text, hasInOrder: ["east-3.tar --savanna", "restart --all", "setfinalizer", Self.keys[3]])
+        #expect(try FolderChange(folder).archives.allSatisfy { $0.configuration.nodeos.finalizer == nil })
+    }
+
+    @Test(arguments: [false, true]) func aKeyThatNoLongerVotesIsNeverProposed(isRetired: Bool) throws {
+        try create(isSole: true)
+        _ = try change { try $0.adoptSavanna(permission: nil) }
+        let votes: [(key: Int, block: UInt32)] = [(1, isRetired ? 50 : 90), (9, 90)]
+        if isRetired {
+            #expect(
+                refusal { try change(votes: votes) { try $0.adoptSavanna(permission: nil) } }.contains(
+                    "east-1 votes with"))
+        }
+        let grown = try change(votes: votes) { try $0.addRegion("west=192.0.2.4,192.0.2.5,192.0.2.6", witnesses: []) }
+        #expect(
+            grown.text.contains(Self.keys[1]) != isRetired && grown.text.contains("no finalizer policy") == isRetired)
+    }
+}
