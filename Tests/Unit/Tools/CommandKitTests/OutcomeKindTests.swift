@@ -1,6 +1,7 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import CommandKit
+import Foundation
 import Repository
 import Testing
 
@@ -8,10 +9,17 @@ import Testing
     @Test func theManualListsEachExitCodeOnce() throws {
         let kinds = OutcomeKind.allCases.filter { $0 == .done || !$0.isSuccess }
         #expect(kinds.map(\.exitCode) == [0, 1, 2, 3, 4, 5, 6, 64, 69, 74, 77, 78, 130])
-        let table = markdownTable(["code", "meaning"], kinds.map { ["\($0.exitCode)", $0.meaning] })
-        let isUpToDate = try Repository.isUpToDate(
-            "Documentation/guides/operations.md", section: "exit codes", lines: table)
-        #expect(isUpToDate, "PRODHA_UPDATE_SNAPSHOTS=1 writes it anew")
+        let page = try String(contentsOf: Repository.file("Documentation/reference/commands.md"), encoding: .utf8)
+        let rows: [String] = page.components(separatedBy: "\n").filter { $0.hasPrefix("| ") }
+        let listed: [Int32] = rows.compactMap { Int32($0.components(separatedBy: " ")[1]) }
+        // They are no outcomes: a peer exits with the first two, and `after-turn` with the third.
+        let further: [Int32] = [70, 75, 127]
+        #expect(listed == (kinds.map(\.exitCode) + further).sorted())
+        for kind in kinds {
+            let start = "| \(kind.exitCode) | \(kind.meaning) |"
+            let isListed = rows.contains { $0.hasPrefix(start) }
+            #expect(isListed, "commands.md has no row that begins with \(start)")
+        }
     }
 
     @Test(arguments: OutcomeKind.allCases.filter { !$0.isSuccess })
