@@ -18,9 +18,12 @@ MARK = '<!-- runbook output -->\n'
 OPEN_PORTS, COPY = 'Open the ports', 'Copy a file to a machine'
 # `compose` executes this one.
 COMPOSE = 'Run nodeos with Compose'
+# Every runbook has these headings, so the tests put its title before them, as in 'Quorum lost: Check'.
+COMMON = ('Symptom', 'Danger', 'Steps', 'Check', 'If it fails')
 # The sections that are executed, by page. None stands for all of them.
 SECTIONS = {
-    'take-over.md': None, 'members.md': None, 'survivor.md': None,
+    'take-over.md': None, 'members.md': None, 'quorum-lost.md': None, 'disks-lost.md': None,
+    'README.md': ('Two groups have formed',), 'recovery.md': ('What prodha survive does',),
     'disaster-recovery.md': ('Add a region', 'Drill'),
     'getting-started.md': (OPEN_PORTS,),
     'operations.md': (COPY, 'Change config.ini', 'Change group.yaml', 'Upgrade nodeos', COMPOSE, 'A test network was reset'),
@@ -54,9 +57,11 @@ class Look:
 def sections():
     """The text of each section that is executed, by its heading."""
     found = {}
-    for page in sorted(DOCUMENTATION.glob('*.md')):
+    for page in sorted(DOCUMENTATION.parent.glob('*/*.md')):
         wanted = SECTIONS.get(page.name, ())
-        texts = dict(text.split('\n', 1) for text in re.split(r'^## ', page.read_text(), flags=re.M)[1:])
+        start, *parts = re.split(r'^## ', page.read_text(), flags=re.M)
+        title = start.partition('\n')[0].removeprefix('# ')
+        texts = {f'{title}: {heading}' if heading in COMMON else heading: text for heading, text in (part.split('\n', 1) for part in parts)}
         if missing := set(wanted or ()) - set(texts):
             raise SystemExit(f'FAIL {page.name} lacks {sorted(missing)}')
         for heading, text in texts.items():
