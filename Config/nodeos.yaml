@@ -1,10 +1,10 @@
 # Beside nodeos: prodha signs for it and stands between it and the network. This is the file of peer 1; nodeos.p2p.peers
 # is another on each peer, the rest is the same.
-# Edit: region, addresses, public_key, nodeos.p2p.peers. Documentation/reference/nodeos.md has nodeos's own configuration, and in
-# which order to change a chain that runs.
+# Edit: region, addresses, public_key, nodeos.p2p.peers. Documentation/reference/nodeos.md has nodeos's own configuration.
+# To take over a producer that runs, follow Documentation/guides/take-over.md, which has the safe order of the steps.
 region: east
 self: 1
-is_active_raft_cluster: false     # true once every peer's nodeos follows the chain and none produces elsewhere
+is_active_raft_cluster: false     # leave it false, and run `prodha activate` once: the group remembers that it is active
 leader_election_quorum_size: 2
 
 peers:
