@@ -25,7 +25,7 @@ SECTIONS = {
     'take-over.md': None, 'members.md': None, 'quorum-lost.md': None, 'disks-lost.md': None,
     'README.md': ('Two groups have formed',), 'recovery.md': ('What prodha survive does',),
     'disaster-recovery.md': ('Add a region', 'Drill'),
-    'getting-started.md': (OPEN_PORTS,),
+    'install.md': (OPEN_PORTS,),
     'operations.md': (COPY, 'Change config.ini', 'Change group.yaml', 'Upgrade nodeos', COMPOSE, 'A test network was reset'),
     'security.md': ('Let a login inspect the group', 'Rotate the signing key', 'Rotate the finalizer keys', 'Renew the certificates'),
     'upgrading.md': ('Leave prodha', 'Go back', 'Leave prodha without a quorum')}
