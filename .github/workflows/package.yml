@@ -1,4 +1,4 @@
-# Builds and tests the package and the archive, for the weekly run and for a release. The artifact `package` has both, and their
+# Builds and tests the package and the archive, for each change and for a release. The artifact `package` has both, and their
 # checksums. The repository's variable DEB_MAINTAINER, as `Name <address>`, names whoever publishes them.
 name: Package
 
@@ -13,7 +13,7 @@ jobs:
   # machine with systemd.
   build:
     runs-on: ubuntu-24.04
-    container: {image: "swift:6.3-bookworm", options: --privileged}
+    container: {image: "swift:6.3.1-bookworm", options: --privileged}
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4

@@ -1,4 +1,5 @@
 # A pushed tag such as v1.2.3 publishes the package, the archive and their checksums, with that version's section of CHANGELOG.md.
+# It needs only the package's own tests. The weekly workflow runs all others.
 name: Release
 
 on:
@@ -25,34 +26,13 @@ jobs:
           if-no-files-found: error
           path: .build-package/release-notes.md
 
-  suites:
-    needs: notes
-    uses: ./.github/workflows/suites.yml
-
-  upgrade:
-    needs: notes
-    runs-on: ubuntu-24.04
-    timeout-minutes: 360
-    steps:
-      # The earlier releases are built from their commits.
-      - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0
-          persist-credentials: false
-      - uses: ./.github/actions/swift
-      - run: sudo git config --system --add safe.directory "$PWD"
-      - run: sudo env "PATH=$PATH" CI=true make test-released
-
   package:
     needs: notes
     uses: ./.github/workflows/package.yml
 
   install:
     needs: package
-    strategy:
-      matrix:
-        system: [ubuntu-22.04, ubuntu-24.04]
-    runs-on: ${{ matrix.system }}
+    runs-on: ubuntu-24.04
     timeout-minutes: 15
     steps:
       - uses: actions/checkout@v4
@@ -64,7 +44,7 @@ jobs:
 
   # Only this job may write, and it runs none of the project's code.
   publish:
-    needs: [install, suites, upgrade]
+    needs: install
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:

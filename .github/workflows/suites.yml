@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suite: [quick, ci, proofs, simulation, nodeos, guarantees, mutations, unit-mutations, monitoring, installation, restore, healing, networks]
+        suite: [quick, ci, proofs, simulation, nodeos, guarantees, mutations, unit-mutations, monitoring, installation, rollout, restore, healing, networks]
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:

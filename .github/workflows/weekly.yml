@@ -42,6 +42,3 @@ jobs:
           sudo apt-get update && sudo apt-get install -y ./spring.deb
       - run: sudo git config --system --add safe.directory "$PWD"
       - run: sudo env "PATH=$PATH" CI=true make ${{ matrix.target }}
-
-  package:
-    uses: ./.github/workflows/package.yml

@@ -10,6 +10,7 @@ runs:
         . /etc/os-release
         release=swift-$SWIFT_VERSION-RELEASE
         url=https://download.swift.org/swift-$SWIFT_VERSION-release/ubuntu${VERSION_ID/./}/$release/$release-ubuntu$VERSION_ID.tar.gz
-        mkdir "$RUNNER_TEMP/swift"
-        curl --fail --silent --show-error --location "$url" | tar -xz --strip-components=1 -C "$RUNNER_TEMP/swift"
-        echo "$RUNNER_TEMP/swift/usr/bin" >> "$GITHUB_PATH"
+        # The system tests start the program under the real unit, which hides /home and so RUNNER_TEMP.
+        sudo mkdir /opt/swift
+        curl --fail --silent --show-error --location "$url" | sudo tar -xz --no-same-owner --strip-components=1 -C /opt/swift
+        echo /opt/swift/usr/bin >> "$GITHUB_PATH"
