@@ -96,6 +96,7 @@ extension Reinit {
         var watch: NodeosWatchRecord = watchOfThisBoot()
         guard !answers else {
             try noteAnswer(in: &watch)
+            try files.recordStart()
             return nil
         }
         let peer: Configuration = files.configuration

@@ -8,12 +8,15 @@ import Keys
 import Vocabulary
 
 /// The files that `prodha setup` will write, with the findings of `prodha validate`.
-public struct GroupSetup: Sendable {
+public struct GroupSetup {
     /// What the operator says about nodeos, beyond its `config.ini`.
-    public struct Choices: Sendable {
-        /// Start scripts or systemd units, and the arguments alone: none, one for all machines, or one for each.
-        public var scripts: [InputFile] = []
+    public struct Choices {
+        /// The paths of start scripts or systemd units, and nodeos's arguments: none, one for all machines, or one for each.
+        public var scripts: [String] = []
         public var arguments: [String] = []
+        /// What each machine has told over ssh, and the one among them that produces.
+        var starts: [NodeosStart] = []
+        var producer: GroupPlan.Machine?
         public var finalizerPermission: String?
         var springUtil = SpringUtil()
         /// Every gate dials them, besides the nodes that its `config.ini` names.
@@ -27,7 +30,7 @@ public struct GroupSetup: Sendable {
         /// Without an operator to answer, a mere doubt about keys or a container's network is only a warning.
         public var canAsk = true
 
-        var hasCommandLineForEach: Bool { (arguments.isEmpty ? scripts.count : arguments.count) > 1 }
+        var hasCommandLineForEach: Bool { arguments.count > 1 || starts.count > 1 }
         var knownVersion: NodeosVersion? { version ?? running?.version }
 
         public init() {}
@@ -64,6 +67,16 @@ public struct GroupSetup: Sendable {
             let producers = files.flatMap { $0.options["producer-name"] }.map(\.value).uniqued()
             choices.running = try RunningNodeos.ask(at: url, about: producers)
         }
+        // Without the permission, the producer's votes would stop with one machine.
+        let names: Set<String> = Set(files.flatMap { $0.options["producer-name"] }.map(\.value))
+        if choices.producer != nil, let chain = choices.running, chain.hasSavanna, names.count == 1,
+            !chain.producers.isSubset(of: names)
+        {
+            choices.finalizerPermission = choices.finalizerPermission ?? "finkeys"
+        }
+        if let index = choices.producer.flatMap(plan.guarded.firstIndex) {
+            SigningKeys.equipFollowers(among: &files, from: index)
+        }
         if !files.isEmpty {
             if !files.contains(where: \.isRefused) {
                 SigningKeys(of: files, chain: choices.running?.authorities).complete(
@@ -91,26 +104,33 @@ public struct GroupSetup: Sendable {
         plan.guarded.enumerated().compactMap { index, machine in
             guard let file = request.files.element(forMachine: index) else { return nil }
             var ini = EditedINI(file.text, file: file.name)
-            // The other machines' files are copies, so only the first path can be a real one.
-            let path = request.files[0].name
-            do throws(SetupNote) {
-                let start = try NodeosStart(
-                    script: request.choices.scripts.element(forMachine: index),
-                    arguments: request.choices.arguments.element(forMachine: index), configFile: path)
-                starts[machine.name] = start
-                ini.notes += start.notes
+            do throws(CommandError) {
+                var start: NodeosStart = try request.start(ofMachine: index)
                 start.commandLine?.merge(into: &ini)
-                if start.commandLine == nil {
-                    ini.note(
-                        at: nil,
-                        "options on nodeos's command line override this file, and peers or keys there would bypass the gates; "
-                            + "give --nodeos-script or --nodeos-arguments to learn which must be removed")
+                if let moved = start.commandLine?.moved, !moved.isEmpty {
+                    start.service.movedOptions = NodeosCommandLine.list(moved)
                 }
+                starts[machine.name] = start
+                if start.service.isInContainer, !start.isRunning { ini.notes.append(doubt(about: start, index)) }
             } catch {
-                ini.notes.append(error)
+                ini.notes.append(SetupNote(.error, at: SourcePlace(file: file.name), error.reason))
             }
             return ini
         }
+    }
+
+    /// For a Compose file whose nodeos does not run here.
+    private func doubt(about start: NodeosStart, _ index: Int) -> SetupNote {
+        let place: SourcePlace = SourcePlace(file: request.choices.scripts.element(forMachine: index) ?? "")
+        guard start.commandLine != nil else {
+            return SetupNote(
+                .error, at: place,
+                "setup does not read a Compose file; run it where nodeos runs, or give --nodeos-arguments")
+        }
+        return SetupNote(
+            .warning, at: place,
+            "Compose may give nodeos a network of its own; continue only if it has network_mode: host",
+            consent: .hostNetwork)
     }
 
     private mutating func guardNodeos(_ files: [EditedINI], _ choices: Choices) throws(CommandError) {
@@ -118,7 +138,8 @@ public struct GroupSetup: Sendable {
         try plan.avoid(ports: Set(used.joined()))
         let owners = files.map { $0.options.owner(in: plan) }
         let isOnlyFile = request.files.count == 1
-        producer = (isOnlyFile ? owners[0] : nil) ?? plan.guarded.first
+        let told: GroupPlan.Machine? = choices.producer.flatMap { plan.guarded.first(where: $0.isOnHost) }
+        producer = told ?? (isOnlyFile ? owners[0] : nil) ?? plan.guarded.first
         var all: [GuardedNodeos] = []
         for (index, machine) in plan.guarded.enumerated() {
             let addresses = MachineAddresses(
@@ -212,8 +233,7 @@ public struct GroupSetup: Sendable {
     }
 
     func serviceRecord(of machine: GroupPlan.Machine) -> ServiceRecord? {
-        guard let service = services[machine.name], !service.isAssumed, service.configFile != nil else { return nil }
-        return ServiceRecord(nodeos: service, turn: machine == producer ? oldProducer?.turn : nil)
+        services[machine.name].map { ServiceRecord(nodeos: $0, turn: machine == producer ? oldProducer?.turn : nil) }
     }
 
     func steps(in folder: String) -> [SetupStep] {

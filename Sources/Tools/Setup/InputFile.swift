@@ -3,11 +3,10 @@
 import CommandKit
 import Configuration
 import FoundationEssentials
-import Glibc
 import POSIX
 
 /// One of the operator's files. It is read once, because it may be a pipe.
-public struct InputFile: Hashable, Sendable {
+public struct InputFile: Hashable, Sendable, Codable {
     /// As the operator gave it. A relative path is taken for a copy.
     package var name: String
     package var text: String
@@ -16,16 +15,6 @@ public struct InputFile: Hashable, Sendable {
     var path: String? {
         name.isWithin("/dev") || name.isWithin("/proc")
             ? nil : name.resolved(in: FileManager.default.currentDirectoryPath)
-    }
-
-    /// A file that this one names. A copy of it may lie beside this one.
-    func neighbour(_ path: String) -> InputFile? {
-        let places = [path, self.path.flatMap { path.lastPathPart.resolved(in: $0.parentFolder) }].compactMap(\.self)
-        let found = (name.hasPrefix("/") ? places : places.reversed()).first { place in
-            var status = stat()
-            return place != self.path && stat(place, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
-        }
-        return found.flatMap { try? InputFile(reading: $0) }
     }
 }
 

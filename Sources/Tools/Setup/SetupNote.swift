@@ -16,7 +16,7 @@ public enum SetupConsent: String, Hashable, Sendable, CaseIterable {
     case finalizerHost = "finalizer-host"
     /// The file's keosd is taken for a real one, although the file looks like one behind prodha's gates.
     case realKeosd = "real-keosd"
-    /// nodeos runs in a container that is taken to share the machine's network, although the script does not show that.
+    /// nodeos runs in a container that is taken to share the machine's network, although setup has not seen it.
     case hostNetwork = "host-network"
     /// Every machine gets the signing keys and producers of all files, because it is not known which ones it needs.
     case allKeys = "all-keys"
@@ -47,7 +47,7 @@ public struct SetupNote: Error, Hashable, Sendable, CustomStringConvertible {
 
     var severity: Severity
     var place: SourcePlace
-    var text: String
+    public var text: String
     /// Nil if it needs none.
     public var consent: SetupConsent?
 

@@ -5,33 +5,38 @@ import ArgumentParser
 import Checks
 import CommandKit
 import Configuration
+import FoundationEssentials
 import Operations
+import POSIX
 import Setup
 
 struct SetupCommand: Command {
     static let configuration = CommandConfiguration(
         commandName: "setup",
-        abstract: "Make or extend the files of a group: configuration, certificates and tokens.",
+        abstract: "Put a producer under the guard of a group, or extend the group.",
         discussion: """
-            Makes a folder with an archive for each machine, which --install unpacks there, and with the group's \
-            own authority, which `prodha certificate` needs. Shows what it is going to write, and asks. Then \
-            prints the commands for each machine, in a safe order. --add-peer, --add-region, --remove-region and --savanna change an \
+            With --ssh, it does all the work over your own ssh and sudo: it asks each machine about its nodeos, shows \
+            one plan, installs in a safe order, takes over, and ends with the verdicts of `prodha doctor`. It stops \
+            only to print commands for a firewall or a wallet. After any interruption, repeat it.
+
+            It makes a folder with an archive for each machine, which --install unpacks there, and with the group's \
+            CA, which `prodha certificate` needs. Without --ssh, it then prints the commands for each machine. --add-peer, --add-region, --remove-region and --savanna change an \
             existing folder, as do --queue and --remote-clients without regions, and --new-key and --keep-key rotate its signing key, as `prodha key` does on the machines. Every form can be repeated: it then changes nothing, and exits with 0. Only --new-finalizer-key makes another key each time.
 
-            With --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
+            With --ssh or --nodeos-config the archives have a configuration for nodeos, too, that works behind prodha: \
             `nodeos.ini`, to take the place of config.ini. Keys that sign blocks move from it to prodha; those of a \
             finalizer stay with their machine, and the others get new ones from spring-util. Every other line stays in effect, or a \
             note says what becomes of it. What would open or close a service needs consent: an answer, or --accept.
 
             Examples:
-              prodha setup east=bp1.example.net,bp2.example.net,bp3.example.net
+              prodha setup east=bp1,bp2,bp3 --witness bp3 --ssh
+              prodha setup east=a,b,c --name wax --nodeos-script /opt/wax/start.sh --ssh
               prodha setup east=10.0.0.1,10.0.0.2,10.0.0.3 --nodeos-config config.ini
-              prodha setup east=a,b,c --name wax --nodeos-config config.ini --nodeos-script start.sh
               prodha setup bp=paris/10.0.0.1,oslo/10.0.0.2,rome/10.0.0.3 --witness 10.0.0.3
               prodha setup --install east-2.tar --start
               prodha setup --new-key next.key
               prodha setup --savanna
-              prodha setup --add-peer 10.0.0.4 --replace east-3
+              prodha setup --add-peer 10.0.0.4 --replace east-3 --ssh
               prodha setup --add-region west=10.1.0.1,10.1.0.2,10.1.0.3 --p2p-peer api.example.net:9876
               prodha setup --remote-clients --queue amqps://bp@broker.example.net --queue-password pw.txt --queue-ca ca.pem
 
@@ -42,11 +47,12 @@ struct SetupCommand: Command {
                     own: [
                         .done: "written, there already, or shown with --dry-run",
                         .failed: "it was not confirmed, or a command of --start has failed",
-                        .halfway:
-                            "the new peer has no vote yet, or the replaced one is not removed yet, repeat the command",
+                        .degraded: "with --ssh, the group runs, and `prodha doctor` has a finding",
+                        .halfway: "a step remains, such as the new peer's vote or a firewall, repeat the command",
+                        .denied: "sudo does not work on a machine",
                         .refused:
-                            "the chain may need a key that --keep-key would remove, or the region to remove is the active one",
-                        .unreachable: "the nodeos of --nodeos-url does not answer",
+                            "a machine is not ready, the chain may need a key that --keep-key would remove, or the region to remove is the active one",
+                        .unreachable: "a machine, or the nodeos of --nodeos-url, does not answer",
                         .cannotWrite: "the files cannot be written, or others are in their place",
                         .badConfiguration:
                             "nodeos's configuration cannot be used, or needs an --accept, or the archive's finalizer key has lost its record of votes",
@@ -54,19 +60,26 @@ struct SetupCommand: Command {
 
     @Argument(
         help: ArgumentHelp(
-            "Regions, each with the hosts of its peers, or SITE/HOST. Asked for when left out.",
+            "Regions, each with the hosts of its peers, or SITE/HOST.",
             valueName: "region=host,..."))
     var regions: [String] = []
 
+    @Flag(help: "Ask and install the machines over ssh. For a new group, --add-peer and --add-region.")
+    var ssh: Bool = false
+
+    /// What --ssh runs on each machine.
+    @Flag(help: .private)
+    var answer: Bool = false
+
     @Option(
         help: ArgumentHelp(
-            "The config.ini of the nodeos beside each peer: one for all, or one for each in their order.",
+            "The config.ini of the nodeos beside each peer: one for all, or one for each in their order. With --ssh or --install, its path on the machine, if several nodeos run there.",
             valueName: "file"), completion: .file(extensions: ["ini"]))
     var nodeosConfig: [String] = []
 
     @Option(
         help: ArgumentHelp(
-            "The script or systemd unit that starts nodeos: one for all, or one for each. It is not run.",
+            "The script that starts nodeos, if no systemd unit does: one for all, or one for each. It is run, and never read.",
             valueName: "file"),
         completion: .file())
     var nodeosScript: [String] = []
@@ -74,7 +87,7 @@ struct SetupCommand: Command {
     @Option(
         parsing: .unconditionalSingleValue,
         help: ArgumentHelp(
-            "The arguments of nodeos in one string, in place of the script's: once, or once for each.",
+            "The arguments of a nodeos that is stopped or elsewhere, in one string: once, or once for each.",
             valueName: "text"))
     var nodeosArguments: [String] = []
 
@@ -168,13 +181,13 @@ struct SetupCommand: Command {
 
     @Option(
         help: ArgumentHelp(
-            "With --install: the user of nodeos, if no script or unit has shown it. It gets the folder of nodeos's socket.",
+            "With --install: the user of nodeos, if it is stopped. It gets the folder of nodeos's socket.",
             valueName: "name"))
     var nodeosUser: String?
 
     @Flag(
         help:
-            "With --install: also replace nodeos's config.ini, restart nodeos as its script or unit showed, and start the peer. On an added machine, wait for its vote."
+            "With --install: also replace nodeos's config.ini, restart nodeos by its unit or script, and start the peer. On an added machine, wait for its vote."
     )
     var start = false
 
@@ -185,7 +198,7 @@ struct SetupCommand: Command {
 
     @Option(
         help: ArgumentHelp(
-            "With --start: the shell command that restarts nodeos, if its script alone does not. Later restarts use it, too.",
+            "With --start or --ssh: the shell command that restarts nodeos, if its script alone does not. Later restarts use it, too.",
             valueName: "command"))
     var restart: String?
 
@@ -245,7 +258,7 @@ struct SetupCommand: Command {
 
     func validate() throws {
         let ofNewGroup = [
-            regions, nodeosConfig, nodeosScript, nodeosArguments,
+            regions, install != nil || ssh ? [] : nodeosConfig + nodeosScript + nodeosArguments,
             [changesKeys ? nil : nodeosUrl, name, adoptsSavanna ? nil : finalizerPermission].compactMap { $0 },
         ].joined()
         guard changes.isEmpty || changes.count == 1 && ofNewGroup.isEmpty && !soleProducer else {
@@ -266,7 +279,11 @@ struct SetupCommand: Command {
         }
         if start, install == nil { throw ValidationError("--start needs --install") }
         if nodeosUser != nil, install == nil { throw ValidationError("--nodeos-user needs --install") }
-        if restart != nil, !start { throw ValidationError("--restart needs --start") }
+        if restart != nil, !start, !ssh { throw ValidationError("--restart needs --start or --ssh") }
+        if ssh, !addsMachines { throw ValidationError("--ssh is for a new group, --add-peer and --add-region") }
+        if install != nil, [nodeosConfig, nodeosScript, nodeosArguments].contains(where: { $0.count > 1 }) {
+            throw ValidationError("--install is for one nodeos, so give each --nodeos option once")
+        }
         if services, install == nil || start || nodeosUser != nil {
             throw ValidationError("--services needs --install, without --start and --nodeos-user")
         }
@@ -290,10 +307,16 @@ struct SetupCommand: Command {
     }
 
     func execute() throws {
+        if answer { return try Invocation.current.print(MachineFacts.answer(to: readLine() ?? ""), isJSON: true) }
+        if ssh { return try rollOut() }
         let report = try changes.isEmpty && !changesServices ? makeFolder() : change()
         if !changes.isEmpty, output != .json {
             for note in report.notes { Invocation.current.sink.writeError(line: "\(note)") }
         }
+        try print(report)
+    }
+
+    func print(_ report: SetupReport) throws {
         try Invocation.current.print(
             output == .json ? report.document.json() + "\n" : report.text, isJSON: output == .json)
     }
@@ -305,6 +328,11 @@ struct SetupCommand: Command {
             return try keys.keep(keepKey, isUnchecked: accept.contains(.uncheckedKeys))
         }
         if let install { return try installation(of: install) }
+        return try folderChange { $0.followRunningGroup() }.write(isDryRun: dryRun)
+    }
+
+    /// - Parameter follow: brings the folder up to date with the running group.
+    func folderChange(after follow: (inout FolderChange) throws -> Void) throws -> FolderChange {
         var change = try FolderChange(SetupFolder(directory))
         (change.queue, change.admitsRemoteClients, change.outsideNodes) = (
             try queuePlan(), remoteClients, try endpoints()
@@ -313,7 +341,7 @@ struct SetupCommand: Command {
         for note in notes where output != .json { Invocation.current.sink.writeError(line: "\(note)") }
         try obtainConsent(for: notes, findings: [])
         change.tokenFile = try tokenFile.map(FolderChange.tokens(in:))
-        change.followRunningGroup()
+        try follow(&change)
         if changesServices { change.changeServices() }
         if let removeRegion { try change.removeRegion(removeRegion) }
         if let addPeer {
@@ -323,7 +351,7 @@ struct SetupCommand: Command {
         if let addRegion { try change.addRegion(addRegion, witnesses: witness) }
         if let newFinalizerKey { try change.replaceFinalizerKey(of: newFinalizerKey) }
         if savanna { try change.adoptSavanna(permission: finalizerPermission) }
-        return try change.write(isDryRun: dryRun)
+        return change
     }
 
     private func installation(of archive: String) throws -> SetupReport {
@@ -331,7 +359,12 @@ struct SetupCommand: Command {
         if savanna {
             return try SavannaInstallation(archive, hasUnusedKey: accept.contains(.unusedKey)).run(isDryRun: dryRun)
         }
-        let choices: ArchiveInstallation.Choices = .init(user: nodeosUser, hasUnusedKey: accept.contains(.unusedKey))
+        let here: String = FileManager.default.currentDirectoryPath
+        let hints: NodeosHints = NodeosHints(
+            script: nodeosScript.first, arguments: nodeosArguments.first,
+            configFile: nodeosConfig.first?.resolved(in: here),
+            user: nodeosUser)
+        let choices: ArchiveInstallation.Choices = .init(hints, hasUnusedKey: accept.contains(.unusedKey))
         guard start else { return try ArchiveInstallation.run(archive, choices, isDryRun: dryRun) }
         var report: SetupReport = try MachineStart(archive, choices, restartCommand: restart).run(isDryRun: dryRun)
         guard let join = try MachineJoin(archive) else { return report }
@@ -352,19 +385,17 @@ struct SetupCommand: Command {
         }
     }
 
-    private var ask: (@Sendable (String) -> String?)? { yes || output == .json ? nil : Invocation.current.ask }
+    var ask: (@Sendable (String) -> String?)? { yes || output == .json ? nil : Invocation.current.ask }
 
-    private func request() throws -> SetupRequest {
-        var (regions, nodeosConfig) = (regions, nodeosConfig)
-        if regions.isEmpty {
-            guard let ask else { throw ValidationError("no region is named: write NAME=HOST,HOST,HOST") }
-            (regions, nodeosConfig) = Self.answers(ask, nodeosConfig)
+    func groupPlan() throws -> GroupPlan {
+        guard !regions.isEmpty else {
+            throw ValidationError("name the machines, as in: prodha setup east=bp1,bp2,bp3 --witness bp3 --ssh")
         }
         var plan: GroupPlan
         do throws(CommandError) { plan = try GroupPlan(regions, witnesses: witness, name: name) } catch {
             throw ValidationError("\(error)")
         }
-        if !nodeosConfig.isEmpty { plan.lookUpHosts() }
+        if ssh || !nodeosConfig.isEmpty { plan.lookUpHosts() }
         if remoteClients { (plan.hasReaderToken, plan.servesRemoteClients) = (true, true) }
         plan.queue = try queuePlan()
         for (option, values) in [("config", nodeosConfig), ("script", nodeosScript), ("arguments", nodeosArguments)]
@@ -373,6 +404,11 @@ struct SetupCommand: Command {
                 "\(values.count) --nodeos-\(option) and \(plan.guarded.count) peers with a nodeos: give one for all, or one for each"
             )
         }
+        return plan
+    }
+
+    private func request() throws -> SetupRequest {
+        let plan: GroupPlan = try groupPlan()
         let hasCommandLine = !nodeosScript.isEmpty || !nodeosArguments.isEmpty
         if nodeosConfig.isEmpty, !queue.isEmpty || !outsideNodes.isEmpty {
             throw ValidationError("--queue and --p2p-peer need --nodeos-config")
@@ -380,19 +416,19 @@ struct SetupCommand: Command {
         guard
             !nodeosConfig.isEmpty || !hasCommandLine && nodeosUrl == nil && finalizerPermission == nil && !soleProducer
         else {
-            throw ValidationError("--nodeos-config is missing; give /dev/null if nodeos has no config.ini")
+            throw ValidationError("--ssh or --nodeos-config is missing; give /dev/null if nodeos has no config.ini")
         }
+        return SetupRequest(plan, files: try nodeosConfig.map(InputFile.init(reading:)), choices: try choices())
+    }
+
+    func choices() throws -> GroupSetup.Choices {
         var choices = GroupSetup.Choices()
-        (choices.scripts, choices.arguments) = (try nodeosScript.map(InputFile.init(reading:)), nodeosArguments)
+        (choices.scripts, choices.arguments) = (nodeosScript, nodeosArguments)
         (choices.isSoleProducer, choices.finalizerPermission) = (soleProducer, finalizerPermission)
         (choices.version, choices.nodeosURL) = (nodeosVersion.flatMap(NodeosVersion.init), nodeosUrl)
         choices.outsideNodes = try endpoints()
         (choices.accepted, choices.canAsk) = (Set(accept), ask != nil && !dryRun)
-        if let ask, !dryRun, !nodeosConfig.isEmpty, !hasCommandLine {
-            let answer = ask("Options on nodeos's command line, as `ps -o args= -C nodeos` shows them [none]: ") ?? ""
-            if !answer.allSatisfy(\.isWhitespace) { choices.arguments = [answer] }
-        }
-        return SetupRequest(plan, files: try nodeosConfig.map(InputFile.init(reading:)), choices: choices)
+        return choices
     }
 
     private func makeFolder() throws -> SetupReport {
@@ -423,13 +459,13 @@ struct SetupCommand: Command {
         for note in setup.notes { sink.writeError(line: "\(note)") }
     }
 
-    private func refusal(of notes: [SetupNote], _ findings: [Diagnostic], _ remedy: String) -> CommandError {
+    func refusal(of notes: [SetupNote], _ findings: [Diagnostic], _ remedy: String) -> CommandError {
         .refused(
             .files, remedy, as: .badConfiguration,
             findings: output == .json ? findings + notes.compactMap(\.finding) : nil)
     }
 
-    private func obtainConsent(for notes: [SetupNote], findings: [Diagnostic]) throws {
+    func obtainConsent(for notes: [SetupNote], findings: [Diagnostic]) throws {
         let missing = SetupConsent.allCases.filter(Set(notes.compactMap(\.consent)).subtracting(accept).contains)
         guard !missing.isEmpty else { return }
         guard let ask, !dryRun else {
@@ -442,25 +478,6 @@ struct SetupCommand: Command {
                 throw CommandError.refused(.notConfirmed, "it was not confirmed", as: .failed)
             }
         }
-    }
-
-    private static func answers(_ ask: (String) -> String?, _ files: [String]) -> ([String], [String]) {
-        func answer(_ question: String, default usual: String = "") -> String {
-            let text = (ask(question) ?? "").filter { !$0.isWhitespace }
-            return text.isEmpty ? usual : text
-        }
-        var regions: [String] = []
-        while true {
-            let question =
-                regions.isEmpty
-                ? "Name of the region [east]: " : "Another region, to take over when this one is lost [none]: "
-            let name = answer(question, default: regions.isEmpty ? "east" : "")
-            if name.isEmpty { break }
-            regions.append("\(name)=\(answer("Hosts of its peers, with commas between them: "))")
-        }
-        guard files.isEmpty else { return (regions, files) }
-        let file = answer("config.ini of the nodeos beside each peer [none]: ")
-        return (regions, file.isEmpty ? [] : [file])
     }
 }
 

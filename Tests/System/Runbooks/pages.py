@@ -23,7 +23,7 @@ COMMON = ('Symptom', 'Danger', 'Steps', 'Check', 'If it fails')
 # The sections that are executed, by page. None stands for all of them.
 SECTIONS = {
     'take-over.md': None, 'members.md': None, 'quorum-lost.md': None, 'disks-lost.md': None,
-    'README.md': ('Two groups have formed',), 'recovery.md': ('What prodha survive does',),
+    'troubleshooting.md': ('Two groups have formed',), 'recovery.md': ('What prodha survive does',),
     'disaster-recovery.md': ('Add a region', 'Drill'),
     'install.md': (OPEN_PORTS,),
     'operations.md': (COPY, 'Change config.ini', 'Change group.yaml', 'Upgrade nodeos', COMPOSE, 'A test network was reset'),

@@ -225,6 +225,16 @@ extension Configuration {
     }
 }
 
+extension HostPort {
+    /// It blocks. A name that does not resolve in time is not this machine's.
+    package var isOfThisMachine: Bool {
+        let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
+        let addresses: [SocketAddress]? = try? NameResolver.shared.addresses(of: self, within: .seconds(2), on: loop)
+            .wait()
+        return addresses?.contains(where: \.isOfThisMachine) == true
+    }
+}
+
 extension [Peer] {
     /// A name that does not resolve in time is not this machine's.
     fileprivate func ofThisMachine(within limit: TimeAmount, on eventLoop: any EventLoop) -> EventLoopFuture<[Peer]> {

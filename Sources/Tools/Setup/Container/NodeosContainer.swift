@@ -67,27 +67,11 @@ struct NodeosContainer: Hashable, Codable {
 }
 
 extension NodeosContainer {
-    /// - Parameter folder: its working directory.
-    init(_ line: NodeosCommandLine?, mounts: ContainerMounts, home: String?, folder: String?) {
-        func path(_ name: String, usual: String) -> String? {
-            line?.value(of: name, missing: home.map { "\($0)/.local/share/eosio/nodeos/\(usual)" })?.resolved(
-                in: folder)
-        }
+    /// Nil unless it is in a container.
+    init?(_ run: NodeosRun) {
+        guard let mounts = run.mounts else { return nil }
         self.init(
-            mounts: mounts, configFolder: path("config-dir", usual: "config"),
-            dataFolder: path("data-dir", usual: "data"),
-            options: (line?.options ?? []).filter { $0.isKnown && NodeosLaunch.passes($0.name, $0.value) }.map {
-                NodeosOption(name: $0.name, value: $0.value)
-            })
-    }
-
-    /// Nil unless the script starts nodeos in a container.
-    init?(_ script: StartScript) {
-        let calls = script.commands.filter { $0.nodeos != nil }
-        let launcher = calls.first?.nodeos?.launcher ?? Launcher(script.commands.flatMap(\.words))
-        guard launcher.isInContainer || script.unit?.hasOwnRoot == true else { return nil }
-        self.init(
-            calls.isEmpty ? nil : try? NodeosCommandLine(forms: calls.compactMap { $0.nodeos?.arguments }),
-            mounts: launcher.mounts(from: calls.first?.folder), home: nil, folder: launcher.containerFolder)
+            mounts: mounts, configFolder: run.configFolder, dataFolder: run.dataFolder,
+            options: run.line.options.filter { NodeosLaunch.passes($0.name, $0.value) })
     }
 }

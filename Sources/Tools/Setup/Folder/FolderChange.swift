@@ -90,7 +90,7 @@ public struct FolderChange {
     }
 
     func service(of machine: GroupPlan.Machine) -> NodeosService {
-        record?.services[machine.name] ?? NodeosService()
+        record?.services[machine.name] ?? .unseen
     }
 
     /// Reads the file of `--token-file`. The peer checks the form of its tokens when it starts.
@@ -299,7 +299,7 @@ public struct FolderChange {
             return
         }
         if let doubt = guarded.lazy.compactMap(doubtAboutFinalizerKey).first {
-            return summary.append("no finalizer policy is proposed, because \(doubt); see sole-producer.md")
+            return summary.append("no finalizer policy is proposed, because \(doubt); see private-chain.md")
         }
         let earlier = (try? folder.authority.read(PolicyProposal.thirdPlaceFile)).map {
             String(decoding: $0, as: UTF8.self)
@@ -365,13 +365,11 @@ public struct FolderChange {
             "A new nodeos needs the chain. When all peers run, and it has none or another one, run there: prodha reinit"
                 + "\(plan.configOption)",
         ]
-        if guarded.contains(where: { $0.finalizer != nil && !service(of: $0.machine).canUseNewFolder }) {
+        if guarded.contains(where: { $0.finalizer != nil && !service(of: $0.machine).seesNewFolders }) {
             hints.append(
                 "Check that its finalizers-dir is outside its data directory, and mounted if it is in a container.")
         }
-        let installations: [SetupStep] = archives.filter { machines.contains($0.machine) }.map {
-            installation.step(for: $0.machine, replacing: $0.join?.replaces)
-        }
+        let installations: [SetupStep] = machines.map { installation.step(for: $0) }
         return [copyStep(for: machines), installation.preface] + installations
             + (guarded.isEmpty ? [] : [SetupStep(hints)])
     }
@@ -379,11 +377,17 @@ public struct FolderChange {
     /// Adds those for the keys of the named machines. A peer's checks want its key registered when it starts, but a policy
     /// may only get keys that vote already.
     private func withFinalizerSteps(around start: [SetupStep]) -> [SetupStep] {
+        let chains = running.statuses.compactMap(\.evidence.chain)
+        if !chains.isEmpty, chains.allSatisfy({ $0.finalizerPolicy == nil }),
+            archives.allSatisfy({ $0.finalizer == nil })
+        {
+            return start
+        }
         let keys = archives.filter { named.contains($0.machine) && $0.hasNodeos }.map(finalizerStep).uniqued()
         let isSole = archives.contains { $0.hasNodeos && $0.configuration.nodeos.producers == .all }
         guard isSole else { return keys + start }
         let risk =
-            "With Savanna, finality survives the loss of a region only with a finalizer in a third place: see sole-producer.md."
+            "With Savanna, finality survives the loss of a region only with a finalizer in a third place: see private-chain.md."
         return start + keys + (plan.regions.count > 1 && !keys.isEmpty ? [SetupStep([risk])] : [])
     }
 

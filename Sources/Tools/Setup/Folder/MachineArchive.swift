@@ -81,6 +81,13 @@ struct MachineArchive {
         nodeosText.map { [$0, NodeosFolders.naming(NodeosFolders.votes(of: machine, group: groupName), in: $0)] } ?? []
     }
     var hasNodeos: Bool { nodeosText != nil }
+    /// Whether this text of a `config.ini` leads to this machine's signature gate, with its secret.
+    func guards(_ text: String) -> Bool {
+        guard let gate = configuration.nodeos.signer?.listen, let url = ProviderLines(text).url(ofGate: gate) else {
+            return false
+        }
+        return url == ProviderLines(nodeosText ?? "").url(ofGate: gate)
+    }
     var finalizer: NodeosSignatureProvider? {
         nodeosText.flatMap { NodeosConfigFile.options(in: $0).finalizerProviders.first }
     }

@@ -24,18 +24,11 @@ public struct RunningGroup {
 
     /// Asks the peer of this machine if that belongs to the group, and otherwise the APIs that are on the network. It blocks.
     init(of folder: SetupFolder, archives: [MachineArchive], isAPIOpen: Bool) {
-        let file: String = "\(UsualFile.groupFolder(folder.groupName))/\(MachineArchive.groupFile)"
-        if let own = try? PeerFiles.read(file, selfID: nil).0, Self.belongs(own, to: folder, archives: archives),
-            let source = try? TargetChoice(config: file, peer: nil).source(environment: [:])
+        if let own = Self.ofThisMachine(in: UsualFile.groupFolder(folder.groupName)),
+            Self.belongs(own.configuration, to: folder, archives: archives)
         {
-            statuses = Self.replies(of: source, token: nil).compactMap(\.answer?.status)
-            // The files of a peer that is stopped or removed may be as old as the folder's.
-            if statuses.contains(where: { ($0.peer.region, $0.peer.id) == (own.regionName, own.selfID) }) {
-                regionOfTokens = own.regionName
-                tokenFiles[MachineArchive.tokenFile] = own.tokenFile.flatMap(contents(ofFile:))
-                tokenFiles[PrometheusFiles.peersToken] = own.readTokenFile.flatMap(contents(ofFile:))
-                return
-            }
+            self = own.group
+            if regionOfTokens != nil { return }
         }
         guard isAPIOpen, var directory = archives.last?.configuration.directory else { return }
         directory.apiAuthorityFile = folder.authority.file("ca.pem")
@@ -49,6 +42,22 @@ public struct RunningGroup {
                 if !rounds.isEmpty, rounds.allSatisfy(Self.provesToken) { tokenFiles[name] = Array(text.utf8) }
             }
         }
+    }
+
+    /// What the peer whose files are in that folder knows. Nil if there is none. It blocks.
+    static func ofThisMachine(in folder: String) -> (configuration: Configuration, group: Self)? {
+        let file: String = "\(folder)/\(MachineArchive.groupFile)"
+        guard let own = try? PeerFiles.read(file, selfID: nil).0 else { return nil }
+        var group: Self = Self()
+        let source: PeerSource? = try? TargetChoice(config: file, peer: nil).source(environment: [:])
+        group.statuses = source.map { replies(of: $0, token: nil).compactMap(\.answer?.status) } ?? []
+        // The files of a peer that is stopped or removed may be as old as the folder's.
+        if group.statuses.contains(where: { ($0.peer.region, $0.peer.id) == (own.regionName, own.selfID) }) {
+            group.regionOfTokens = own.regionName
+            group.tokenFiles[MachineArchive.tokenFile] = own.tokenFile.flatMap(contents(ofFile:))
+            group.tokenFiles[PrometheusFiles.peersToken] = own.readTokenFile.flatMap(contents(ofFile:))
+        }
+        return (own, group)
     }
 
     /// Nil if no leader of that region answers.

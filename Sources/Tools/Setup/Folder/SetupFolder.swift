@@ -27,28 +27,18 @@ public struct SetupFolder: Sendable {
 
     /// The result of an earlier run with the same request. Nil if there was no run, and an error if it had another request.
     public func repetition(of request: SetupRequest, isDryRun: Bool = false) throws(CommandError) -> SetupReport? {
-        let record = try SetupRecord.read(in: path)
-        guard record != nil || (try? peerNames())?.isEmpty == false else { return nil }
-        let present = try FolderChange(self)
-        let archives = present.archives
-        let differences =
-            if let record {
-                request.differences(from: record, archives: archives)
-            } else {
-                request.differences(from: archives + present.removed, originals: try originals())
-            }
+        guard let record = try SetupRecord.read(in: path) else { return nil }
+        let archives = try FolderChange(self).archives
+        let differences = request.differences(from: record, archives: archives)
         guard differences.isEmpty else {
             // A dry run may show what another request would give.
             if isDryRun { return nil }
             throw cannotMake("it exists, and was made with other values of \(enumeration(differences)); \(Self.remedy)")
         }
-        let summary =
-            record == nil
-            ? "\(path) was made from the same machines and config.ini, and stays as it is. It has no record of a script."
-            : "\(path) was made from the same arguments and files, and stays as it is."
+        let summary = "\(path) was made from the same arguments and files, and stays as it is."
         return SetupReport(
             isChanged: false, isDryRun: isDryRun, directory: path, machines: archives.map(\.machine),
-            summary: [summary], steps: record?.steps ?? [])
+            summary: [summary], steps: record.steps)
     }
 
     /// The copies of each `config.ini` from before prodha.

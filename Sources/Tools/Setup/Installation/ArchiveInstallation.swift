@@ -1,5 +1,6 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
+import APITypes
 import CommandKit
 import Configuration
 import Glibc
@@ -11,13 +12,13 @@ import Vocabulary
 public enum ArchiveInstallation {
     /// What the operator says about the machine's nodeos, beyond the archive.
     public struct Choices {
-        public var user: String?
+        public var hints: NodeosHints
         /// Its finalizer key has never voted, whether or not the chain counts it.
         public var hasUnusedKey: Bool
         var policyReports: (Configuration, NodeosService) -> [PolicyReport] = VoteRecord.policyReports
 
-        public init(user: String? = nil, hasUnusedKey: Bool = false) {
-            (self.user, self.hasUnusedKey) = (user, hasUnusedKey)
+        public init(_ hints: NodeosHints = NodeosHints(), hasUnusedKey: Bool = false) {
+            (self.hints, self.hasUnusedKey) = (hints, hasUnusedKey)
         }
     }
 
@@ -41,7 +42,8 @@ public enum ArchiveInstallation {
                     + "\(archive.machine.region)-\(own); install that archive here")
         }
         var entries =
-            (archive.groupName == nil ? [] : [Tar.Entry(name: "", bytes: [], access: .folder)]) + archive.entries
+            (archive.groupName == nil ? [] : [Tar.Entry(name: "", bytes: [], access: .folder)])
+            + archive.entries.filter { $0.name != ServiceRecord.file }
         // A stored archive may lack this entry.
         if let first = entries.firstIndex(where: { $0.name.hasPrefix("tls/") }), entries[first].name != "tls/" {
             entries.insert(Tar.Entry(name: "tls/", bytes: [], access: .folder), at: first)
@@ -64,15 +66,18 @@ public enum ArchiveInstallation {
                     + "keys with prodha key, or remove the files if no group uses them",
                 as: .cannotWrite)
         }
-        if precedesCopy, let file = editedConfigFile(of: archive) {
+        let start: NodeosStart = try start(of: archive, choices.hints, in: folder)
+        let service: NodeosService = start.service
+        if precedesCopy, let file = service.configFile, let text = try? InputFile(reading: file).text,
+            archive.guards(text), !archive.installedTexts.contains(text)
+        {
             throw .refused(
                 .files,
                 "\(file) was edited after its installation from this archive, and is the copy that "
                     + "counts; do not copy nodeos.ini over it, or remove it if you want the archive's", as: .cannotWrite
             )
         }
-        let service: NodeosService = try service(of: archive, user: choices.user, in: folder)
-        if precedesCopy { try requireVisibleSocket(of: archive, service) }
+        if precedesCopy { try requireVisibleFolders(of: archive, start) }
         let due = entries.filter { !isInPlace($0) }
         if precedesCopy, !choices.hasUnusedKey,
             let record = VoteRecord(of: archive, service, below: system(of: root) ?? root),
@@ -95,8 +100,15 @@ public enum ArchiveInstallation {
                     ? "\(folder) has the files of \(name) already" : "installed the files of \(name) in \(folder)"
             ])
         if !kept.isEmpty { report.summary.append("kept \(enumeration(kept)), although the archive differs") }
+        if !isDryRun, archive.hasNodeos, let file = service.configFile {
+            var entry: Tar.Entry = ServiceRecord(nodeos: service, turn: archive.service?.turn).entry
+            entry.name = "\(folder)/\(entry.name)"
+            try NewFile.update(entry.name, entry.bytes)
+            try put(entry)
+            if start.isRunning { try StartRecord.update(in: folder, configFile: file) }
+        }
         if !isDryRun, root == UsualFile.folder, geteuid() == 0 {
-            if archive.hasNodeos { try showDisks(of: archive, in: folder) }
+            if archive.hasNodeos { try showDisks(of: archive, service, in: folder) }
             // This also links prodha.service to the peer's unit. While an image is built, no systemd runs.
             _ = MachineShell.output(of: "systemctl daemon-reload 2> /dev/null")
         }
@@ -104,7 +116,8 @@ public enum ArchiveInstallation {
         // None of this counts as a change, after which an operator's automation restarts nodeos.
         if !isDryRun, let file = service.configFile { ConfigBackups.restrict(of: file) }
         if !isDryRun, let system = system(of: root) {
-            try NodeosFolders.make(for: archive, service, below: system, keepsOwner: choices.user == nil)
+            try NodeosFolders.make(
+                for: archive, service, below: system, keepsOwner: choices.hints.user == nil && !start.isRunning)
         }
         if service.account == nil, let socket = archive.configuration.nodeos.http?.unixSocket {
             let text: String =
@@ -115,12 +128,9 @@ public enum ArchiveInstallation {
             try put(entry)
         }
         // Otherwise the operator would learn this at the first crash.
-        let nodeos = InputFile(name: service.configFile ?? "", text: "")
-        do {
-            _ = try NodeosLaunch.ofStoppedNodeos(
-                PeerFiles(configuration: archive.configuration, folder: folder, nodeos: nodeos, service: service))
-        } catch {
-            let text = "after a crash, prodha reinit and its timer would fail with: \(error)"
+        if service.isInContainer {
+            let text: String =
+                "after a crash, prodha reinit and its timer need --nodeos-command with a nodeos of the same build outside the container"
             report.notes.append(SetupNote(.warning, at: SourcePlace(file: path), text))
         }
         return report
@@ -142,34 +152,29 @@ public enum ArchiveInstallation {
         }
     }
 
-    /// With the user that the operator names, or else the script, the unit or the running nodeos.
-    static func service(of archive: MachineArchive, user: String?, in folder: String) throws(CommandError)
-        -> NodeosService
+    /// How this machine's nodeos runs. An earlier installation knows more than the archive.
+    static func start(of archive: MachineArchive, _ hints: NodeosHints = NodeosHints(), in folder: String)
+        throws(CommandError) -> NodeosStart
     {
-        var service: NodeosService = archive.service?.nodeos ?? NodeosService()
-        guard archive.hasNodeos else { return service }
-        if let user {
-            service.user = user
-            guard service.account != nil else {
-                throw .usage("there is no user \(user); give --nodeos-user the user of nodeos")
-            }
-            return service
+        guard archive.hasNodeos else { return try NodeosStart(NodeosHints()) }
+        let known: NodeosService = try (ServiceRecord.read(in: folder) ?? archive.service)?.nodeos ?? .unseen
+        let start: NodeosStart = try NodeosStart(
+            onThisMachine: hints, known: known, isOnlyChain: folder == UsualFile.folder)
+        if let user = hints.user, start.service.account == nil {
+            throw .usage("there is no user \(user); give --nodeos-user the user of nodeos")
         }
-        guard let file = service.configFile else { return service }
-        return service.informed(by: try StartRecord.current(in: folder, configFile: file))
+        return start
     }
 
-    /// Setup may not have known that nodeos runs in a container, which would keep the socket to itself.
-    private static func requireVisibleSocket(of archive: MachineArchive, _ service: NodeosService) throws(CommandError)
-    {
-        guard !service.isInContainer, let socket = archive.configuration.nodeos.http?.unixSocket,
-            let container = service.configFile.flatMap({ try? NodeosProcess.all(reading: $0) })?.first?.container,
-            container.mounts.pathOnMachine(socket) != socket
-        else { return }
+    /// Setup may not have known that nodeos runs in a container or a closed unit. That would keep the socket to itself, and
+    /// would lose the record of votes.
+    private static func requireVisibleFolders(of archive: MachineArchive, _ start: NodeosStart) throws(CommandError) {
+        let hidden: String? = NodeosFolders.needed(by: archive).first { !start.sees($0) }
+        guard start.isRunning, let hidden else { return }
         throw .refused(
             .files,
-            "nodeos runs in a container, and the peer could not reach its socket, \(socket); "
-                + "mount \(NodeosFolders.sockets) at the same path, restart the container, and repeat this",
+            "nodeos runs in a container or in a user's closed unit, and could not use \(hidden); "
+                + "mount \(hidden.parentFolder) at the same path, restart nodeos, and repeat this",
             as: .badConfiguration)
     }
 
@@ -186,10 +191,13 @@ public enum ArchiveInstallation {
     }
 
     /// Gives the peer's unit a drop-in if it needs one to measure the disks of nodeos.
-    private static func showDisks(of archive: MachineArchive, in folder: String) throws(CommandError) {
+    private static func showDisks(of archive: MachineArchive, _ service: NodeosService, in folder: String)
+        throws(CommandError)
+    {
         let unit = UsualFile.service(of: "\(folder)/\(MachineArchive.groupFile)", peer: archive.machine.id)
         guard let sandbox = ServiceSandbox.installed(as: unit),
-            let hidden = sandbox.hiddenDisks(of: archive.configuration.nodeos.dataDirectories)
+            let hidden = sandbox.hiddenDisks(
+                of: (archive.configuration.nodeos.dataDirectories + [service.dataFolder].compactMap(\.self)).uniqued())
         else { return }
         let lines =
             ["# Written by prodha setup: the peer measures the disks of these folders.", "[Service]"] + hidden.lines
@@ -197,15 +205,6 @@ public enum ArchiveInstallation {
         try put(
             Tar.Entry(
                 name: "\(sandbox.dropIns)/nodeos-disks.conf", bytes: Array(lines.joinedLines.utf8), access: .everybody))
-    }
-
-    /// The `config.ini` of nodeos, if it has the secret of this archive's gate, but is no longer the archive's `nodeos.ini`.
-    private static func editedConfigFile(of archive: MachineArchive) -> String? {
-        guard let given = archive.nodeosText, let gate = archive.configuration.nodeos.signer?.listen,
-            let file = (archive.service?.nodeos ?? NodeosService()).configFile,
-            let text = try? InputFile(reading: file).text, let url = ProviderLines(text).url(ofGate: gate)
-        else { return nil }
-        return !archive.installedTexts.contains(text) && url == ProviderLines(given).url(ofGate: gate) ? file : nil
     }
 
     /// Keeps needrestart from restarting nodeos's unit. The package's own file knows a unit only by a nodeos among its

@@ -42,52 +42,30 @@ struct InstallationSteps {
     let services: [String: NodeosService]
 
     var preface: SetupStep {
-        var lines = [
-            "Install the package on each machine, copy its archive there, and run these commands as root (sudo -s)."
-        ]
-        if services.values.contains(where: \.isAssumed) {
-            lines.append(
-                "Without --nodeos-script, they assume the unit, the user and the folder of nodeos: check those.")
-        }
+        var lines = ["Install the package on each machine, copy its archive there, and run these commands as root."]
         if !services.isEmpty {
             lines.append("The old config.ini is kept beside the new one, with .~1~ after its name.")
+        }
+        if services.values.contains(where: { $0.isAssumed || $0.manager == .unknown && !$0.isInContainer }) {
+            lines.append("If no systemd unit runs nodeos, add --nodeos-script with the path of its start script.")
         }
         return SetupStep(lines)
     }
 
-    /// - Parameter wait: a command that runs the one that stops nodeos.
-    /// - Parameter replaced: the id of the member that leaves when this machine has its vote.
-    func step(
-        for machine: GroupPlan.Machine, heading: String? = nil, wait: ShellCommand = "", then last: [ShellCommand] = [],
-        replacing replaced: Int? = nil
-    ) -> SetupStep {
-        let service = services[machine.name]
-        // Such an archive has no record that would name the user.
-        let user: ShellCommand =
-            service.flatMap { $0.isAssumed || $0.configFile == nil ? " --nodeos-user \($0.owner)" : nil } ?? ""
-        var commands = (service?.precondition ?? []) + ["prodha setup --install \(machine.name).tar\(user)"]
-        if let service {
-            commands += service.install("\(plan.folder)/nodeos.ini")
-            commands += service.restart(after: wait)
-        }
-        commands.append(.enabling([plan.unit] + (service == nil ? [] : plan.timers(of: machine))))
-        if let replaced {
-            commands.append(
-                "prodha member replace \(replaced) \(machine.id) \(machine.address)\(machine.memberOptions)\(plan.configOption)"
-            )
-        }
-        let text = [heading ?? "On \(machine.address.host):"] + (service?.remarks ?? [])
-        let start: ShellCommand
-        if service?.isCertain ?? (machine.joins || services.values.contains(where: \.isCertain)) {
-            start = "prodha setup --install \(machine.name).tar --start"
-        } else if service?.manager == .unknown, service?.configFile != nil {
-            // The machine then knows the command for each later restart.
-            start = #"prodha setup --start --restart "${NODEOS_RESTART:?}" --install \#(machine.name).tar"#
-        } else {
-            return SetupStep(text, on: machine, commands + last)
+    static func start(of machine: GroupPlan.Machine) -> ShellCommand {
+        "prodha setup --install \(machine.name).tar --start"
+    }
+
+    func step(for machine: GroupPlan.Machine, heading: String? = nil, then last: [ShellCommand] = []) -> SetupStep {
+        let service: NodeosService? = services[machine.name]
+        var text: [String] = [heading ?? "On \(machine.address.host):"]
+        if let moved = service?.movedOptions { text.append("First remove \(moved) from nodeos's command line.") }
+        guard service?.manager == .unknown, service?.isInContainer == true else {
+            return SetupStep(text, on: machine, [Self.start(of: machine)] + last)
         }
         return SetupStep(
-            text + ["  # --start does all this:"] + commands.map { "  #   \($0)" }, on: machine, [start] + last)
+            text + ["Set NODEOS_RESTART to the command that restarts nodeos's container."], on: machine,
+            [#"prodha setup --start --restart "${NODEOS_RESTART:?}" --install \#(machine.name).tar"#] + last)
     }
 
     /// - Parameter preparation: what must be done before the group produces.
@@ -102,24 +80,20 @@ struct InstallationSteps {
             return steps + [SetupStep(["Then, on \(operators.address.host):"], on: operators, [activate])]
         }
         let host = old.machine.address.host
-        let wait: ShellCommand =
-            old.turn.map { "prodha after-turn \($0.url) \($0.producers.joined(separator: ",")) " } ?? ""
         guard let listener = old.listener else {
             let heading =
                 "If \(host) produces now, production stops with these commands there, and continues with the last:"
             // Among other producers, the chain shows the stop only in the next turn.
             let last: ShellCommand = old.turn == nil ? activate : "\(activate) --old-producer-stopped"
-            return steps + [step(for: old.machine, heading: heading, wait: wait, then: [last])]
+            return steps + [step(for: old.machine, heading: heading, then: [last])]
         }
         return steps + [
             SetupStep(
-                ["If \(host) produces now, run this on \(operators.address.host), and leave it waiting:"],
-                on: operators,
-                ["\(activate) --take-over \(listener)"]),
-            step(for: old.machine, heading: "Last, on \(host):", wait: wait),
-            SetupStep([
-                "If no nodeos produces now, the order does not matter: leave out \(old.turn == nil ? "" : "after-turn and ")--take-over, and activate last."
-            ]),
+                [
+                    "If no nodeos produces now, leave out --take-over, and activate last.",
+                    "If \(host) produces now, run this on \(operators.address.host), and leave it waiting:",
+                ], on: operators, ["\(activate) --take-over \(listener)"]),
+            step(for: old.machine, heading: "Last, on \(host):"),
         ]
     }
 }

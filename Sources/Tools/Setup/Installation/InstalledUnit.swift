@@ -22,7 +22,7 @@ extension SystemdUnit {
         let names = ["\(name).service"] + [template].compactMap(\.self)
         let text = try text(
             ofFirst: names.map { "system/\($0)" }, dropIns: (names + ["service"]).map { "system/\($0).d" })
-        return text.flatMap { SystemdUnit(InputFile(name: names[0], text: $0)) }
+        return text.map(SystemdUnit.init)
     }
 
     /// Those of `system.conf`.

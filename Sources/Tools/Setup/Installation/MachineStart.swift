@@ -16,6 +16,8 @@ public struct MachineStart {
     private let restartCommand: String?
     private let choices: ArchiveInstallation.Choices
     private let root: String
+    private let start: NodeosStart
+    private var configFile: String? { start.service.configFile }
     /// Nil without a nodeos.
     var nodeos: NodeosRestart?
 
@@ -27,15 +29,12 @@ public struct MachineStart {
         self.choices = choices
         let archive = try MachineArchive(reading: path)
         (self.path, self.archive, self.restartCommand, self.root) = (path, archive, restartCommand, root)
+        try ArchiveInstallation.requireWritable(root)
+        start = try ArchiveInstallation.start(of: archive, choices.hints, in: archive.folder(in: root))
+        guard archive.hasNodeos else { return }
         // A plain nodeos that a script has brought back is left to produce as it did before.
-        nodeos = archive.service?.nodeos.configFile.map {
-            NodeosRestart(configFile: $0, settings: archive.configuration.nodeos, folder: archive.folder(in: root))
-        }
-        guard !archive.hasNodeos || archive.service != nil else {
-            throw .badConfiguration(
-                "\(path) does not say how nodeos is restarted, because no --nodeos-script showed that; leave out --start, and "
-                    + "run the commands that setup has printed")
-        }
+        nodeos = NodeosRestart(
+            configFile: try start.file(), settings: archive.configuration.nodeos, folder: archive.folder(in: root))
     }
 
     /// What puts nodeos behind the gates.
@@ -48,7 +47,6 @@ public struct MachineStart {
     }
 
     public func run(isDryRun: Bool = false) throws(CommandError) -> SetupReport {
-        try ArchiveInstallation.requireWritable(root)
         let plan: GroupPlan = GroupPlan(regions: [], name: archive.groupName)
         let unit: String = plan.instance(of: archive.machine)
         let timers: [String] = archive.hasNodeos ? plan.timers(of: archive.machine) : []
@@ -56,7 +54,7 @@ public struct MachineStart {
         let isFinished = isBehindItsGate ? try MachineShell.succeeds("systemctl is-enabled --quiet \(unit)") : false
         let change = isFinished ? nil : try plannedChange()
         var choices: ArchiveInstallation.Choices = choices
-        if let change { choices.user = change.service.user }
+        if let change { choices.hints.user = change.service.user }
         var report = try ArchiveInstallation.run(path, choices, in: root, isDryRun: isDryRun, precedesCopy: !isFinished)
         if isFinished, !isDryRun { try recordRestartCommand(&report, started: []) }
         var units: [String] = [unit] + timers
@@ -98,6 +96,8 @@ public struct MachineStart {
                 throw .commandFailed("\(error). \(unit) was not started. \(RestartSequence.adviceToRepeat)")
             }
             try recordRestartCommand(&report, started: nodeos.processes())
+            // A nodeos that was stopped shows its folders only now.
+            if !start.isRunning { _ = try ArchiveInstallation.run(path, choices, in: root, precedesCopy: false) }
         }
         try MachineShell.run(enable)
         if units.contains(unit) { report.summary.append("started \(unit)") }
@@ -107,18 +107,26 @@ public struct MachineStart {
 
     /// Refuses what can be refused before anything has changed. Nil without a nodeos.
     private func plannedChange() throws(CommandError) -> Change? {
-        guard let file = archive.service?.nodeos.configFile else { return nil }
+        guard let file = configFile else { return nil }
         let folder = archive.folder(in: root)
         let record = try StartRecord.current(in: folder, configFile: file)
-        var service: NodeosService = try ArchiveInstallation.service(of: archive, user: choices.user, in: folder)
-        let commands = try NodeosCommands(service, stop: nil, restart: restartCommand ?? record.restart)
-        try MachineShell.run(commands.precondition)
+        var service: NodeosService = start.service
+        let commands: NodeosCommands = try start.commands(restart: restartCommand ?? record.restart)
         if hasInstalledFile { return Change(commands: commands, preparation: [], service: service) }
         try commands.requireSafety()
+        try start.requireNoConflict(
+            with: archive.nodeosText ?? "", archive.configuration.nodeos, hasOtherCommand: restartCommand != nil)
         if service.isInContainer, service.user == nil, service.dataFolder == nil {
             service.user = try Self.reader(of: file)
         }
-        let install = service.install("\(folder)/\(MachineArchive.nodeosFile)")
+        guard let user = service.account?.user else {
+            throw .usage("the user of nodeos is not known; give --nodeos-user")
+        }
+        // An unchanged file is left alone, and gets no further backup. A backup has the old file's keys, and its mode.
+        let install: [ShellCommand] = [
+            "install -C --backup=numbered -m 600 -o \(user) \("\(folder)/\(MachineArchive.nodeosFile)") \(file)",
+            "find \(file)* -maxdepth 0 -type f -name '*~' -exec chmod 600 {} +",
+        ]
         return Change(
             commands: commands, preparation: install + (restartCommand == nil ? service.reload : []), service: service)
     }
@@ -159,7 +167,7 @@ public struct MachineStart {
 
     /// Keeps the value of `--restart` for all later restarts, unless it is for a single start, such as one from a snapshot.
     private func recordRestartCommand(_ report: inout SetupReport, started: [NodeosProcess]) throws(CommandError) {
-        guard let restartCommand, let file = archive.service?.nodeos.configFile else { return }
+        guard let restartCommand, let file = configFile else { return }
         let options = started.flatMap { $0.commandLine?.options ?? [] }.map(\.name)
         let once = NodeosCommandLine.singleStartNames.sorted().first {
             options.contains($0) || restartCommand.contains("--\($0)")
@@ -180,13 +188,13 @@ public struct MachineStart {
         let head = (try? RunningNodeos.ask(at: url, about: []))?.head
         // If an earlier attempt has restarted it, it gets no block until the peer runs.
         if isBehindItsGate { return head.map { $0.ageMS < Self.liveHead } ?? false }
-        let processes = archive.service?.nodeos.configFile.flatMap { try? NodeosProcess.all(reading: $0) } ?? []
+        let processes = configFile.flatMap { try? NodeosProcess.all(reading: $0) } ?? []
         return head != nil || !processes.isEmpty
     }
 
     /// Whether the running nodeos has read the archive's file, and has no option that leads past the gates.
     private var hasInstalledFile: Bool {
-        guard let file = archive.service?.nodeos.configFile,
+        guard let file = configFile,
             (try? NodeosConfigFile.text(of: file)).map(archive.installedTexts.contains) == true,
             let now = nodeos?.look(), now.bypass == nil
         else { return false }
@@ -195,12 +203,6 @@ public struct MachineStart {
 
     /// True without a nodeos.
     private var isBehindItsGate: Bool {
-        guard let file = archive.service?.nodeos.configFile, let signer = archive.configuration.nodeos.signer else {
-            return true
-        }
-        let urls = [try? NodeosConfigFile.text(of: file), archive.nodeosText].map {
-            ProviderLines($0 ?? "").url(ofGate: signer.listen)
-        }
-        return urls[0] == urls[1]
+        configFile.map { archive.guards((try? NodeosConfigFile.text(of: $0)) ?? "") } ?? true
     }
 }

@@ -20,16 +20,8 @@ package struct NodeosCommands {
     ///   - service: nil if the operator has named a nodeos that setup does not know.
     ///   - restart: that of the command line, or the recorded one.
     init(_ service: NodeosService?, stop: String?, restart: String?) throws(CommandError) {
-        var known = service?.isCertain == true ? service : nil
-        var lack = "no script or unit is known that starts this nodeos"
-        if let service, service.isAssumed {
-            do throws(CommandError) {
-                _ = try service.definition()
-                known = service
-            } catch {
-                lack = "\(error)"
-            }
-        }
+        let hasUsualUnit: Bool = service?.isAssumed == true && service?.unit?.files.isEmpty == false
+        let known: NodeosService? = service?.isCertain == true || hasUsualUnit ? service : nil
         self.stop = stop.map { [ShellCommand(stringLiteral: $0)] } ?? known?.halt ?? []
         if stop == nil, case .container? = known?.manager { stopsContainer = true }
         if let restart {
@@ -37,7 +29,8 @@ package struct NodeosCommands {
         } else if let known {
             (start, self.service) = (known.start, known)
         } else {
-            throw .usage("\(lack); give --restart the command that starts nodeos")
+            throw .usage(
+                "no script or unit is known that starts this nodeos; give --restart the command that starts nodeos")
         }
     }
 
@@ -52,12 +45,9 @@ package struct NodeosCommands {
     }
 
     /// Refuses if these commands would lose nodeos or its data. It changes nothing.
-    /// - Parameters:
-    ///   - keepsState: nodeos must get the time to write its state.
-    ///   - needsProgram: false if nodeos may yet be installed.
-    package func requireSafety(keepsState: Bool = true, needsProgram: Bool = true) throws(CommandError) {
+    /// - Parameter keepsState: nodeos must get the time to write its state.
+    package func requireSafety(keepsState: Bool = true) throws(CommandError) {
         guard let service else { return }
-        if needsProgram { try service.requireProgram() }
         if keepsState, stop == service.halt { try service.requireTimeToStop() }
         guard let file = service.configFile else { return }
         let process = (try? NodeosProcess.all(reading: file))?.first

@@ -38,7 +38,7 @@ enum NodeosFolders {
     {
         let named: String? = NodeosConfigFile.options(in: text).last(votesOption)?.value
         let isChosen: Bool = named.map { $0.parentFolder != records } ?? false
-        return !isChosen && service?.canUseNewFolder ?? true ? votes(of: machine, group: group) : nil
+        return !isChosen && service?.seesNewFolders ?? true ? votes(of: machine, group: group) : nil
     }
 
     /// The text of a `config.ini`, with this folder for the votes.
@@ -48,6 +48,13 @@ enum NodeosFolders {
         return ini.text
     }
 
+    /// Those that the archive's file names.
+    static func needed(by archive: MachineArchive) -> [String] {
+        let socket: String? = archive.configuration.nodeos.http?.unixSocket?.parentFolder
+        let votes: String? = NodeosConfigFile.options(in: archive.nodeosText ?? "").last(votesOption)?.value
+        return [socket, votes].compactMap(\.self).filter { [sockets, records].contains($0.parentFolder) }
+    }
+
     /// Makes the folders that the archive's nodeos needs, also for later boots. Only nodeos's user may enter them.
     /// - Parameters:
     ///   - system: precedes each path; empty for this machine.
@@ -55,12 +62,12 @@ enum NodeosFolders {
     static func make(for archive: MachineArchive, _ service: NodeosService, below system: String, keepsOwner: Bool)
         throws(CommandError)
     {
-        let socket: String? = archive.configuration.nodeos.http?.unixSocket?.parentFolder
-        let votes: String? = NodeosConfigFile.options(in: archive.nodeosText ?? "").last(votesOption)?.value
+        let socket: String? = needed(by: archive).first { $0.isWithin(sockets) }
+        let votes: String? = needed(by: archive).first { $0.isWithin(records) }
         let owner: Account? = keepsOwner ? socket.flatMap { Account(owning: system + $0) } : nil
         guard let account = owner ?? service.account else { return }
-        if let votes, votes.parentFolder == records { try make(system + votes, mode: 0o700, for: account) }
-        if let socket, socket.parentFolder == sockets {
+        if let votes { try make(system + votes, mode: 0o700, for: account) }
+        if let socket {
             // With an ACL, the group's bits limit what the peer's user may do. The group itself is root's.
             try make(system + socket, mode: 0o710, for: account)
             try write(

@@ -16,18 +16,20 @@ package struct NodeosLaunch: Hashable, Codable {
     package var account: Account
     /// Those of the command line that the run with a snapshot gets. None of them has a key.
     package var options: [NodeosOption]
-    /// The values of `NodeosProgram.variables`. A stored restore may have none.
+    /// The values of `NodeosLaunch.variables`. A stored restore may have none.
     private var variables: [String: String]?
 
     /// For the run with a snapshot. The caller's own variables serve where nodeos's start shows none.
     package var environment: [String: String] {
-        var environment = Invocation.current.environment.filter { NodeosProgram.variables.contains($0.key) }
+        var environment = Invocation.current.environment.filter { Self.variables.contains($0.key) }
         environment.merge(variables ?? [:]) { own, ofNodeos in "\(ofNodeos):\(own)" }
         // The user of a container has no home on the machine.
         environment["HOME"] = account.home ?? dataFolder
         return environment
     }
 
+    /// Those that decide which program and which libraries are run.
+    static let variables: [String] = ["PATH", "LD_LIBRARY_PATH"]
     /// The beginnings of the options that the run with a snapshot does not get.
     private static let withheld = [
         "allowed-connection", "enable-stale-production", "http", "p2p-", "peer-", "private-key", "producer-name",
@@ -47,7 +49,7 @@ package struct NodeosLaunch: Hashable, Codable {
             || !NodeosCommandLine.ownNames.contains(name) && !withheld.contains(where: name.hasPrefix)
     }
 
-    /// Asks the running nodeos, or else reads its unit or script as they are now.
+    /// Asks the running nodeos, or else takes what it has last shown, or what systemd knows.
     /// - Parameters:
     ///   - command: the operator's word, which comes first.
     ///   - earlier: what an interrupted run has found, before it stopped nodeos.
@@ -56,24 +58,19 @@ package struct NodeosLaunch: Hashable, Codable {
             if command == nil, let earlier { return earlier }
             return try outside(container, files, command: command)
         }
-        let process = try NodeosProcess.all(reading: files.nodeos.name).first
-        let user = process?.account
+        let running: NodeosRun? = try NodeosProcess.all(reading: files.nodeos.name).first?.run
         if let command {
-            let launch = try Self(script(of: command), files, account: user ?? earlier?.account)
+            let account: Account? = running?.account ?? earlier?.account ?? files.start.account
+            let launch = try Self(command: command, files, account: account)
             if files.start.account == nil, files.service?.isCertain != true { try launch.requireFolders(files) }
             return launch
         }
-        if let process, let program = process.program, let line = process.commandLine {
-            var launch = try Self(program: program, line, from: process.workingFolder, files, account: user)
-            launch.variables = process.environment
-            return launch
+        if let running { return try Self(running, file: files.nodeos.name) }
+        if let known = earlier ?? files.start.launch { return known }
+        guard let run = files.service?.unit.flatMap(NodeosRun.init) else {
+            throw .usage("prodha has not seen this nodeos run, and no unit shows its arguments; \(remedy)")
         }
-        if let earlier { return earlier }
-        return try ofStoppedNodeos(files)
-    }
-
-    private static func script(of command: String) -> StartScript {
-        StartScript(InputFile(name: "--nodeos-command", text: command))
+        return try Self(run, file: files.nodeos.name)
     }
 
     /// A program of the machine, with the container's folders.
@@ -86,8 +83,8 @@ package struct NodeosLaunch: Hashable, Codable {
                 "nodeos runs in a container, and a program outside it must load the snapshot; give --nodeos-command a nodeos "
                     + "of the same build on this machine")
         }
-        let forms = script(of: command).commands.compactMap { $0.nodeos?.arguments }
-        let named = (try? NodeosCommandLine(forms: forms))?.value(of: "data-dir", missing: container.dataFolder)
+        let named =
+            try NodeosRun(command, option: "--nodeos-command").line.value(of: "data-dir") ?? container.dataFolder
         var (container, text) = (container, command)
         if named == container.dataFolder {
             guard let data = container.dataOnMachine, let file = files.nodeos.path else {
@@ -101,7 +98,7 @@ package struct NodeosLaunch: Hashable, Codable {
             // The operator knows better, so the folders below it are not where they were either.
             container.dataFolder = nil
         }
-        var launch = try Self(script(of: text), files, account: files.start.account)
+        var launch = try Self(command: text, files, account: files.start.account)
         let given = launch.options.filter { !container.options.contains($0) }
         let folders = try container.foldersOnMachine(file: files.nodeos.text, except: given.map(\.name))
         let replaced = (given + folders).map(\.name).filter { $0 != "plugin" }
@@ -138,62 +135,30 @@ package struct NodeosLaunch: Hashable, Codable {
         )
     }
 
-    static func ofStoppedNodeos(_ files: PeerFiles) throws(CommandError) -> Self {
-        if let container = files.container { return try outside(container, files, command: nil) }
-        let unknown = "no unit or script shows how a stopped nodeos is started"
-        guard let service = files.service else { throw .usage("\(unknown); \(remedy)") }
-        let file: InputFile
-        do { file = try service.definition() } catch { throw .usage("\(unknown) (\(error)); \(remedy)") }
-        // A user can edit their own unit, so its program runs as that user, whatever `User=` says.
-        let owner = service.unitOwner.flatMap(Account.init(named:))
-        return try Self(StartScript(file, at: file.path, read: file.neighbour), files, account: owner)
+    private init(command: String, _ files: PeerFiles, account: Account?) throws(CommandError) {
+        var run: NodeosRun = try NodeosRun(command, option: "--nodeos-command")
+        let user: String? = files.service?.isAssumed == false ? files.service?.user : nil
+        run.account = account ?? user.flatMap(Account.init(named:))
+        (run.workingFolder, run.home) = (FileManager.default.currentDirectoryPath, run.account?.home)
+        if let name = run.program, !name.contains("/") {
+            run.program = MachineShell.output(of: "command -v \(name)")?.trimmed
+        }
+        try self.init(run, file: files.nodeos.name)
     }
 
-    init(_ script: StartScript, _ files: PeerFiles, account: Account?) throws(CommandError) {
-        let calls = script.commands.filter { $0.nodeos != nil }
-        guard let call = calls.first, let (launcher, _) = call.nodeos, let called = NodeosProgram(script)
-        else { throw .usage("the program of nodeos is not known; \(Self.remedy)") }
-        let forms = calls.compactMap { $0.nodeos?.arguments }
-        // A variable such as $ARGS has options for one start. It cannot repeat the data directory, if that is written out.
-        let plain = forms.map { words in
-            zip([""] + words.map(\.text), words).filter { $1.isKnown || $0.hasPrefix("-") && !$0.contains("=") }.map(
-                \.1)
+    /// - Parameter file: the `config.ini` of the nodeos that is meant.
+    init(_ run: NodeosRun, file: String) throws(CommandError) {
+        guard let program = run.program?.resolved(in: run.workingFolder) else {
+            throw .usage("the program of nodeos is not known; \(Self.remedy), with its whole path")
         }
-        let fallback = (try? NodeosCommandLine(forms: plain)).flatMap { $0.value(of: "data-dir") == nil ? nil : $0 }
-        guard let line = (try? NodeosCommandLine(forms: forms)) ?? fallback else {
-            throw .usage("the arguments of nodeos are not known; \(Self.remedy)")
-        }
-        let user =
-            launcher.user?.known ?? script.unit?.user ?? (files.service?.isAssumed == false ? files.service?.user : nil)
-        try self.init(
-            program: called.name, line, from: call.folder, files, account: account ?? user.flatMap(Account.init(named:))
-        )
-        variables = called.environment(as: self.account)
-        guard let path = called.path(in: environment) else {
-            throw .usage("cannot run \(called.name), which is not in the PATH of \(self.account.name); \(Self.remedy)")
-        }
-        program = path
-    }
-
-    private init(
-        program: String, _ line: NodeosCommandLine, from folder: String?, _ files: PeerFiles, account: Account?
-    )
-        throws(CommandError)
-    {
-        let usual = account?.home.map { "\($0)/.local/share/eosio/nodeos" }
-        let passed = line.options.filter { Self.passes($0.name, $0.value) }
-        guard let program = program.contains("/") ? program.resolved(in: folder) : program,
-            let data = line.value(of: "data-dir", missing: usual.map { "\($0)/data" })?.resolved(in: folder),
-            let config = line.value(of: "config-dir", missing: usual.map { "\($0)/config" })?.resolved(in: folder),
-            passed.allSatisfy(\.isKnown),
-            let account = account ?? Account(owning: data) ?? Account(owning: files.nodeos.name)
+        guard let data = run.dataFolder, let config = run.configFolder,
+            let account = run.account ?? Account(owning: data) ?? Account(owning: file)
         else { throw .usage("the folders of nodeos are not known; \(Self.remedy)") }
         // Otherwise these may be the data of another chain.
-        let file = line.value(of: "config", missing: "config.ini")?.resolved(in: config)
-        guard let file, NodeosProcess.identity(of: file) == NodeosProcess.identity(of: files.nodeos.name) else {
-            throw .usage("the command that starts nodeos does not name \(files.nodeos.name); \(Self.remedy)")
+        guard let own = run.configFile, NodeosProcess.identity(of: own) == NodeosProcess.identity(of: file) else {
+            throw .usage("the command that starts nodeos does not name \(file); \(Self.remedy)")
         }
         (self.program, configFolder, dataFolder, self.account) = (program, config, data, account)
-        options = passed.map { NodeosOption(name: $0.name, value: $0.value) }.uniqued()
+        (options, variables) = (run.line.options.filter { Self.passes($0.name, $0.value) }.uniqued(), run.variables)
     }
 }

@@ -36,7 +36,9 @@ public struct NodeosProcess {
     func reads(_ file: String) -> Bool {
         guard let own = configFile, let wanted = Self.identity(of: file) else { return false }
         if Self.identity(of: own) == wanted { return true }
-        guard hasOwnRoot, let source = ownConfigPath.flatMap(mounts.source(ofFile:)), let path = realpath(file, nil)
+        // The former version has the same name, perhaps with an ending.
+        guard hasOwnRoot, read("mountinfo").contains(file.lastPathPart),
+            let source = ownConfigPath.flatMap(mounts.source(ofFile:)), let path = realpath(file, nil)
         else { return false }
         defer { free(path) }
         let texts = [own, file].map { (try? NodeosConfigFile.text(of: $0)) ?? "" }
@@ -84,7 +86,7 @@ public struct NodeosProcess {
         return openFiles.contains { $0.lastPathPart == "shared_memory.bin" }
     }
 
-    private var openFiles: [String] { fileNames(in: "/proc/\(id)/fd").compactMap { target(of: "fd/\($0)") } }
+    var openFiles: [String] { fileNames(in: "/proc/\(id)/fd").compactMap { target(of: "fd/\($0)") } }
 
     private func wait(while activity: (Self) -> String?) throws(CommandError) {
         let outcome = Poll(every: Self.interval, slowingTo: .milliseconds(250)).run { () -> Poll.Step<Void> in
@@ -141,54 +143,107 @@ public struct NodeosProcess {
         if let path = url.unixSocket {
             return listener(onUnixSocket: path).map(Self.init).flatMap { $0.commandLine == nil ? nil : $0 }
         }
-        func rows(_ table: String) -> [[Substring]] {
-            read("/proc/self/net/\(table)").split(separator: "\n").map { $0.split(separator: " ") }
-        }
-        let port = ":" + padded(url.endpoint.port, 4, radix: 16).uppercased()
         let bytes = url.endpoint.host.split(separator: ".").compactMap { UInt8($0) }
         let host = bytes.reversed().map { padded($0, 2, radix: 16) }.joined().uppercased()
-        // 0A is a listening socket, and a zero address is that of all interfaces.
-        let inodes =
-            (rows("tcp") + rows("tcp6")).filter {
-                $0.count > 9 && $0[3] == "0A" && $0[1].hasSuffix(port)
-                    && (bytes.count != 4 || $0[1].hasSuffix(host + port) || $0[1].hasSuffix("00000000" + port))
-            }.map { $0[9] }
-        let sockets = Set(inodes.map { "socket:[\($0)]" })
-        return all.first { $0.commandLine != nil && !sockets.isDisjoint(with: $0.openFiles) }
+        // A zero address is that of all interfaces.
+        let sockets = listeners.filter {
+            $0.port == url.endpoint.port && (bytes.count != 4 || [host, "00000000"].contains(where: $0.host.hasSuffix))
+        }.map(\.socket)
+        return all.first { $0.commandLine != nil && !Set(sockets).isDisjoint(with: $0.openFiles) }
     }
+
+    /// The machine's listening TCP sockets, with the address as proc_net(5) writes it, and the name among `openFiles`.
+    static var listeners: [(host: Substring, port: Int, socket: String)] {
+        ["tcp", "tcp6"].flatMap { read("/proc/self/net/\($0)").split(separator: "\n") }.compactMap { line in
+            let fields: [Substring] = line.split { $0 == " " || $0 == ":" }
+            // 0A is the state of a listening socket.
+            guard fields.count > 13, fields[5] == "0A", let port = Int(fields[2], radix: 16) else { return nil }
+            return (fields[1], port, "socket:[\(fields[13])]")
+        }
+    }
+
+    private var words: [String] {
+        read("cmdline").split(separator: "\0", omittingEmptySubsequences: false).map(String.init)
+    }
+
+    /// The program as its caller has named it.
+    var calledName: String { words[0] }
 
     /// Nil if it is no nodeos.
     var commandLine: NodeosCommandLine? {
-        let words = read("cmdline").split(separator: "\0", omittingEmptySubsequences: false).map(String.init)
-        guard words[0].lastPathPart.hasPrefix("nodeos") else { return nil }
-        let arguments = words.dropFirst().map { ScriptWord(text: $0, place: SourcePlace(file: words[0])) }
-        return try? NodeosCommandLine(forms: [arguments])
+        let words: [String] = words
+        return words[0].lastPathPart.hasPrefix("nodeos") ? NodeosCommandLine(words.dropFirst().dropLast()) : nil
     }
+
+    /// Nil if it is no nodeos, or has ended.
+    var run: NodeosRun? {
+        var run: NodeosRun? = runWithoutMounts
+        if hasOwnRoot { run?.mounts = mounts }
+        return run
+    }
+
+    /// A search for a file asks each nodeos of the machine, and a container's mounts take long to compare.
+    private var runWithoutMounts: NodeosRun? {
+        guard let line = commandLine else { return nil }
+        let pairs: [[Substring]] = read("environ").split(separator: "\0").map { $0.split(separator: "=", maxSplits: 1) }
+        let environment: [String: String] = Dictionary(
+            pairs.filter { $0.count == 2 }.map { (String($0[0]), String($0[1])) }
+        ) { $1 }
+        // An upgrade may have replaced the file.
+        var run: NodeosRun = NodeosRun(program: target(of: "exe")?.replacing(/\x20\(deleted\)$/, with: ""), line: line)
+        run.workingFolder = workingFolder
+        (run.variables, run.account) = (environment.filter { NodeosLaunch.variables.contains($0.key) }, account)
+        run.home = environment["HOME"] ?? (hasOwnRoot ? nil : run.account?.home)
+        return run.account == nil ? nil : run
+    }
+
+    /// Whether it is a nodeos, and its file can be its own. Any user can start a program of that name with any arguments,
+    /// and root must not read or replace /etc/shadow for it.
+    var mayUseItsFile: Bool {
+        var status: stat = stat()
+        guard let file = configFile, let user = account?.user, stat(file, &status) == 0 else { return false }
+        let isReadable: Bool = status.st_mode & 0o004 != 0 || status.st_mode & 0o040 != 0 && isInGroup(status.st_gid)
+        return [0, status.st_uid].contains(user) || isReadable && file.hasSuffix(".ini")
+    }
+
+    private func isInGroup(_ group: gid_t) -> Bool {
+        let others: [Substring] =
+            read("status").firstMatch(of: /\nGroups:(.*)/)?.1.split(whereSeparator: \.isWhitespace) ?? []
+        return account?.group == group || others.contains("\(group)")
+    }
+
+    var controlGroups: String { read("cgroup") }
+    var name: String { read("comm").trimmed }
+    /// For a script, that of its interpreter.
+    var programName: String { target(of: "exe")?.lastPathPart ?? "" }
+    /// Its parent first.
+    var ancestors: [Self] {
+        let chain = sequence(first: self) { $0.statistics.dropFirst().first.flatMap { pid_t($0) }.map(Self.init) }
+        return chain.dropFirst().prefix { $0.id > 1 }
+    }
+
+    /// Whether prodha reaches it on loopback.
+    var sharesNetwork: Bool { Self.identity(of: "/proc/\(id)/ns/net") == Self.identity(of: "/proc/self/ns/net") }
 
     /// Those of its file as that is now, and of its command line. Nil if it is no nodeos.
     var allOptions: EffectiveOptions? {
         guard let line = commandLine, let file = configFile.flatMap({ try? NodeosConfigFile.text(of: $0) }) else {
             return nil
         }
-        return EffectiveOptions(
-            file: file, commandLine: line.options.map { NodeosOption(name: $0.name, value: $0.value) })
+        return EffectiveOptions(file: file, commandLine: line.options)
     }
 
     /// As a path that is right here even if the process has other mounts. Nil if it is no nodeos.
-    var configFile: String? {
-        commandLine?.configFile(home: home).map { "/proc/\(id)/\($0.hasPrefix("/") ? "root" : "cwd/")\($0)" }
-    }
+    var configFile: String? { ownConfigPath.map { "/proc/\(id)/root\($0)" } }
 
     /// As the process itself sees it.
-    private var ownConfigPath: String? { commandLine?.configFile(home: home)?.resolved(in: workingFolder) }
+    private var ownConfigPath: String? { runWithoutMounts?.configFile }
 
     /// As the operator would name it. Nil if it is in a container, and not mounted.
-    var configFileOnMachine: String? { hasOwnRoot ? ownConfigPath.flatMap(mounts.pathOnMachine) : ownConfigPath }
+    var configFileOnMachine: String? { run.flatMap { $0.onMachine($0.configFile) } }
 
     /// Nil unless it runs in one.
-    var container: NodeosContainer? {
-        hasOwnRoot ? NodeosContainer(commandLine, mounts: mounts, home: home, folder: workingFolder) : nil
-    }
+    var container: NodeosContainer? { run.flatMap(NodeosContainer.init) }
 
     private var mounts: ContainerMounts {
         ContainerMounts(table: read("mountinfo"), ofMachine: Self.read("/proc/self/mountinfo")) { source, target in
@@ -196,23 +251,13 @@ public struct NodeosProcess {
         }
     }
 
-    var home: String? {
-        read("environ").split(separator: "\0").first { $0.hasPrefix("HOME=") }.map { String($0.dropFirst(5)) }
-    }
-
-    /// The values of `NodeosProgram.variables`.
-    var environment: [String: String] { NodeosProgram.values(in: read("environ").split(separator: "\0")) }
-
     /// Its paths are those of a container.
     var hasOwnRoot: Bool { Self.identity(of: "/proc/\(id)/root") != Self.identity(of: "/") }
     /// As the process itself sees it. After a chroot, the link begins with the path of its root.
-    var workingFolder: String? {
+    private var workingFolder: String? {
         guard let folder = target(of: "cwd"), let root = target(of: "root") else { return nil }
         return folder.isWithin(root) ? "/\(folder.dropFirst(root.count))".resolved(in: nil) : folder
     }
-
-    /// Nil if an upgrade has replaced the file.
-    var program: String? { target(of: "exe").flatMap { access($0, X_OK) == 0 ? $0 : nil } }
 
     private func target(of link: String) -> String? {
         try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/\(id)/\(link)")

@@ -192,14 +192,13 @@ extension NodeosRestart {
         func processes() -> [NodeosProcess] { (try? NodeosProcess.all(reading: configFile)) ?? [] }
         func look() -> Sighting {
             let found = processes()
-            let options = found.flatMap { $0.commandLine?.options ?? [] }.map { ($0.name, $0.value) }
             return Sighting(
                 processes: Set(found.map(\.id)),
                 answers: settings.http.flatMap { try? RunningNodeos.info(at: $0) } != nil,
                 bypass: Self.bypass(
                     of: settings,
                     file: InputFile(name: configFile, text: (try? NodeosConfigFile.text(of: configFile)) ?? ""),
-                    arguments: options))
+                    lines: found.compactMap(\.commandLine)))
         }
         func record(hasStarted: Bool) throws(CommandError) {
             ConfigBackups.restrict(of: configFile)
@@ -211,24 +210,10 @@ extension NodeosRestart {
         self.init(look: look, processes: processes, record: record)
     }
 
-    static func bypass(of settings: NodeosSettings, file: InputFile, arguments: [(name: String, value: String)])
-        -> String?
-    {
+    static func bypass(of settings: NodeosSettings, file: InputFile, lines: [NodeosCommandLine]) -> String? {
         if let gate = settings.signer?.listen, ProviderLines(file.text).url(ofGate: gate) == nil {
             return "\(file.name) has no signature-provider with the gate, \(gate)"
         }
-        let option = arguments.first { name, value in
-            switch name {
-            case "signature-provider":
-                guard let gate = settings.signer?.listen else { return false }
-                return ProviderLines("\(name) = \(value)").url(ofGate: gate) == nil
-                    && NodeosSignatureProvider(value)?.isFinalizer != true
-            case "p2p-peer-address", "p2p-listen-endpoint", "p2p-auto-bp-peer":
-                let own = [settings.p2p?.node, settings.p2p?.localListen].compactMap { $0?.description }
-                return settings.p2p != nil && !own.contains(value)
-            default: return false
-            }
-        }
-        return option.map { "its command line has --\($0.name)" }
+        return lines.flatMap { $0.bypasses(of: settings) }.first.map { "its command line has --\($0.name)" }
     }
 }

@@ -22,16 +22,16 @@ package struct PeerFiles {
         try NodeosCommands(service, stop: stop, restart: restart ?? (service == nil ? nil : start.restart))
     }
 
-    /// Nil unless nodeos is known to run in one. The process knows best, then the script or unit as it is now.
+    /// Nil unless nodeos is known to run in one. The process knows best.
     var container: NodeosContainer? {
         guard start.account == nil else { return start.container }
-        guard let service else { return nil }
-        let file = try? service.definition()
-        return file.flatMap { NodeosContainer(StartScript($0, at: $0.path, read: $0.neighbour)) }
-            ?? (service.isInContainer ? NodeosContainer() : nil)
+        return service?.isInContainer == true ? NodeosContainer() : nil
     }
 
     package var isInContainer: Bool { container != nil }
+
+    /// Keeps what the running nodeos shows, for a restore after its crash.
+    package func recordStart() throws(CommandError) { try StartRecord.update(in: folder, configFile: nodeos.name) }
 }
 
 extension PeerFiles {

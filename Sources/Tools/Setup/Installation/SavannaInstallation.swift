@@ -39,7 +39,7 @@ public struct SavannaInstallation {
                         : "\(archive.machine.name) has no nodeos, so it needs no finalizer key")
             }
             let peer: PeerFiles = try PeerFiles(group: update.file, selfID: nil, nodeos: nil)
-            let service: NodeosService = try ArchiveInstallation.service(of: archive, user: nil, in: update.folder)
+            let service: NodeosService = try ArchiveInstallation.start(of: archive, in: update.folder).service
             let present: [String] = Self.keys(in: peer.nodeos)
             // The operator may have replaced the archive's key on the machine, and may have left its line.
             guard present.allSatisfy({ FinalizerKey(text: $0) == FinalizerKey(text: key.publicKey) }) else {

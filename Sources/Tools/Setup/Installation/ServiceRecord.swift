@@ -4,8 +4,8 @@ import CommandKit
 import FoundationEssentials
 import Glibc
 
-/// `nodeos-service.json` in a machine's archive, and then beside its `group.yaml`: what its script or unit has shown. Only
-/// a machine whose `config.ini` is known has one.
+/// `nodeos-service.json` in a machine's archive, and then beside its `group.yaml`: how its nodeos runs. The archive has
+/// what setup knew, and the machine adds what its nodeos shows.
 struct ServiceRecord: Codable {
     static let file = "nodeos-service.json"
 

@@ -28,6 +28,18 @@ public struct ServiceSandbox {
     let name: String
     let unit: SystemdUnit
 
+    /// Nil if a specifier remains that is not known here.
+    private func expanded(_ value: String) -> String? {
+        let instance: String = String(name.drop { $0 != "@" }.dropFirst())
+        let specifiers: [String: String] = ["%E": "/etc", "%S": "/var/lib", "%h": "/root", "%i": instance]
+        let text: String = specifiers.reduce(value) { $0.replacing($1.key, with: $1.value) }
+        return text.contains("%") ? nil : text
+    }
+
+    private var workingFolder: String? {
+        expanded(String((unit["WorkingDirectory"].last?.value ?? "/").trimmingPrefix("-")))?.resolved(in: nil)
+    }
+
     var dropIns: String { "/etc/systemd/system/\(name).service.d" }
 
     /// The unit that this process runs in, if that is a peer's.
@@ -79,10 +91,10 @@ public struct ServiceSandbox {
         let written = [(key: "data_dir", path: data)] + socket
         // The kept snapshots may be a link to another disk. The peer only reads them.
         let all = configuration.readPaths + written + [(key: "data_dir", path: "\(data)/snapshots")]
-        let start = unit["WorkingDirectory"].isEmpty ? folder : unit.workingFolder ?? folder
+        let start = unit["WorkingDirectory"].isEmpty ? folder : workingFolder ?? folder
         var found: [Obstacle] = []
         for (key, path) in all {
-            if !path.hasPrefix("/"), start != unit.workingFolder {
+            if !path.hasPrefix("/"), start != workingFolder {
                 let line = "WorkingDirectory=\(start.replacing("%", with: "%%"))"
                 found.append(Obstacle(text: "starts in another folder than the relative path of \(key)", lines: [line]))
             }
@@ -116,7 +128,7 @@ public struct ServiceSandbox {
     /// The folders of nodeos whose disks the peer cannot measure, because the unit or their permissions hide them.
     /// - Parameter folders: as in `nodeos.data_dirs`.
     func hiddenDisks(of folders: [String]) -> Obstacle? {
-        let service = unit.user.flatMap(Account.init(named:))
+        let service = unit.user.flatMap(expanded).flatMap(Account.init(named:))
         func isHidden(_ folder: String) -> Bool {
             guard folder.hasPrefix("/"), !paths("BindReadOnlyPaths").contains(FolderView.path(of: folder)) else {
                 return false
@@ -160,7 +172,7 @@ public struct ServiceSandbox {
                 index.isMultiple(of: 2) ? part.split(whereSeparator: \.isWhitespace) : [part]
             }
         }
-        return words.map(String.init).map { $0.contains("%") ? unit.expanded($0) ?? $0.replacing("%%", with: "%") : $0 }
+        return words.map(String.init).map { $0.contains("%") ? expanded($0) ?? $0.replacing("%%", with: "%") : $0 }
     }
 
     /// The places inside the sandbox. An entry is `[-+]PATH`, or `[-]SOURCE:PATH[:OPTIONS]`.

@@ -5,7 +5,7 @@ import CommandKit
 import Configuration
 import Vocabulary
 
-/// `nodeos-start.json` beside the peer's file: what the running nodeos has shown when prodha last stopped or started it.
+/// `nodeos-start.json` beside the peer's file: what the running nodeos has shown when root last looked at it.
 /// After a crash, no process can tell that any more.
 struct StartRecord: Codable {
     /// The options that a process is known to need no restart for.
@@ -32,18 +32,17 @@ struct StartRecord: Codable {
     /// Nil if no nodeos has been seen.
     var account: Account?
     var container: NodeosContainer?
+    /// Nil in a container. A stored record may lack it.
+    var launch: NodeosLaunch?
     var reading: Reading?
 
     /// The record, with what a nodeos that reads `configFile` shows now.
     static func current(in folder: String, configFile: String) throws(CommandError) -> Self {
         var record = try stored(in: folder).flatMap { $0.isAbout(configFile) ? $0 : nil } ?? Self()
         record.configFile = InputFile(name: configFile, text: "").path
-        if let process = (try? NodeosProcess.all(reading: configFile))?.first {
-            let container = process.container
-            // A process that has ended meanwhile has no account, and has shown nothing.
-            if let account = process.account, process.commandLine != nil {
-                (record.account, record.container) = (account, container)
-            }
+        if let run = (try? NodeosProcess.all(reading: configFile))?.first(where: \.mayUseItsFile)?.run {
+            (record.account, record.container) = (run.account, NodeosContainer(run))
+            record.launch = run.mounts == nil ? try? NodeosLaunch(run, file: configFile) : nil
         }
         return record
     }

@@ -14,10 +14,9 @@ package enum UnitActivity: Sendable {
     static let properties: ShellCommand =
         "LoadState,ActiveState,SubState,Result,InactiveEnterTimestampMonotonic"
 
-    /// - Parameter shown: the answer of `systemctl show` for `properties`.
-    init(shown: String) {
-        let settings: [SystemdUnit.Setting] = SystemdUnit.settings(in: shown)
-        func value(_ name: String) -> String? { settings.first { $0.name == name }?.value }
+    /// - Parameter shown: the values of `properties`.
+    init(shown: [String: String]) {
+        func value(_ name: String) -> String? { shown[name] }
         // A unit that has not run in this boot is inactive, too.
         let hasRun: Bool = value("InactiveEnterTimestampMonotonic") ?? "0" != "0"
         if value("LoadState") == "masked" || value("Result") == "timeout" || value("ActiveState") == "deactivating"
@@ -32,8 +31,6 @@ package enum UnitActivity: Sendable {
 
 extension PeerFiles {
     package var unitActivity: UnitActivity {
-        guard case .unit(let name?, let owner)? = service?.manager else { return .unknown }
-        let show: ShellCommand = "\(NodeosService.systemctl(of: owner)) show -p \(UnitActivity.properties) \(name)"
-        return UnitActivity(shown: MachineShell.output(of: "\(show) 2> /dev/null") ?? "")
+        service?.unit.map { UnitActivity(shown: $0.properties(UnitActivity.properties)) } ?? .unknown
     }
 }

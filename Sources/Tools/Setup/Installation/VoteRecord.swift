@@ -85,7 +85,7 @@ struct VoteRecord {
 
     /// Whether `--start` moves the record of such a nodeos. It cannot override the command line.
     static func isMoved(by service: NodeosService) -> Bool {
-        service.isCertain && service.canUseNewFolder && service.folderOptions?[NodeosFolders.votesOption] == nil
+        service.isCertain && service.seesNewFolders && service.folderOptions?[NodeosFolders.votesOption] == nil
     }
 
     var isToBeMoved: Bool {
@@ -132,7 +132,7 @@ struct PolicyReport {
 
 extension EffectiveOptions {
     /// Those that nodeos may serve its chain API at.
-    fileprivate var httpAddresses: [ServiceURL] {
+    var httpAddresses: [ServiceURL] {
         let named: [String] = all.filter {
             [NodeosHTTPServer.option, NodeosHTTPServer.categoryOption].contains($0.name)
         }

@@ -6,7 +6,7 @@ import Keys
 import Vocabulary
 
 /// The keys with which the chain lets a producer sign, in a schedule or by its registration.
-struct ChainAuthority: Hashable, Sendable {
+struct ChainAuthority: Hashable, Sendable, Codable {
     var producer: String
     var threshold: Int
     var weights: [PublicKey: Int]
@@ -61,6 +61,20 @@ struct SigningKeys {
     private var isOneUnable: Bool {
         Set(names).count > 1
             || lines.contains { own in own.isEmpty || authorities?.contains { !$0.isMet(by: own.map(\.key)) } == true }
+    }
+
+    /// A nodeos that only follows the chain is named in order to produce, so it gets the producer's names and keys.
+    static func equipFollowers(among files: inout [EditedINI], from producer: Int) {
+        let source: EditedINI = files[producer]
+        let names: [String] = ["producer-name", option]
+        guard !source.options[names[0]].isEmpty else { return }
+        for index in files.indices where names.allSatisfy({ files[index].options[$0].isEmpty }) {
+            for entry in source.options.entries
+            where names.contains(entry.name) && NodeosSignatureProvider(entry.value)?.isFinalizer != true {
+                files[index].add(entry.name, entry.verbatim, from: source.place(of: entry))
+            }
+            files[index].note(at: nil, "this machine gets the producer's name and signing key from \(source.file)")
+        }
     }
 
     /// - Parameter mayAsk: if not, the machines keep keys that may all be right, as after `regproducer2`.

@@ -17,12 +17,14 @@ struct FinalizerKeyPair: Sendable {
 }
 
 /// Makes finalizer keys with the tool that comes with Spring's nodeos. prodha has no BLS arithmetic of its own.
-struct SpringUtil: Sendable {
+struct SpringUtil {
     private static let timeout = Duration.seconds(30)
     /// In bytes, for its input and its output. A pipe holds that much without a reader.
     private static let longestText = 4096
 
     var program = "spring-util"
+    /// Runs it on another machine, with these arguments and this input. Returns its output, or nil if it fails.
+    var elsewhere: ((_ arguments: [String], _ input: String) -> String?)?
 
     /// Makes a new key, or the proof for an existing one. That goes through a pipe, since anybody can see a command line.
     func key(for existing: String? = nil) throws(PlainError) -> FinalizerKeyPair {
@@ -36,6 +38,7 @@ struct SpringUtil: Sendable {
     }
 
     private func run(_ arguments: [String], input text: String) throws(PlainError) -> String {
+        if let output = elsewhere?(arguments, text) { return output }
         let (child, output): (Child, CapturedOutput)
         do throws(SystemError) {
             output = try CapturedOutput(maxBytes: Self.longestText)

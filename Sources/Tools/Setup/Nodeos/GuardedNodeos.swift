@@ -38,7 +38,7 @@ struct GuardedNodeos: Sendable {
     var addresses: MachineAddresses
     var http: ServiceURL = ServiceURL(endpoint: NodeosHTTPServer.usual)
     var producerHTTP: ServiceURL?
-    /// What its script or unit has shown.
+    /// How its nodeos runs, as far as that is known.
     let service: NodeosService?
     var links = GateLinks()
     /// `nodeos.finalizer`, if the leader is to activate its finalizer key.
@@ -72,7 +72,8 @@ struct GuardedNodeos: Sendable {
         noteUncommittedBlocks()
         self.ini.addComment(EditedINI.heading)
         let socket: String? =
-            start?.sharesSockets ?? true ? NodeosFolders.socket(of: addresses.machine, group: plan.name) : nil
+            start?.sees(NodeosFolders.sockets) ?? true
+            ? NodeosFolders.socket(of: addresses.machine, group: plan.name) : nil
         do { try guardHTTP(socket: socket, choices) } catch { self.ini.notes.append(error) }
         do { try guardLinks(isNamed: plan.name != nil) } catch { self.ini.notes.append(error) }
         do { try guardProduction(choices) } catch { self.ini.notes.append(error) }
@@ -136,7 +137,8 @@ struct GuardedNodeos: Sendable {
         let entries = ini.options["producer-name"]
         let names = Set(entries.map(\.value))
         guard !names.isEmpty else {
-            throw problem(at: nil, "there is no producer-name; if it is on nodeos's command line, give --nodeos-script")
+            throw problem(
+                at: nil, "there is no producer-name; if it is on nodeos's command line, give --nodeos-arguments")
         }
         if let entry = entries.first(where: { $0.value.isEmpty || (try? Name($0.value)) == nil }) {
             throw problem(
@@ -186,7 +188,7 @@ struct GuardedNodeos: Sendable {
             throw problem(
                 at: nil,
                 "there is no signature-provider with the key that signs blocks; if it is on nodeos's command line, give "
-                    + "--nodeos-script")
+                    + "--nodeos-arguments")
         }
         let url = "http://127.0.0.1:\(addresses.machine.signerPort)\(secret.path)"
         for key in keys { ini.add("signature-provider", "\(key.text)=KEOSD:\(url)") }

@@ -16,10 +16,7 @@ package struct MachineNodeos {
 
     /// Nil if its command line does not show its folders.
     init?(_ process: NodeosProcess) {
-        let usual = process.home.map { "\($0)/.local/share/eosio/nodeos/data" }
-        guard let options = process.allOptions,
-            let data = process.commandLine?.value(of: "data-dir", missing: usual)?.resolved(in: process.workingFolder)
-        else { return nil }
+        guard let options = process.allOptions, let data = process.run?.dataFolder else { return nil }
         let root = process.hasOwnRoot ? "/proc/\(process.id)/root" : ""
         dataFolder = root + data
         (self.process, self.root) = (process, root)

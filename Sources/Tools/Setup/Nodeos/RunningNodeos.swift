@@ -40,8 +40,8 @@ extension NodeosVersion {
 }
 
 /// What a running nodeos tells about itself and its chain.
-public struct RunningNodeos: Hashable, Sendable {
-    struct Head: Hashable, Sendable {
+public struct RunningNodeos: Hashable, Sendable, Codable {
+    struct Head: Hashable, Sendable, Codable {
         var number: UInt32
         var irreversible: UInt32
         var ageMS: Int64
@@ -50,7 +50,9 @@ public struct RunningNodeos: Hashable, Sendable {
     private static let timeout = TimeAmount.seconds(10)
 
     /// Nil if it is not recognized.
-    var version: NodeosVersion?
+    var versionText: String?
+    var version: NodeosVersion? { versionText.flatMap(NodeosVersion.init) }
+    var chainID: String?
     /// The producers of the active, the pending and the proposed schedule.
     var producers: Set<String>
     /// Those of the schedules, and the registered ones of the producers that were asked for.
@@ -83,7 +85,9 @@ public struct RunningNodeos: Hashable, Sendable {
             running.countedFinalizerKeys = Set(policy.compactMap { FinalizerKey(text: $0.publicKey) })
             running.finalizerKeys.formUnion(running.countedFinalizerKeys)
             let info = try send(.info, to: url)
-            running.version = NodeosVersion(info)
+            (running.versionText, running.chainID) = (
+                NodeosVersion(info) == nil ? nil : info.version, "\(info.chainID)"
+            )
             running.head = Head(
                 number: info.head.blockNumber, irreversible: info.irreversible.blockNumber,
                 ageMS: UTCInstant.now.unixMilliseconds - info.headTime.unixMilliseconds)
@@ -120,6 +124,17 @@ public struct RunningNodeos: Hashable, Sendable {
             default: ""
             }
         return .unreachable("cannot ask the nodeos at \(url): \(error)\(remedy)")
+    }
+
+    /// Nil if it serves no producer API there.
+    static func isPaused(at url: ServiceURL) -> Bool? { try? send(.isPaused, to: url) }
+
+    /// Whether the permission exists with that key, and may activate a finalizer key.
+    static func permits(_ permission: MachineQuestion.Permission, at url: ServiceURL) throws -> Bool {
+        let (account, name): (Name, Name) = (try Name(permission.account), try Name(permission.name))
+        guard let found = try send(.account(account), to: url), found.has(name) else { return false }
+        return try found.permits("actfinkey", of: Name("eosio"), to: name)
+            && send(.isSatisfied(name, of: account, by: PublicKey(text: permission.publicKey)), to: url)
     }
 
     /// Nil unless nodeos has an irreversible block of that height.
@@ -178,6 +193,28 @@ public struct RunningNodeos: Hashable, Sendable {
         defer { _ = http.close() }
         return try NodeosClient(url: url, http: http).send(limit.map(call.within) ?? call).wait()
     }
+}
+
+/// A key in a machine's answer, which is written as its text.
+public protocol KeyInText: Codable, CustomStringConvertible {
+    static func parsed(_ text: String) -> Self?
+}
+
+extension KeyInText {
+    public init(from decoder: any Decoder) throws {
+        guard let key = Self.parsed(try String(from: decoder)) else { throw PlainError("this is no key") }
+        self = key
+    }
+
+    public func encode(to encoder: any Encoder) throws { try description.encode(to: encoder) }
+}
+
+extension PublicKey: KeyInText {
+    public static func parsed(_ text: String) -> Self? { try? Self(text: text) }
+}
+
+extension FinalizerKey: KeyInText {
+    public static func parsed(_ text: String) -> Self? { Self(text: text) }
 }
 
 extension ChainAuthority {

@@ -174,9 +174,7 @@ extension MachineRestart {
             host: Invocation.hostName, region: configuration.regionName, id: id, folder: folder,
             unit: UsualFile.service(of: "\(folder)/\(file.lastPathPart)", peer: id), nodeos: commands, options)
         let peer = RunningOwnPeer(configuration, files, client, who: who)
-        // The command of --run may install the program.
-        try commands?.requireSafety(
-            keepsState: !options.isForced, needsProgram: options.whileStopped == nil || peer.nodeos.runs)
+        try commands?.requireSafety(keepsState: !options.isForced)
         self.init(
             plan: plan, peer: peer, options: options,
             validate: { () throws(CommandError) in try validate(id, files?.nodeos.name) },

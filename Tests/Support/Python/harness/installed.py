@@ -38,7 +38,7 @@ class Host(Container):
         workspace.callback(lambda: subprocess.run(['umount', '--lazy', disk], check=False))
 
     def prepare_nodeos(self) -> list[str | Path]:
-        """Writes its files, and returns the options with which `prodha setup` reads copies of them."""
+        """Writes its files, and returns the options that tell `prodha setup` of this stopped nodeos."""
         self.nodeos.produce_as_eosio()
         self.nodeos.add(f'p2p-server-address = {self.host}:9876')
         self.nodeos.dial((host_name(9), 9876))
@@ -50,8 +50,8 @@ class Host(Container):
         self.run(f'useradd -m nodeos; chown -R nodeos {self.data} {self.nodeos_folder}')
         if self.id == 1:
             self.run('systemctl enable nodeos')
-        shutil.copy(self.path(script), self.folder)
-        return ['--nodeos-config', self.nodeos.write_configuration(), '--nodeos-script', f'../{self.name}/{Path(script).name}']
+        return ['--nodeos-config', self.nodeos.write_configuration(), '--nodeos-script', script,
+                '--nodeos-arguments', f'--config-dir {self.nodeos_folder} --data-dir {self.data}']
 
     def processes(self) -> tuple[str, str]:
         """Those of the peer and of nodeos."""

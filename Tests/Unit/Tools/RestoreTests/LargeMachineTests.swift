@@ -122,8 +122,7 @@ private func layout(_ lines: String...) -> NodeosLayout {
             ("SendSIGKILL=no", "", nil), ("KillSignal=SIGKILL", "", 0),
         ] as [(String, String, Int64?)])
     func theTimeToStopIsReadAsSystemdReadsIt(lines: String, defaults: String, seconds: Int64?) throws {
-        let unit = try #require(
-            SystemdUnit(InputFile(name: "n.service", text: "[Service]\nExecStart=nodeos\n\(lines)")))
+        let unit = SystemdUnit("[Service]\nExecStart=nodeos\n\(lines)")
         #expect(unit.stopSeconds(defaults: SystemdUnit.settings(in: defaults)) == seconds)
     }
 

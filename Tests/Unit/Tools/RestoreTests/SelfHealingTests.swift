@@ -61,7 +61,9 @@ import Testing
         let shown: String =
             "Result=\(result)\nLoadState=\(load)\nActiveState=\(active)\nSubState=\(sub)\n"
             + "InactiveEnterTimestampMonotonic=\(endedAt)\n"
-        #expect(UnitActivity(shown: shown) == expected)
+        #expect(
+            UnitActivity(shown: Dictionary(SystemdUnit.settings(in: shown).map { ($0.name, $0.value) }) { $1 })
+                == expected)
     }
 }
 

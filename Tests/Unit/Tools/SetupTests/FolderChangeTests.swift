@@ -113,10 +113,10 @@ import Vocabulary
             let setup = try GroupSetup(
                 GroupPlan(["east=10.0.0.2,10.0.0.1,10.0.0.3"]), nodeosFiles: ["\(scratch)/config.ini"])
             let steps = setup.nextSteps(in: "f")
-            let places = ["east-3.tar", "activate --take-over 10.0.0.1:9876", "east-2.tar", "after-turn"].compactMap {
+            let places = ["east-3.tar", "activate --take-over 10.0.0.1:9876", "east-2.tar"].compactMap {
                 steps.firstRange(of: $0)?.lowerBound
             }
-            #expect(places.count == 4 && places == places.sorted(), "\(steps)")
+            #expect(places.count == 3 && places == places.sorted(), "\(steps)")
             #expect(
                 try String(contentsOfFile: "\(folder.path)/config.ini.before-prodha", encoding: .utf8)
                     == Self.nodeosConfig)

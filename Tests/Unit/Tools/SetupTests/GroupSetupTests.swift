@@ -159,7 +159,8 @@ import Testing
             let group = SetupFolder(folder.appending(path: "group").path)
             let setup = try GroupSetup(GroupPlan(["east=a,b,c"], name: "wax"), nodeosFiles: [])
             try group.create(setup)
-            #expect(setup.nextSteps(in: "group").contains("prodha@wax"))
+            #expect(setup.nextSteps(in: "group").contains("activate --config /etc/prodha/wax/group.yaml"))
+            #expect(setup.plan.unit == "prodha@wax")
             try run("tar", "-xkf", "\(group.path)/east-2.tar", "-C", folder.path)
             let text = try String(contentsOf: folder.appending(path: "wax/group.yaml"), encoding: .utf8)
             #expect(text.contains("/etc/prodha/wax/tls/peer.key") && text.contains("/var/lib/prodha/wax-east-2"))
@@ -168,7 +169,8 @@ import Testing
             let renewed = try group.renew("east-2", days: 30)
             try run("tar", "-xf", renewed, "-C", folder.path)
             #expect(try Data(contentsOf: key) != old)
-            #expect(group.renewalSteps("east-2", renewed).contains("prodha@wax"))
+            #expect(group.renewalSteps("east-2", renewed).contains("activate --config /etc/prodha/wax/group.yaml"))
+            #expect(setup.plan.unit == "prodha@wax")
         }
         for name in ["", "1", "tls", "../x", "Wax"] {
             #expect(throws: CommandError.self) { try GroupPlan(["east=a,b,c"], name: name) }

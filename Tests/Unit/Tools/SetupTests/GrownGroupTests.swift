@@ -177,7 +177,7 @@ private struct Folder {
         }
         let made = [[]] + (2...4).map { ["/var/lib/nodeos-finalizers/east-\($0)"] }
         #expect(folders == (line.isEmpty ? made : Array(repeating: ["/var/lib/nodeos-finalizers"], count: 4)))
-        #expect(steps.contains("--install east-4.tar --nodeos-user nodeos"))
+        #expect(steps.contains("--install east-4.tar --start"))
     }
 
     @Test func theKeysOfANewRegionAreRegisteredBeforeItStarts() throws {
@@ -274,26 +274,5 @@ private struct Folder {
         try install(over: producer)
         try install(over: text)
         #expect(throws: CommandError.self) { try install(over: text + "max-transaction-time = 140\n") }
-    }
-}
-
-@Suite struct TemplateUnitTests {
-    private func service(savedAs name: String, more: String = "") throws -> NodeosService {
-        let text =
-            "# /lib/systemd/system/node@.service\n[Service]\nUser=%i\nExecStart=/bin/nodeos --config-dir /srv/%i\n"
-        return try NodeosStart(script: InputFile(name: name, text: text + more)).service
-    }
-
-    @Test func theInstanceComesFromTheFilesNameOrFromADropIn() throws {
-        let dropIn = "\n# /etc/systemd/system/node@wax.service.d/override.conf\n[Service]\nNice=-5\n"
-        for service in try [service(savedAs: "node@wax.service"), service(savedAs: "unit.txt", more: dropIn)] {
-            #expect(service.isCertain && service.user == "wax" && service.configFile == "/srv/wax/config.ini")
-            #expect(service.start.map(\.description).last == "systemctl restart node@wax")
-        }
-    }
-
-    @Test func aTemplateWithoutItsInstanceIsRefusedWithTheWayOut() {
-        let note = #expect(throws: SetupNote.self) { try service(savedAs: "unit.txt") }
-        #expect(note?.text.contains("systemctl cat node@INSTANCE > node@INSTANCE.service") == true)
     }
 }

@@ -58,7 +58,7 @@ private final class Machine: OwnPeer {
         scratch = try Scratch()
         folder = SetupFolder("\(scratch.path)/setup")
         var choices = GroupSetup.Choices()
-        choices.scripts = [InputFile(name: "n.service", text: "ExecStart=nodeos --config-dir \(scratch.path)/n")]
+        (choices.scripts, choices.arguments) = (["n.service"], ["--config-dir \(scratch.path)/n"])
         choices.running = running
         let files = [old, spare].map { InputFile(name: "config.ini", text: plainFile($0)) }
         // The hosts are addresses, because an installation would look up names.

@@ -28,9 +28,8 @@ import Vocabulary
 
     @discardableResult private func setUp(_ lines: String = "") throws -> Outcome {
         let command = "nodeos --config-dir \(scratch.path)/n --data-dir \(scratch.path)/n/data"
-        let unit = InputFile(name: "n.service", text: "User=\(Account(user: geteuid()).name)\nExecStart=\(command)")
         let outcome = try Outcome(lines, hosts: "203.0.113.1,203.0.113.2,203.0.113.3") {
-            ($0.scripts, $0.isSoleProducer) = ([unit], true)
+            ($0.scripts, $0.arguments, $0.isSoleProducer) = (["n.service"], [command], true)
         }
         try SetupFolder("\(scratch.path)/f").create(outcome.setup)
         for folder in [root, "\(scratch.path)/n/data"] {
@@ -41,7 +40,8 @@ import Vocabulary
     }
 
     private func choices(counted: [String], hasUnusedKey: Bool = false) -> ArchiveInstallation.Choices {
-        var choices = ArchiveInstallation.Choices(hasUnusedKey: hasUnusedKey)
+        var choices = ArchiveInstallation.Choices(
+            NodeosHints(user: Account(user: geteuid()).name), hasUnusedKey: hasUnusedKey)
         choices.policyReports = { _, _ in [PolicyReport(keys: counted, headAgeMS: 500)] }
         return choices
     }
@@ -87,7 +87,7 @@ import Vocabulary
         let lines = try scratch.read("etc/tmpfiles.d/prodha-nodeos-east-1.conf")
         #expect(lines.hasSuffix("\nd /run/prodha-nodeos/east-1 0710 \(geteuid()) 0\n"))
         #expect(throws: CommandError.self) {
-            try ArchiveInstallation.run(archive, .init(user: "no such user"), in: root)
+            try ArchiveInstallation.run(archive, .init(NodeosHints(user: "no such user")), in: root)
         }
     }
 

@@ -80,9 +80,8 @@ import Vocabulary
     }
 
     @Test func thePeerWatchesTheMachinesFoldersAndNoneOfTheContainer() throws {
-        let script = "docker run -d --name bp --net host -v /srv/d:/data -v /mnt/b:/blocks img nodeos -d /data"
         let outcome = try Outcome("blocks-dir = /blocks\nsnapshots-dir = /snapshots\n") {
-            $0.scripts = [InputFile(name: "/srv/start.sh", text: script)]
+            $0.starts = [.inContainer(mounting: ["/data": "/srv/d", "/blocks": "/mnt/b"])]
         }
         #expect(outcome.machines[0].prodha.nodeos.dataDirectories == ["/srv/d", "/mnt/b"])
     }

@@ -66,7 +66,8 @@ private func verdict(
         let archive = try MachineArchive(reading: "\(scratch.path)/east-1.tar")
         func bypass(_ text: String?, _ arguments: (name: String, value: String)...) -> String? {
             NodeosRestart.bypass(
-                of: archive.configuration.nodeos, file: InputFile(name: "f", text: text ?? ""), arguments: arguments)
+                of: archive.configuration.nodeos, file: InputFile(name: "f", text: text ?? ""),
+                lines: arguments.map { NodeosCommandLine(["--\($0.name)", $0.value]) })
         }
         #expect(bypass(archive.nodeosText, ("data-dir", "/d")) == nil && bypass(producer) != nil)
         #expect(bypass(archive.nodeosText, ("p2p-peer-address", "relay:9876")) != nil)

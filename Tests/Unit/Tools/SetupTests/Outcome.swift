@@ -69,6 +69,16 @@ func refusal<Value>(_ body: () throws -> Value) -> String {
     }
 }
 
+extension NodeosStart {
+    /// That of a nodeos with the data directory /data.
+    static func inContainer(mounting sources: [String: String]) -> Self {
+        var service = NodeosService.unseen
+        service.mounts = ContainerMounts(mounts: sources.map { .init(target: $0, source: $1, isKept: true) })
+        service.dataFolder = service.mounts?.pathOnMachine("/data")
+        return Self(service: service, commandLine: NodeosCommandLine([]), isRunning: true)
+    }
+}
+
 extension GroupSetup {
     init(_ plan: GroupPlan, nodeosFiles: [String]) throws {
         var choices = Choices()
@@ -81,7 +91,7 @@ extension GroupSetup {
 
 extension SpringUtil {
     /// So that a test does not depend on what is installed.
-    static let missing = SpringUtil(program: "/nonexistent/spring-util")
+    static var missing: SpringUtil { SpringUtil(program: "/nonexistent/spring-util") }
 
     static let standInKeys = (0..<64).compactMap { FinalizerKey(bytes: Array(repeating: $0, count: 96))?.description }
 

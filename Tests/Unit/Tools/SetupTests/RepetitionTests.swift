@@ -14,11 +14,11 @@ import Testing
     private let folder: SetupFolder
 
     /// The hosts are addresses, because an installation would look up names.
-    private static func request(_ ini: String = producer, options: String = "-e", lastHost: Int = 3) throws
+    private static func request(_ ini: String = producer, script: String = "/n/start.sh", lastHost: Int = 3) throws
         -> SetupRequest
     {
         var choices = GroupSetup.Choices()
-        choices.scripts = [InputFile(name: "n.service", text: "ExecStart=nodeos --config-dir /n \(options)")]
+        choices.scripts = [script]
         return SetupRequest(
             try GroupPlan(["east=203.0.113.1,203.0.113.2,203.0.113.\(lastHost)"], name: "wax"),
             files: [InputFile(name: "config.ini", text: ini)],
@@ -33,7 +33,9 @@ import Testing
 
     @Test func theSameSetupChangesNothingAlsoAfterItsInstallation() throws {
         let installed = try #require(MachineArchive(reading: "\(folder.path)/east-1.tar").nodeosText)
-        for request in [try Self.request(), try Self.request(installed, options: "")] {
+        for request in [
+            try Self.request(), try Self.request(installed), try Self.request(installed + "agent-name = a\n"),
+        ] {
             let report = try #require(try folder.repetition(of: request))
             #expect(!report.isChanged && report.text.contains("--install east-3.tar"))
             #expect(try !(report.document.json() + scratch.read("group/setup.json")).contains(privateKey))
@@ -43,7 +45,7 @@ import Testing
     @Test func anotherSetupIsRefusedWithWhatDiffers() throws {
         let others = [
             "--nodeos-config": try Self.request(producer + chainAPI),
-            "--nodeos-script": try Self.request(options: "-p x"),
+            "--nodeos-script": try Self.request(script: "/n/other.sh"),
             "the machines": try Self.request(lastHost: 4),
         ]
         let before = try scratch.state()
@@ -53,14 +55,6 @@ import Testing
             #expect(throws: CommandError.self) { try folder.create(GroupSetup(request)) }
         }
         #expect(try scratch.state() == before)
-    }
-
-    @Test func aFolderWithoutARecordIsComparedByItsFiles() throws {
-        unlink("\(folder.path)/setup.json")
-        #expect(try folder.repetition(of: Self.request())?.isChanged == false)
-        for other in [try Self.request(producer + chainAPI), try Self.request(lastHost: 4)] {
-            #expect(throws: CommandError.self) { try folder.repetition(of: other) }
-        }
     }
 
     @Test func theSameChangeOfMembersWritesNothing() throws {

@@ -76,10 +76,7 @@ extension RunningGroup {
         #expect(report.steps.compactMap(\.host) == ["192.0.2.4", "192.0.2.3"])
         let commands: [String] = report.steps.flatMap(\.commands)
         #expect(commands.contains("sudo cat \(folder.path)/east-4.tar | ssh 192.0.2.4 'umask 077; cat > east-4.tar'"))
-        let timers: String = "prodha-snapshot@\(name ?? "4").timer prodha-reinit@\(name ?? "4").timer"
-        #expect(commands.contains("systemctl enable --now prodha\(name.map { "@\($0)" } ?? "") \(timers)"))
-        // Without a script of nodeos there is no --start, which would remove the old member.
-        #expect(commands.contains { $0.hasPrefix("prodha member replace 3 4 192.0.2.4:") })
+        #expect(commands.contains("prodha setup --install east-4.tar --start"))
         // The old member may lead, so the new one must dial it. A reinstalled one must not admit it.
         #expect(try archive("east-4").configuration.peers.map(\.id) == [1, 2, 3, 4])
         #expect(try archive("east-1").configuration.tls?.allowedSubjectNames == ["east-1", "east-2", "east-4"])

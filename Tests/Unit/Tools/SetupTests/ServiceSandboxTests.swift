@@ -22,7 +22,7 @@ import Testing
         let result = ConfigurationLoader.load(
             bytes: Array(text.utf8), file: "group.yaml", environment: ["STATE_DIRECTORY": "/var/lib/prodha"],
             purpose: .tool)
-        let sandbox = ServiceSandbox(name: "prodha@1", unit: try #require(SystemdUnit(file)))
+        let sandbox = ServiceSandbox(name: "prodha@1", unit: SystemdUnit(file.text))
         let configuration = try #require(result.configuration, "\(result.diagnostics)")
         return sandbox.obstacles(to: configuration, from: "/etc/prodha").flatMap(\.lines)
     }
@@ -44,7 +44,7 @@ import Testing
     @Test func eachHiddenFolderOfNodeosGetsAViewOfItsOwn() throws {
         func lines(_ dropIn: [String]) throws -> [String] {
             let text = (["ExecStart=prodha run", "ProtectHome=yes"] + dropIn).joined(separator: "\n")
-            let unit = try #require(SystemdUnit(InputFile(name: "prodha@1.service", text: text)))
+            let unit = SystemdUnit(text)
             return ServiceSandbox(name: "prodha@1", unit: unit).hiddenDisks(of: ["/home/e/data", "/usr", "/home/e/a b"]
             )?.lines ?? []
         }

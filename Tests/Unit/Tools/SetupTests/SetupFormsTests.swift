@@ -37,14 +37,6 @@ private struct SeededNumbers: RandomNumberGenerator {
         http-category-address = producer_rw,localhost:8889
         """
 
-    private static func container(_ mounts: String = "") -> [InputFile] {
-        [
-            InputFile(
-                name: "/s/run.sh",
-                text: "docker run -d --name n --net host -v /s:/s \(mounts) img nodeos --config-dir /s -d /s")
-        ]
-    }
-
     /// Like `chain_ro,127.0.0.1:8888`.
     private static func served(by file: NodeosConfigFile) -> Set<String> {
         guard !file.usesHTTPCategories else { return Set(file.httpCategories.map(\.entry.value)) }
@@ -107,13 +99,15 @@ private struct SeededNumbers: RandomNumberGenerator {
 
     @Test(arguments: ["", producerAPI, categories, "http-server-address = 0.0.0.0:8888", "http-server-address ="])
     func aContainerGetsTheSocketWithAMountAndOtherwiseOpensNothingWithoutConsent(_ lines: String) throws {
-        let mounted = try Outcome(lines) { $0.scripts = Self.container("-v /run/prodha-nodeos:/run/prodha-nodeos") }
+        let mounted = try Outcome(lines) {
+            $0.starts = [.inContainer(mounting: [NodeosFolders.sockets: NodeosFolders.sockets])]
+        }
         #expect(mounted.machines[1].prodha.nodeos.http?.unixSocket == Self.socket && mounted.consents == [])
-        let plain = try Outcome(lines) { $0.scripts = Self.container() }
+        let plain = try Outcome(lines) { $0.starts = [.inContainer(mounting: [:])] }
         #expect(plain.machines[1].prodha.nodeos.http?.unixSocket == nil && plain.notes("mount /run/prodha-nodeos"))
         #expect(plain.consents == (Self.opened(lines, plain).isEmpty ? [] : [.openAPI]))
         #expect(plain.consents.isEmpty == lines.contains(Self.producerAPI))
-        let accepted = try Outcome(lines) { ($0.scripts, $0.accepted) = (Self.container(), [.openAPI]) }
+        let accepted = try Outcome(lines) { ($0.starts, $0.accepted) = ([.inContainer(mounting: [:])], [.openAPI]) }
         #expect(Self.opened(lines, accepted).contains { $0.hasPrefix("net_rw,") })
         #expect(!Self.opened(lines, accepted).contains { $0.contains("0.0.0.0") })
     }
@@ -151,8 +145,6 @@ private struct SeededNumbers: RandomNumberGenerator {
         #expect(limits.setup.findings.map(\.line) == [4, 5] && limits.consents == [])
         #expect(try Outcome("max-irreversible-block-age = -1\nmax-reversible-blocks = 0").setup.findings == [])
         #expect(try Outcome("") { $0.arguments = ["--delete-all-blocks"] }.notes("deletes the chain"))
-        let once = InputFile(name: "start.sh", text: "[ -d state ] || S='--snapshot s'\nnodeos -d d $S")
-        #expect(try !Outcome("") { $0.scripts = [once] }.notes("does not start again"))
     }
 
     @Test func everyFileGetsAllItsFindings() throws {
@@ -265,8 +257,8 @@ private struct SeededNumbers: RandomNumberGenerator {
         {
             try Outcome(text, choose: choose).machines[0].prodha.nodeos.producers
         }
-        let alone = RunningNodeos(version: nil, producers: ["yourbp"])
-        let among = RunningNodeos(version: nil, producers: ["yourbp", "otherbp"])
+        let alone = RunningNodeos(producers: ["yourbp"])
+        let among = RunningNodeos(producers: ["yourbp", "otherbp"])
         #expect(try producers("enable-stale-production = true") { _ in } == .only(["yourbp"]))
         #expect(try producers { $0.running = among } == .only(["yourbp"]))
         #expect(try producers { $0.running = alone } == .all)
@@ -338,12 +330,13 @@ private struct SeededNumbers: RandomNumberGenerator {
         let pair = "[\"\(publicKey)\",\"\(privateKey)\"]"
         for own in [pair, "'\(pair)'", pair.replacing(",", with: ", ")] {
             let arguments = "nodeos --allowed-connection specified --peer-key \"\(friend)\" --peer-private-key \(own)"
-            let moved = try #require(NodeosStart(arguments: arguments).commandLine).moved
+            let moved = try #require(NodeosStart(NodeosHints(arguments: arguments)).commandLine).moved
             #expect(moved.map(\.value) == ["specified", "\"\(friend)\"", pair])
         }
-        #expect(throws: SetupNote.self) {
-            try NodeosStart(arguments: "nodeos --agent-name A&B --p2p-peer-address a:1")
-        }
+        let plain = try NodeosStart(NodeosHints(arguments: "nodeos --agent-name A&B --p2p-peer-address a:1"))
+        #expect(plain.commandLine?.moved.map(\.value) == ["A&B", "a:1"])
+        #expect(
+            refusal { try NodeosStart(NodeosHints(arguments: "nodeos --agent-name A B")) }.contains("B stands where"))
     }
 
     @Test func aFileWithoutAUsableKeyIsRefusedWithoutShowingOne() {

@@ -14,6 +14,9 @@ extension ConfirmationPrompt {
     }
 }
 
+/// Begins the line with which `activate --take-over` says that the old producer may stop. Scripts and `setup --ssh` wait for it.
+package let takeOverSignal: String = "Ready."
+
 extension OperationRunner {
     /// How long the leader searches for the block at which the region starts.
     private static let searchMS: Int64 = 8000
@@ -80,7 +83,7 @@ private struct TakeOver {
                 .noProducer, "\(old) \(error). If that nodeos has ended already, leave out --take-over")
         }
         if let warning = attempt.region.waitForOldNodeos(at: old) { Invocation.current.announce(warning) }
-        Invocation.current.announce("Ready. Now restart the nodeos at \(old) with its new configuration.")
+        Invocation.current.announce("\(takeOverSignal) Now restart the nodeos at \(old) with its new configuration.")
         guard watch.waitUntilClosed() else { throw attempt.run.interruption }
         endedAt = .now
         attempt.run.deadline = endedAt + Self.timeout
