@@ -173,13 +173,13 @@ _prodha() {
     unset 'unparsed_words[0]'
     unparsed_words=("${unparsed_words[@]}")
     case "${subcommand}" in
-    status|doctor|history|log|find|bundle|console|restart|transfer|maintenance|pause|resume|snapshot|reinit|failover|confirm|discard-loss|survive|rejoin|setup|validate|activate|deactivate|config|member|region|token|key|certificate|demo|bench|run|reload|after-turn|stop-nodeos|serve-request|help)
+    status|doctor|history|log|find|bundle|console|restart|transfer|maintenance|pause|resume|snapshot|reinit|failover|confirm|discard-loss|survive|rejoin|setup|validate|activate|deactivate|config|member|region|token|key|certificate|demo|bench|run|reload|help)
         # Offer subcommand argument completions
         "_prodha_${subcommand}"
         ;;
     *)
         # Offer subcommand completions
-        COMPREPLY+=($(compgen -W 'status doctor history log find bundle console restart transfer maintenance pause resume snapshot reinit failover confirm discard-loss survive rejoin setup validate activate deactivate config member region token key certificate demo bench run reload after-turn stop-nodeos serve-request help' -- "${cur}"))
+        COMPREPLY+=($(compgen -W 'status doctor history log find bundle console restart transfer maintenance pause resume snapshot reinit failover confirm discard-loss survive rejoin setup validate activate deactivate config member region token key certificate demo bench run reload help' -- "${cur}"))
         ;;
     esac
 }
@@ -1183,7 +1183,7 @@ _prodha_rejoin() {
 
 _prodha_setup() {
     repeating_flags=()
-    non_repeating_flags=(--savanna --sole-producer --start --services --remote-clients --remote-prometheus --dry-run --yes -y --version -h --help)
+    non_repeating_flags=(--ssh --savanna --sole-producer --start --services --remote-clients --remote-prometheus --dry-run --yes -y --version -h --help)
     repeating_options=(--nodeos-config --nodeos-script --nodeos-arguments --accept --witness --p2p-peer --queue --keep-key)
     non_repeating_options=(--nodeos-url --nodeos-version --finalizer-permission --name --add-peer --replace --token-file --add-region --remove-region --queue-name --queue-password --queue-ca --install --nodeos-user --restart --new-key --new-finalizer-key --directory --output -o)
     __prodha_offer_flags_options -1
@@ -2523,38 +2523,6 @@ _prodha_reload() {
         return
         ;;
     esac
-}
-
-_prodha_after-turn() {
-    repeating_flags=()
-    non_repeating_flags=(--version -h --help)
-    repeating_options=()
-    non_repeating_options=()
-    __prodha_offer_flags_options -1
-}
-
-_prodha_stop-nodeos() {
-    repeating_flags=()
-    non_repeating_flags=(--version -h --help)
-    repeating_options=()
-    non_repeating_options=()
-    __prodha_offer_flags_options 1
-
-    # Offer positional completions
-    case "${positional_number}" in
-    1)
-        __prodha_add_completions -o plusdirs -fX '!*.@(ini)'
-        return
-        ;;
-    esac
-}
-
-_prodha_serve-request() {
-    repeating_flags=()
-    non_repeating_flags=(--version -h --help)
-    repeating_options=()
-    non_repeating_options=()
-    __prodha_offer_flags_options 1
 }
 
 _prodha_help() {

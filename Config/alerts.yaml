@@ -46,7 +46,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }}: no peer of region {{ $labels.region }} may produce"
-          action: "prodha status says why; see Documentation/guides/incidents.md"
+          action: "prodha status says why; see Documentation/runbooks/troubleshooting.md"
       # A target that does not answer has no series at all, so what was known last is asked.
       - alert: ProdhaActiveRegionSilent
         expr: max by (job, region) (prodha:last_region_active) == 1
@@ -56,7 +56,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }}: no peer of region {{ $labels.region }}, which was active, answers, and no other region is active"
-          action: "prodha status from a machine of another region; if the region is lost, see 'The active region is lost' in Documentation/guides/disaster-recovery.md"
+          action: "prodha status from a machine of another region; if the region is lost, see Documentation/runbooks/region-lost.md"
       - alert: ProdhaQuorumLost
         expr: count by (job, region) (prodha:region_active) <= (max by (job, region) (prodha:links_configured) + 1) / 2
               and on (job, region) max by (job, region) (prodha:region_active) == 1

@@ -28,7 +28,7 @@ PAGES := README.md CHANGELOG.md $(wildcard Documentation/*/*.md)
 INDEX := index.md
 # The pages are installed side by side, with Config as examples. A link to anything else in the sources becomes plain text.
 RELINK := -e 's,\]\(Documentation/README\.md,]($(INDEX),g' -e 's,\]\((\.\./\.\./)?Config/,](examples/,g' \
-    -e 's,\]\((Documentation/|\.\./)?(guides|reference|internals)/,](,g' \
+    -e 's,\]\((Documentation/|\.\./)?(guides|runbooks|reference|internals)/,](,g' \
     -e 's,\]\((Documentation/|\.\./)([a-z]*\.svg),](\2,g' -e 's,\]\(\.\./\.\./README\.md,](README.md,g' \
     -e 's,\]\((\.\./)+CHANGELOG\.md,](CHANGELOG.md,g' \
     -e 's,\[([^]]*)\]\((\.\./[^)]*|LICENSE|examples/prodha[@.][^)]*)\),\1,g'
@@ -61,7 +61,7 @@ install: $(PROGRAM)
 	done
 	@sed -i 's|^\(Exec[A-Z][a-z]*\)=/usr/bin/|\1=$(PREFIX)/bin/|' $(foreach file,$(UNITS),"$(DESTDIR)$(UNITDIR)/$(notdir $(file))")
 	@cd "$(DESTDIR)$(DOCDIR)" && sed -i -E $(RELINK) $(notdir $(PAGES)) $(INDEX)
-	@sed -i -E 's,Documentation/(guides|reference|internals)/,$(DOCDIR)/,g' \
+	@sed -i -E 's,Documentation/(guides|runbooks|reference|internals)/,$(DOCDIR)/,g' \
 	    "$(DESTDIR)$(DOCDIR)"/examples/*.yaml "$(DESTDIR)$(MANDIR)"/man[1-9]/prodha*.[1-9]
 
 uninstall:

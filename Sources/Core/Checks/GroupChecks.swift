@@ -13,7 +13,7 @@ extension Check {
         ]
 
     /// Peers that lose their data begin a group of their own if they are a quorum and reach nobody who has it.
-    private static let oneGroup = Check(
+    static let oneGroup = Check(
         "one_group", .critical, about: .group, label: "two groups",
         promise: "all peers have the data of the same group",
         remedy:
@@ -35,7 +35,7 @@ extension Check {
         return .failed("there are two groups: \(peerNames(others)) \(verb) other data than peer \(reporter.peer.id)")
     }
 
-    private static let oneProcess = Check(
+    static let oneProcess = Check(
         "one_process", .critical, about: .group, label: "runs twice", promise: "no copy of a peer runs beside it",
         remedy: "on the copy: systemctl disable --now {service}; stop the copy's nodeos, too",
         alert: Alert("ProdhaPeerRunsTwice", "critical", after: "0s")

@@ -7,8 +7,8 @@ import Vocabulary
 // still runs. `Survival.swift` gives the verdict.
 
 extension Check {
-    static let finalityRunbook = "see \"Finality is lost\" in sole-producer.md"
-    public static let locksRunbook = "see \"The final branch is gone\" in sole-producer.md"
+    static let finalityRunbook = "see \(Runbook.finalityLost.file)"
+    public static let locksRunbook = "see \"The final branch is gone\" in branches.md"
 
     public static let regionLoss = Check(
         "region_loss", .warning, about: .group, label: "needs other region",

@@ -49,7 +49,7 @@ public struct CanProduceReason: Word {
     public static let noQuorum = Self(
         "no_quorum", .trouble, clause: "but hears too few",
         "The leader cannot reach a quorum; start the missing peers or repair the network.",
-        remedy: "See [Lost quorum](../guides/survivor.md).")
+        remedy: "See [Quorum lost](../runbooks/quorum-lost.md).")
     public static let leaseExpired = Self(
         "lease_expired", .trouble, clause: "but its lease has run out",
         "A quorum has not renewed the lease in time; look for slow peers, disks or links.",
@@ -63,7 +63,7 @@ public struct CanProduceReason: Word {
     public static let termNotApplied = Self(
         "term_not_applied", .passing, clause: "and has applied nothing of its term",
         "The new leader waits for its first commit; if this lasts, look for full disks.",
-        remedy: "See [The disk is full](../guides/incidents.md#the-disk-is-full).")
+        remedy: "See [The disk is full](../runbooks/machine-down.md#the-disk-is-full).")
     public static let regionStandby = Self(
         "region_standby", .intended, "This region is standby; use failover to activate it.")
     public static let regionPaused = Self("region_paused", .intended, "An operator paused this region; use resume.")
@@ -78,21 +78,22 @@ public struct CanProduceReason: Word {
     public static let askingMembers = Self(
         "asking_members", .passing, clause: "and checks that nobody has continued the chain",
         "The group is back, and checks that nobody has continued the chain; if this lasts, prodha status says what it waits for.",
-        remedy: "See [The group waits after an outage](../guides/incidents.md#the-group-waits-after-an-outage).")
+        remedy: "See [The group waits after an outage](../runbooks/power-failure.md#the-group-waits-after-an-outage).")
     public static let otherSigner: Self = Self(
         "other_signer", .trouble, clause: "but another nodeos signs the producer's blocks",
         "Another nodeos signs the producer's blocks; stop it, and the group continues after one empty turn.",
-        remedy: "See [Another nodeos signs the blocks](../guides/incidents.md#another-nodeos-signs-the-blocks).")
+        remedy: "See [Another nodeos signs the blocks](../runbooks/troubleshooting.md#another-nodeos-signs-the-blocks)."
+    )
     public static let groupSuperseded = Self(
         "group_superseded", .trouble, clause: "but a survivor has continued the group",
         "A survivor has continued the group without this peer; run prodha rejoin on this machine.",
-        remedy: "See [Let the other machines return](../guides/survivor.md#let-the-other-machines-return).")
+        remedy: "See [Let the other machines return](../runbooks/quorum-lost.md#let-the-other-machines-return).")
     public static let nodeosUnreachable = Self(
         "nodeos_unreachable", .trouble, clause: "but its \(NodeosFault.unreachable.text)",
         "The local nodeos does not answer; check its process and its address.",
         remedy: """
             At the leader, it means that no peer has a running nodeos. [Start \
-            them](../guides/incidents.md#a-nodeos-is-down).
+            them](../runbooks/nodeos-down.md).
             """)
     public static let nodeosBehind = Self(
         "nodeos_behind", .passing, clause: "and its \(NodeosFault.behind.text)",
@@ -140,7 +141,7 @@ public struct CanProduceReason: Word {
         "The group expects to make all blocks, but the chain has other producers; write nodeos.producers into every file.",
         remedy: """
             See [A group without \
-            `nodeos.producers`](../guides/other-producers.md#a-group-without-nodeosproducers).
+            `nodeos.producers`](../guides/public-chain.md).
             """)
     public static let nodeosLinkPastGate = Self(
         "nodeos_link_past_gate", .trouble, clause: "but its \(NodeosFault.linkPastGate.text)",

@@ -22,7 +22,8 @@ struct AfterTurnCommand: Command {
                 + OutcomeKind.help(
                     [.usage],
                     own: [.done: "or any other, as the command ends", .unreachable: "nodeos does not answer"],
-                    further: [127: "the command cannot be run"]))
+                    further: [127: "the command cannot be run"]),
+        shouldDisplay: false)
 
     @Argument(help: ArgumentHelp("The HTTP API of a nodeos on the chain.", valueName: "url"))
     var url: String

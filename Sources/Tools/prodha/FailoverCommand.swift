@@ -19,7 +19,7 @@ struct FailoverCommand: ClientCommand, SessionCommand {
             hear each other, the peers finish or roll back the switch within 10 s.
 
             Use a planned switch for a switchover or a failback, and --force for disaster recovery. The steps before and \
-            after it are in disaster-recovery.md.
+            after it are in disaster-recovery.md and region-lost.md.
 
             If --region names a site of the group, leadership moves there: nothing stops, and nothing can be lost.
 

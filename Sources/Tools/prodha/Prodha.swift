@@ -17,7 +17,14 @@ struct Prodha: ParsableCommand {
         discussion: """
             Several machines share one producer key, each with a nodeos and a prodha peer. One of them produces at a \
             time, and another takes over when it fails, without double signing. Begin with `prodha status`. The manual is \
-            in /usr/share/doc/prodha; during an outage, read incidents.md there.
+            in /usr/share/doc/prodha; during an outage, read troubleshooting.md there.
+
+            On a machine of the group, commands find the peers and their credentials in /etc/prodha/group.yaml or \
+            group.json. From elsewhere, give --config a copy of that file, or --peer one API or more, as host:port, \
+            https://host:port or unix:/path; the other peers are learnt from them. For https, --cacert names the CA, by \
+            default api.tls.ca_file or else the system's CAs, and --cert and --key are your own certificate. The variables \
+            PRODHA_CONFIG, PRODHA_PEER, PRODHA_CACERT, PRODHA_CERT and PRODHA_KEY take the place of these options, and \
+            PRODHA_TOKEN has the token. --timeout limits the wait for each peer: 2, 2s or 500ms, up to 300s.
             """,
         version: Build.title,
         groupedSubcommands: [
@@ -48,7 +55,7 @@ struct Prodha: ParsableCommand {
                 ]),
             CommandGroup(name: "Evaluation", subcommands: [DemoCommand.self, BenchCommand.self]),
             CommandGroup(
-                name: "Service and script",
+                name: "Service",
                 subcommands: [
                     RunCommand.self, ReloadCommand.self, AfterTurnCommand.self, StopNodeosCommand.self,
                     ServeRequestCommand.self,

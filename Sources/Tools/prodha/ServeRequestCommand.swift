@@ -17,7 +17,8 @@ struct ServeRequestCommand: Command {
             """
                 + OutcomeKind.help(
                     [.usage],
-                    own: [.done: "answered, or there was no request", .cannotWrite: "the answer cannot be written"]))
+                    own: [.done: "answered, or there was no request", .cannotWrite: "the answer cannot be written"]),
+        shouldDisplay: false)
 
     @Argument(help: "The instance of the peer's unit: its id, or its group's name.")
     var instance: String

@@ -23,7 +23,8 @@ struct StopNodeosCommand: Command {
                     own: [
                         .done: "it has ended, or none was found", .failed: "it has not ended",
                         .usage: "usage, or no such file",
-                    ]))
+                    ]),
+        shouldDisplay: false)
 
     @Argument(
         help: ArgumentHelp("The config.ini of that nodeos.", valueName: "file"), completion: .file(extensions: ["ini"]))

@@ -13,20 +13,20 @@ import Setup
 struct TargetOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The configuration file that lists the peers. Default: /etc/prodha/group.yaml or group.json. (environment: PRODHA_CONFIG)",
+            "The group's file; see prodha --help.",
             valueName: "file"), completion: .configurationFile)
     var config: String?
 
     @Option(
         name: .customLong("peer"),
         help: ArgumentHelp(
-            "The APIs to begin with, separated by commas or in several options; also https://host:port or unix:/path. All other peers are learnt from them. Or a known peer, like west/2. (environment: PRODHA_PEER)",
+            "The peers to ask, by address or like west/2.",
             valueName: "host:port"), completion: .apis)
     var peers: [String] = []
 
     @OptionGroup var credentials: CredentialOptions
 
-    @Option(help: ArgumentHelp("The timeout for each peer: 2, 2s or 500ms, up to 300s.", valueName: "time"))
+    @Option(help: ArgumentHelp("The timeout for each peer.", valueName: "time"))
     var timeout = Timeout(Invocation.current.defaultTimeout)
 
     @Option(
@@ -179,17 +179,17 @@ extension PeerName: ExpressibleByArgument {
 struct CredentialOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The CA for https. Default: api.tls.ca_file, then the system's CAs. (environment: PRODHA_CACERT)",
+            "The CA for https.",
             valueName: "file"), completion: .file(extensions: ["pem", "crt"]))
     var cacert: String?
 
     @Option(
-        help: ArgumentHelp("This operator's certificate, for https. (environment: PRODHA_CERT)", valueName: "file"),
+        help: ArgumentHelp("Your certificate, for https.", valueName: "file"),
         completion: .file(extensions: ["pem", "crt"]))
     var cert: String?
 
     @Option(
-        help: ArgumentHelp("The private key for --cert. (environment: PRODHA_KEY)", valueName: "file"),
+        help: ArgumentHelp("The private key for --cert.", valueName: "file"),
         completion: .file(extensions: ["pem", "key"]))
     var key: String?
 

@@ -29,7 +29,7 @@ tests:
           - exp_labels: {severity: critical, job: prodha, region: east}
             exp_annotations:
               summary: "prodha: no peer of region east, which was active, answers, and no other region is active"
-              action: "prodha status from a machine of another region; if the region is lost, see 'The active region is lost' in Documentation/guides/disaster-recovery.md"
+              action: "prodha status from a machine of another region; if the region is lost, see Documentation/runbooks/region-lost.md"
 
   - name: the only region is gone, under whatever job
     interval: 15s
@@ -42,7 +42,7 @@ tests:
           - exp_labels: {severity: critical, job: producers, region: default}
             exp_annotations:
               summary: "producers: no peer of region default, which was active, answers, and no other region is active"
-              action: "prodha status from a machine of another region; if the region is lost, see 'The active region is lost' in Documentation/guides/disaster-recovery.md"
+              action: "prodha status from a machine of another region; if the region is lost, see Documentation/runbooks/region-lost.md"
 
   - name: another region has taken over
     interval: 15s
@@ -145,7 +145,7 @@ tests:
           - exp_labels: {severity: critical, job: b, region: west}
             exp_annotations:
               summary: "b: no peer of region west, which was active, answers, and no other region is active"
-              action: "prodha status from a machine of another region; if the region is lost, see 'The active region is lost' in Documentation/guides/disaster-recovery.md"
+              action: "prodha status from a machine of another region; if the region is lost, see Documentation/runbooks/region-lost.md"
 
   - name: a standby sees the empty turns of a pause
     interval: 15s

@@ -154,7 +154,7 @@ private struct RandomFaults {
         let others = chain.others(than: stranded.survivor).shuffled(using: &random)
         if ending != .leaderSurvives {
             for other in others { other.send(SIGCONT, to: .prodha) }
-            // The survivor's nodeos needs two blocks to leave its own: see Documentation/guides/survivor.md.
+            // The survivor's nodeos needs two blocks to leave its own: see Documentation/internals/recovery.md.
             try await chain.advances(by: .random(in: 3...6, using: &random))
         }
         try await sendFalseCopies()

@@ -114,7 +114,7 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
             """
             The producers whose blocks the group guards, on a chain that has other producers too. The list must not \
             be empty or have a name twice. Leave it out only if the group makes all blocks. It can be added to a \
-            running group, but not removed; see `Documentation/guides/other-producers.md`.
+            running group, but not removed; see `Documentation/guides/public-chain.md`.
             """),
         FileKey(
             "data_dirs", \.dataDirectories, .list(of: .text("path", like: "/var/lib/nodeos")), is: .reloaded,
@@ -144,7 +144,7 @@ public struct NodeosSettings: FileObject, Hashable, Sendable {
             "finalizer", \.finalizer, .object,
             """
             The finalizer key that is activated on the chain while this peer leads; see \
-            `Documentation/guides/other-producers.md`.
+            `Documentation/guides/public-chain.md`.
             """),
     ]
 }

@@ -74,9 +74,21 @@ public struct CommandError: Error, Hashable, Sendable, CustomStringConvertible {
         Self(.badConfiguration, message, findings: findings)
     }
 
+    /// The words that the field or other tools use for a task, with the command that does it here.
+    private static let usualWords: [String: String] = [
+        "switchover": "failover --region REGION moves production to another region, and transfer to another machine",
+        "failback": "failover --region REGION moves production back",
+        "drill": "failover --region REGION --drill makes one",
+        "restore": "reinit restores a nodeos from a snapshot",
+        "list": "status shows the peers, and member list their addresses",
+        "edit-config": "config edit changes the group's settings",
+        "show-config": "config show shows the group's settings",
+        "validate": "prodha validate checks the files",
+    ]
+
     /// - Parameter otherwise: the remedy if no command is similar.
     package static func unknownCommand(_ word: String, among names: [String], otherwise: String) -> Self {
-        let remedy = likelyWord(for: word, among: names).map { "did you mean \($0)?" } ?? otherwise
+        let remedy = usualWords[word] ?? likelyWord(for: word, among: names).map { "did you mean \($0)?" } ?? otherwise
         return .usage("there is no command \(printable(Scrubber.quotable(word), limit: 80)); \(remedy)")
     }
 

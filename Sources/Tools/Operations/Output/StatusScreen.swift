@@ -61,6 +61,7 @@ public struct StatusScreen: Sendable {
                 }
             }
         }
+        if let runbook = view.runbook { lines += wrapped("runbook: \(runbook.path)", width: width, indent: 2) }
         guard detail != .all else { return lines }
         return lines + wrapped("The window is too low for the rest: prodha status --all", width: width).map(style.dim)
     }
