@@ -11,6 +11,6 @@ runs:
         release=swift-$SWIFT_VERSION-RELEASE
         url=https://download.swift.org/swift-$SWIFT_VERSION-release/ubuntu${VERSION_ID/./}/$release/$release-ubuntu$VERSION_ID.tar.gz
         # The system tests start the program under the real unit, which hides /home and so RUNNER_TEMP.
-        sudo mkdir /opt/swift
-        curl --fail --silent --show-error --location "$url" | sudo tar -xz --no-same-owner --strip-components=1 -C /opt/swift
-        echo /opt/swift/usr/bin >> "$GITHUB_PATH"
+        sudo mkdir "/opt/swift-$SWIFT_VERSION"
+        curl --fail --silent --show-error --location "$url" | sudo tar -xz --no-same-owner --strip-components=1 -C "/opt/swift-$SWIFT_VERSION"
+        echo "/opt/swift-$SWIFT_VERSION/usr/bin" >> "$GITHUB_PATH"

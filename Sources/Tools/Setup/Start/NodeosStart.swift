@@ -131,11 +131,13 @@ extension NodeosStart {
             let isSupervised: Bool = process.ancestors.contains { supervisors.contains(where: $0.name.hasPrefix) }
             return isSupervised ? .unknown : .script(script)
         }
-        guard let id = process.controlGroups.firstMatch(of: /[0-9a-f]{64}/)?.0 else { return .unknown }
+        let ids: [Substring] = ([process] + process.ancestors).map { "\($0.id)" }
         for engine in ["docker", "podman", "nerdctl"] {
-            let shown: String? = MachineShell.output(of: "\(engine) inspect --format '{{.Name}}' \(id) 2> /dev/null")
-            guard let name = shown?.trimmed.trimmingPrefix("/"), !name.isEmpty else { continue }
-            return .container(engine: engine, name: String(name), script: script)
+            let list: ShellCommand = "\(engine) ps -q | xargs -r \(engine) inspect --format '{{.State.Pid}} {{.Name}}'"
+            let rows: [Substring] = MachineShell.output(of: "(\(list)) 2> /dev/null")?.split(separator: "\n") ?? []
+            guard let row = rows.first(where: { ids.contains($0.prefix(while: \.isNumber)) }) else { continue }
+            return .container(
+                engine: engine, name: String(row.drop { $0 != " " }.drop(while: " /".contains)), script: script)
         }
         return .unknown
     }

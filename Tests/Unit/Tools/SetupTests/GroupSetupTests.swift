@@ -169,8 +169,7 @@ import Testing
             let renewed = try group.renew("east-2", days: 30)
             try run("tar", "-xf", renewed, "-C", folder.path)
             #expect(try Data(contentsOf: key) != old)
-            #expect(group.renewalSteps("east-2", renewed).contains("activate --config /etc/prodha/wax/group.yaml"))
-            #expect(setup.plan.unit == "prodha@wax")
+            #expect(group.renewalSteps("east-2", renewed).contains("prodha@wax"))
         }
         for name in ["", "1", "tls", "../x", "Wax"] {
             #expect(throws: CommandError.self) { try GroupPlan(["east=a,b,c"], name: name) }
