@@ -178,8 +178,10 @@ public struct NodeosProcess {
     /// Nil if it is no nodeos, or has ended.
     var run: NodeosRun? {
         var run: NodeosRun? = runWithoutMounts
+        guard run != nil else { return nil }
         if hasOwnRoot { run?.mounts = mounts }
-        return run
+        // One that has ended meanwhile has shown only a part, which must not replace a whole record.
+        return commandLine == nil ? nil : run
     }
 
     /// A search for a file asks each nodeos of the machine, and a container's mounts take long to compare.
