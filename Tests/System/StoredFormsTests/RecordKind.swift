@@ -54,6 +54,8 @@ enum RecordKind: String, CaseIterable {
     /// What the present reader finds in the file. A member that it skips is missing from the result.
     func read(_ file: URL) throws -> JSON {
         let folder: String = file.deletingLastPathComponent().path
+        // A record that names commands must be closed to the group, which depends on the umask of the checkout.
+        if [.service, .start].contains(self) { chmod(file.path, 0o644) }
         switch self {
         case .setup: return try json(SetupRecord.read(in: folder))
         case .groupName: return try json(SetupFolder(folder).groupName)
