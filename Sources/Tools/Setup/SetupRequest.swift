@@ -35,6 +35,8 @@ public struct SetupRequest {
         let process: NodeosProcess? = own.compactMap { $0.flatMap { try? NodeosProcess.all(reading: $0.name).first } }
             .first
         if let process { try start.learn(from: process) }
+        // Each machine shows its own user: by its process, or by the owner of its data.
+        start.service.user = nil
         return start
     }
 

@@ -198,7 +198,7 @@ struct SetupCommand: Command {
 
     @Option(
         help: ArgumentHelp(
-            "With --start or --ssh: the shell command that restarts nodeos, if its script alone does not. Later restarts use it, too.",
+            "With --start or --ssh: root's shell command that restarts nodeos, if its script alone does not. Later restarts use it, too.",
             valueName: "command"))
     var restart: String?
 

@@ -42,7 +42,7 @@ class Operator:
                 else:
                     self.use_wallet(line)
 
-    def run(self, command, after_kill=None):
+    def run(self, command, after_kill=None, may_fail=False):
         """Repeats the command until it succeeds, and returns its last output. With `after_kill`, each run is killed at the
         first step at which none has been, together with its ssh."""
         self.stops = 0
@@ -61,8 +61,8 @@ class Operator:
             print(output if not is_killed else f'killed at {self.kills[-1][:150].strip()}', flush=True)
             if is_killed:
                 after_kill()
-            elif process.returncode == HALFWAY:
+            elif process.returncode == HALFWAY and (printed_commands(output) or not may_fail):
                 self.obey(output)
             else:
-                require(f'setup exits with {process.returncode}', process.returncode == 0, output)
+                require(f'setup exits with {process.returncode}', may_fail or process.returncode == 0, output)
                 return output

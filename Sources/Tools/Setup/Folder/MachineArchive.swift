@@ -191,7 +191,10 @@ struct MachineArchive {
             }
             return copy
         }
-        if let service { copy.put(ServiceRecord(nodeos: service.nodeos).entry) }
+        if var nodeos = service?.nodeos {
+            nodeos.user = nil
+            copy.put(ServiceRecord(nodeos: nodeos).entry)
+        }
         let (secret, former) = (SigningSecret(), text(of: Self.secretFile)?.filter { !$0.isNewline })
         copy.edit(Self.secretFile) { _ in "\(secret.text)\n" }
         copy.edit(Self.nodeosFile) { text in
@@ -242,7 +245,8 @@ struct MachineArchive {
             text += ([""] + old).joinedLines
         }
         if !machine.isWitness, let section = section("nodeos") {
-            let seeds = configuration.nodeos.p2p?.peers.filter { !formerGates.contains($0.address) } ?? []
+            let seeds =
+                configuration.nodeos.p2p?.peers.filter { !formerGates.contains($0.address) && $0.address != gate } ?? []
             let peers = P2PEndpoint.merged(gates.map { P2PEndpoint($0) } + seeds + outside)
             let before = section.prefix { !$0.hasPrefix("    peers:") }
             let after = section.dropFirst(before.count + 1).drop { $0.hasPrefix("      - ") }

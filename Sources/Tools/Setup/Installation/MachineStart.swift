@@ -92,6 +92,7 @@ public struct MachineStart {
             Invocation.current.stopsOnInterrupt()
             do throws(CommandError) {
                 if change.preparation.isEmpty { try nodeos.resume() } else { try restart(nodeos, change, &report) }
+                try requireUser(of: change.service, nodeos)
             } catch {
                 throw .commandFailed("\(error). \(unit) was not started. \(RestartSequence.adviceToRepeat)")
             }
@@ -151,6 +152,17 @@ public struct MachineStart {
             report.notes.append(SetupNote(.warning, at: SourcePlace(file: file), text))
         }
         try nodeos.start(with: change.commands, isStopped: isStopped)
+    }
+
+    /// The command of `--restart` runs as root, and a start script in it would leave nodeos with root's rights and files.
+    private func requireUser(of service: NodeosService, _ nodeos: NodeosRestart) throws(CommandError) {
+        guard restartCommand != nil, let owner = service.account, owner.user != 0 else { return }
+        let strays: [NodeosProcess] = nodeos.processes().filter { $0.account?.user == 0 }
+        for process in strays { try process.stop() }
+        guard !strays.isEmpty else { return }
+        throw .commandFailed(
+            "--restart has started nodeos as root, so it was stopped again. Give its folders back to \(owner.name) with chown, "
+                + "and write the command as " + shell("su - \(owner.name) -c COMMAND"))
     }
 
     /// The user of a stopped container, whose image alone knows it. Only its owner may read the new file.

@@ -17,6 +17,8 @@ package struct NodeosRestart {
         /// Those that read the file. A nodeos that has another name or runs elsewhere is not among them.
         var processes: Set<pid_t> = []
         var answers = false
+        /// One of them has a TCP listener. A plain nodeos does not answer at the address of its new file.
+        var isListening: Bool = false
         /// How the file or the command line lets nodeos sign or publish past the gates.
         var bypass: String?
 
@@ -63,7 +65,9 @@ package struct NodeosRestart {
     static func verdict(before: Sighting, now: Sighting, hasBeenSilent: Bool, command: CommandState) -> Verdict {
         guard now.processes.isDisjoint(with: before.processes) else {
             // One that no longer answers is writing its state.
-            if command == .running || !now.answers { return .waiting("the former nodeos still runs") }
+            if command == .running || !now.answers && !now.isListening {
+                return .waiting("the former nodeos still runs")
+            }
             return (command == .failed ? Verdict.doubtful : Verdict.unproven)("the former nodeos still runs")
         }
         let isHidden = before.processes.isEmpty && before.answers
@@ -195,6 +199,7 @@ extension NodeosRestart {
             return Sighting(
                 processes: Set(found.map(\.id)),
                 answers: settings.http.flatMap { try? RunningNodeos.info(at: $0) } != nil,
+                isListening: !Set(found.flatMap(\.openFiles)).isDisjoint(with: NodeosProcess.listeners.map(\.socket)),
                 bypass: Self.bypass(
                     of: settings,
                     file: InputFile(name: configFile, text: (try? NodeosConfigFile.text(of: configFile)) ?? ""),

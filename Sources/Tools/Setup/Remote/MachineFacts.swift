@@ -143,7 +143,13 @@ extension MachineFacts.Nodeos {
         _ permission: MachineQuestion.Permission?
     ) {
         self.init(start: start, file: file)
-        guard let process, let options = process.allOptions else { return }
+        guard let process else { return }
+        // An interrupted step may have replaced the file of a nodeos that still runs with the old one.
+        let hasOldFile: Bool =
+            EditedINI(file.text, file: "").hasHeading && !hasPeer && !process.isNewer(than: file.name)
+        let backup: String? = hasOldFile ? ConfigBackups.all(of: file.name).last : nil
+        let text: String = backup.flatMap { try? InputFile(reading: $0).text } ?? file.text
+        let options: EffectiveOptions = EffectiveOptions(file: text, commandLine: process.commandLine?.options ?? [])
         let lines: ProviderLines = ProviderLines(options.all.map { "\($0.name) = \($0.value)" }.joinedLines)
         let addresses: [ServiceURL] = options.httpAddresses
         stateBytes = MachineNodeos(process)?.stateBytes ?? 0
@@ -154,9 +160,7 @@ extension MachineFacts.Nodeos {
         let isPaused: Bool =
             addresses.lazy.compactMap(RunningNodeos.isPaused).first
             ?? (options.value("pause-on-startup").flatMap(NodeosOptions.flag) == true)
-        // An interrupted step may have replaced the file of a nodeos that still runs with the old one.
-        let isPlain: Bool = !EditedINI(file.text, file: "").hasHeading || !hasPeer && !process.isNewer(than: file.name)
-        mayProduce = !isPaused && !lines.producers.isEmpty && isPlain
+        mayProduce = !isPaused && !lines.producers.isEmpty && !EditedINI(text, file: "").hasHeading
         isAccepted = chain?.accepts(lines.keys, forAnyOf: lines.producers) ?? true
     }
 }

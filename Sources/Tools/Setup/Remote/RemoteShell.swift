@@ -86,7 +86,7 @@ final class RemoteShell {
         for attempt in 0...Self.passwordTries {
             if attempt > 0 {
                 guard isatty(STDIN_FILENO) == 1 else { break }
-                lastPassword = getpass("Password for sudo on \(host): ").map { String(cString: $0) }
+                lastPassword = Self.askSilently("Password for sudo on \(host): ")
             }
             guard let password = lastPassword else { continue }
             let answer: RemoteJob.Result = try job("sudo -S -k -p '' true", on: host).send("\(password)\n".utf8)
@@ -95,6 +95,18 @@ final class RemoteShell {
             reason = answer.lastLines
         }
         throw .denied("cannot use sudo on \(host): \(reason)")
+    }
+
+    /// getpass(3) would also switch ^C off.
+    private static func askSilently(_ question: String) -> String? {
+        var former: termios = termios()
+        guard tcgetattr(STDIN_FILENO, &former) == 0 else { return nil }
+        var silent: termios = former
+        silent.c_lflag = silent.c_lflag & ~tcflag_t(ECHO) | tcflag_t(ECHONL)
+        tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent)
+        defer { tcsetattr(STDIN_FILENO, TCSANOW, &former) }
+        Invocation.current.sink.writeError(question)
+        return readLine()
     }
 
     /// The job's input stays open until `finish`.

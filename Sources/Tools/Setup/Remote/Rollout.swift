@@ -27,6 +27,8 @@ public final class Rollout {
         public init(version: String) { self.version = version }
     }
 
+    private static let lock: String = "/run/prodha-setup.lock"
+
     let shell: RemoteShell
     let folder: SetupFolder
     let choices: Choices
@@ -51,7 +53,7 @@ public final class Rollout {
 
     /// Holds the machine's lock, and so waits for a step of an interrupted run. A nodeos that it starts does not inherit that.
     static func locked(_ command: ShellCommand) -> ShellCommand {
-        "flock -o /run/prodha-setup.lock bash -c \(command.description)"
+        "flock -o \(lock) bash -c \(command.description)"
     }
 
     private func ask(_ host: String, _ question: MachineQuestion) throws(CommandError) -> MachineFacts {
@@ -75,6 +77,9 @@ public final class Rollout {
         guard shown.lines.contains(where: { $0.hasPrefix(choices.version) }) else {
             throw .refused(
                 .cannotRun, "\(host) needs the package of \(choices.version.trimmed), and says: \(shown.lastLines)")
+        }
+        if try shell.start("flock -n \(Self.lock) true", on: host).finish().code != 0 {
+            Invocation.current.narrate("waiting for a step that an earlier run has begun on \(host)")
         }
         let before: Int64 = UTCInstant.now.unixMilliseconds
         let time: Int64? = try shell.start("date +%s%3N", on: host).finish().lines.compactMap { UInt64($0) }.last
@@ -100,8 +105,11 @@ public final class Rollout {
 
     private func refuse(_ obstacles: [String]) throws(CommandError) {
         guard !obstacles.isEmpty else { return }
+        for text in obstacles { Invocation.current.narrate(printable(text, limit: 2000)) }
         let findings: [Diagnostic] = obstacles.map { Diagnostic(file: "--ssh", error: printable($0, limit: 2000)) }
-        throw .refused(.cannotRun, "correct this on the machines, and repeat the command", findings: findings)
+        throw .refused(
+            .cannotRun, "correct this on the machines, and repeat the command",
+            findings: Invocation.current.printsErrorsAsJSON ? findings : nil)
     }
 
     /// The first machine that has `spring-util` makes the finalizer keys, because a workstation may lack Spring.
@@ -192,12 +200,13 @@ public final class Rollout {
     // MARK: - What only the operator can do
 
     /// The steps for the firewalls and the wallet that are still due.
+    /// - Parameter archives: also that of a member which is to be replaced, because it may lead until then.
     func stepsOfOperator(_ archives: [MachineArchive], wallet: [SetupStep]) throws(CommandError) -> [SetupStep] {
         func archive(of one: SurveyedMachine) -> MachineArchive? {
             archives.first { $0.machine.name == one.machine.name }
         }
         let all: [SurveyedMachine] = (machines + members).filter { archive(of: $0) != nil }
-        let hasRegions: Bool = Set(archives.map(\.machine.region)).count > 1
+        let hasRegions: Bool = Set(all.map(\.machine.region)).count > 1
         func addresses(from source: SurveyedMachine, to target: SurveyedMachine) -> [HostPort] {
             let isNew: Bool = machines.contains { [source.host, target.host].contains($0.host) }
             guard isNew, source.host != target.host, let own = archive(of: target) else { return [] }

@@ -36,10 +36,12 @@ extension Rollout {
                 return text + ". Its nodeos has its new file already."
             }
             let service: NodeosService = nodeos.start.service
-            let means: String = choices.restart ?? service.script?.path ?? "the unit \(service.unit?.name ?? "")"
+            let means: String =
+                choices.restart.map { "root's command `\($0)`" } ?? service.script?.path
+                ?? "the unit \(service.unit?.name ?? "")"
             text +=
                 ". \(nodeos.file.name) is replaced, and \(means) restarts \(nodeos.chain?.version?.name ?? "nodeos")"
-            text += service.user.map { " as \($0)." } ?? "."
+            text += service.user.map { ", whose user is \($0)." } ?? "."
             if one.host == producer?.host { text += " It produces now, and \(one.machine.region) takes over from it." }
             if let free = one.facts.freeBytes, free < nodeos.stateBytes {
                 text +=
@@ -66,7 +68,7 @@ extension Rollout {
         let first: Int = report.steps.firstIndex { $0.host != nil } ?? 0
         let copy: SetupStep = present.copyStep(for: machines.map(\.machine))
         let wallet: [SetupStep] = report.steps[..<first].filter { !$0.commands.isEmpty && $0 != copy }
-        let due: [SetupStep] = try stepsOfOperator(archives, wallet: wallet)
+        let due: [SetupStep] = try stepsOfOperator(archives + present.removed, wallet: wallet)
         guard due.isEmpty else {
             (report.summary, report.steps) = ([], due)
             throw .halfway("the machines are as they were. Run the commands above, and then repeat this one")
@@ -136,9 +138,13 @@ extension Rollout {
 
     private func install(_ one: SurveyedMachine, then last: ShellCommand? = nil) throws(CommandError) {
         let hints: NodeosHints? = hints(for: one.machine, among: machines.map(\.machine))
+        // A relative path in it begins at nodeos's file.
+        let restart: String? = one.facts.nodeos.flatMap { nodeos in
+            choices.restart.map { ("cd \(nodeos.file.name.parentFolder); " as ShellCommand).description + $0 }
+        }
         let options: [(ShellCommand, String?)] = [
             ("--nodeos-config", one.facts.nodeos?.file.name), ("--nodeos-script", hints?.script),
-            ("--restart", hints == nil ? nil : choices.restart),
+            ("--restart", restart),
             ("--accept", choices.hasUnusedKey ? "unused-key" : nil),
         ]
         var command: ShellCommand = InstallationSteps.start(of: one.machine)

@@ -61,8 +61,9 @@ extension NodeosStart {
         var candidates: [NodeosProcess] = NodeosProcess.all.filter(\.mayUseItsFile).uniqued {
             [$0.configFile.flatMap(NodeosProcess.identity), $0.account.map { [UInt($0.user)] }]
         }
+        // A guest system on this machine may have a unit of the same name.
         let ofUnit: [NodeosProcess] = candidates.filter {
-            service.unit != nil && NodeosUnit(controlGroups: $0.controlGroups) == service.unit
+            NodeosUnit(controlGroups: $0.controlGroups) == service.unit && service.unit?.runs($0) == true
         }
         let stopped: NodeosRun? = ofUnit.isEmpty && commandLine == nil ? service.unit.flatMap(NodeosRun.init) : nil
         if let file = service.configFile, hints.configFile != nil || isFound && ofUnit.isEmpty {

@@ -1,11 +1,13 @@
 // Copyright (C) 2026 the prodha authors. GPL-3.0-or-later; see LICENSE.
 
 import CommandKit
+import Configuration
 import Foundation
 import Operations
 import POSIX
 import ScratchFiles
 import Testing
+import Vocabulary
 
 @testable import Setup
 
@@ -31,6 +33,16 @@ import Testing
             try MachineArchive(reading: "\(scratch.path)/east-\($0).tar").service?.nodeos.unit?.name
         }
         #expect(units == ["a", "b", "c", "c"])
+    }
+
+    @Test func aNewMachineThatTheGroupHasDialledDoesNotDialItself() throws {
+        let scratch = try Scratch()
+        try SetupFolder(scratch.path).create(Outcome("p2p-peer-address = 192.0.2.4:9876").setup)
+        var change = try FolderChange(SetupFolder(scratch.path))
+        try change.addPeer("192.0.2.4", witnesses: [])
+        try change.write()
+        let peers = try MachineArchive(reading: "\(scratch.path)/east-4.tar").configuration.nodeos.p2p?.peers
+        #expect(peers?.map(\.address.host) == ["192.0.2.1", "192.0.2.2", "192.0.2.3"])
     }
 
     @Test func aStartStopsAtAFailureAndRestartsNoNodeosThatIsGuarded() throws {

@@ -18,6 +18,15 @@ private func verdict(
 }
 
 @Suite struct NodeosRestartTests {
+    @Test func aPlainNodeosThatStillListensIsNotWaitedForAfterAFailedCommand() {
+        func verdict(isListening: Bool) -> NodeosRestart.Verdict {
+            let plain = NodeosRestart.Sighting(processes: [1], isListening: isListening)
+            return NodeosRestart.verdict(before: plain, now: plain, hasBeenSilent: true, command: .failed)
+        }
+        #expect(verdict(isListening: true) == .doubtful("the former nodeos still runs"))
+        #expect(verdict(isListening: false) == .waiting("the former nodeos still runs"))
+    }
+
     @Test(arguments: [NodeosRestart.CommandState.running, .succeeded, .failed])
     func theExitCodeOfTheScriptDoesNotCount(_ command: NodeosRestart.CommandState) {
         #expect(verdict(.init(processes: [2], answers: true), after: command) == .restarted)
