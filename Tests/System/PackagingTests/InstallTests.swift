@@ -72,7 +72,7 @@ struct InstallTests {
                 // The links of the pages are rewritten, which Tests/System/Manual/links checks.
                 if source.hasSuffix(".md") { continue }
                 let original = try String(contentsOf: project.appending(path: source), encoding: .utf8)
-                let relinked = ["guides", "reference", "internals"].reduce(original) {
+                let relinked = ["guides", "runbooks", "reference", "internals"].reduce(original) {
                     $0.replacingOccurrences(of: "Documentation/\($1)/", with: "/usr/share/doc/prodha/")
                 }
                 let installed = try String(contentsOf: directory.appending(path: target), encoding: .utf8)
